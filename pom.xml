@@ -21,7 +21,7 @@
     <toolchain.jdk.mode>Never</toolchain.jdk.mode>
     <!-- The jars that the script `openwit` runs. -->
     <lib.directory>${project.basedir}/target/lib</lib.directory>
-    <!-- The JVM flags of every process. io.openwit.base.process.JvmFlags checks them at start. -->
+    <!-- The JVM flags of every process. io.openwit.base.process.JvmFlagChecker checks them at start. -->
     <jvm.flags>--add-opens=java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
 
     <!-- The native code for Linux on x86-64. The profiles `macos` and `linux-arm64` replace it. -->
@@ -331,7 +331,7 @@
             <simulation.samples>${simulation.samples}</simulation.samples>
             <openwit.faults.scale>${faults.scale}</openwit.faults.scale>
             <openwit.soak.seconds>${soak.seconds}</openwit.soak.seconds>
-            <!-- Clients with the Java SDK use its default sender. SpanExport chooses its own. -->
+            <!-- Clients with the Java SDK use its default sender. OwnSpanExporter chooses its own. -->
             <io.opentelemetry.sdk.common.export.HttpSenderProvider>io.opentelemetry.exporter.sender.okhttp.internal.OkHttpHttpSenderProvider</io.opentelemetry.sdk.common.export.HttpSenderProvider>
             <junit.jupiter.execution.timeout.default>${test.minutes} m</junit.jupiter.execution.timeout.default>
             <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>

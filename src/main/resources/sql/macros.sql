@@ -26,7 +26,7 @@ create macro openwit_exact(x) as invoke(
     lambda openwit_pair: case when not isnan(struct_extract(openwit_pair, 'near')) then openwit_pair end,
     openwit_exact_or_nan(x));
 
--- The bytes of the id in a text, padded as SqlLiterals pads a literal. Any other text becomes its own bytes.
+-- The bytes of the id in a text, padded as SqlLiteralParser pads a literal. Any other text becomes its own bytes.
 create macro openwit_id(x, digits) as invoke(
     lambda openwit_text: coalesce(
         invoke(

@@ -46,7 +46,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
     volatile boolean isStarting = true;
 
     private final AdminAccessGuard guard;
-    private final Supplier<NodeStatus> status;
+    private final Supplier<NodeReadiness> status;
     private final Telemetry telemetry;
     private final Executor virtualThreads;
     private final Semaphore slots = new Semaphore(MAX_REQUESTS);
@@ -55,7 +55,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
 
     private record Live(boolean live) {}
 
-    AdminHandler(AdminAccessGuard guard, Supplier<NodeStatus> status, Telemetry telemetry, Executor virtualThreads) {
+    AdminHandler(AdminAccessGuard guard, Supplier<NodeReadiness> status, Telemetry telemetry, Executor virtualThreads) {
         this.guard = guard;
         this.status = status;
         this.telemetry = telemetry;
@@ -126,7 +126,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             case METRICS -> metrics(request, reply);
             case LIVE -> reply.page(HttpStatus.OK_200, new Live(true));
             case READY -> {
-                NodeStatus node = guard.mayKnowAllTenants(request) ? status.get() : status.get().withoutTenants();
+                NodeReadiness node = guard.mayKnowAllTenants(request) ? status.get() : status.get().withoutTenants();
                 reply.page(node.ready() ? HttpStatus.OK_200 : HttpStatus.SERVICE_UNAVAILABLE_503, node);
             }
             default -> reply.send(ask(entry, caller.orElseThrow(), id, request));

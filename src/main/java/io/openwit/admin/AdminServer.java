@@ -2,7 +2,7 @@ package io.openwit.admin;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.net.HeaderSizeLimiter;
+import io.openwit.base.net.Http2HeaderSizeLimiter;
 import io.openwit.base.net.RequestHeadDeadline;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.AdminSettings;
@@ -31,7 +31,7 @@ public final class AdminServer implements AutoCloseable {
 
     /// @param virtualThreads runs each request, which may wait for a query or for Postgres
     public AdminServer(
-            Config config, AdminAccessGuard guard, Supplier<NodeStatus> status, Telemetry telemetry,
+            Config config, AdminAccessGuard guard, Supplier<NodeReadiness> status, Telemetry telemetry,
             Executor virtualThreads) {
         handler = new AdminHandler(guard, status, telemetry, virtualThreads);
         QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, MIN_THREADS);
@@ -39,7 +39,7 @@ public final class AdminServer implements AutoCloseable {
         threads.setDaemon(true);
         server = new Server(threads);
         HttpConfiguration http = new HttpConfiguration();
-        http.setRequestHeaderSize(HeaderSizeLimiter.MAX_BYTES);
+        http.setRequestHeaderSize(Http2HeaderSizeLimiter.MAX_BYTES);
         http.setSendServerVersion(false);
         connector = new ServerConnector(server, 1, 1, protocols(guard, telemetry, new HttpConnectionFactory(http)));
         connector.setHost(config.get(AdminSettings.ADMIN_BIND));
@@ -47,7 +47,7 @@ public final class AdminServer implements AutoCloseable {
         connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
         server.addConnector(connector);
         server.addBean(new NetworkConnectionLimit(MAX_CONNECTIONS, connector));
-        server.setHandler(new HeaderTimeout(connector, RequestHeadDeadline.LIMIT, handler));
+        server.setHandler(new AdminRequestHeadTimeout(connector, RequestHeadDeadline.LIMIT, handler));
         server.setStopTimeout(0);
     }
 

@@ -1,23 +1,23 @@
 package io.openwit.cli;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
+import io.openwit.follower.archive.ArchiveBatchSource;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveGap;
 import io.openwit.follower.archive.ArchiveReader;
-import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
-import io.openwit.follower.archive.ArchivedFile;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.archive.bucket.ArchiveBucketListing;
-import io.openwit.follower.archive.bucket.ArchiveBucketRestore;
-import io.openwit.wal.BadSectorDisk;
+import io.openwit.follower.archive.CataloguedArchiveFile;
+import io.openwit.follower.archive.bucket.ArchiveBucketBatchSource;
+import io.openwit.follower.archive.bucket.ArchiveBucketReport;
+import io.openwit.wal.BadSectorTolerantDisk;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -55,7 +55,7 @@ final class ArchiveCommand extends CommandGroup {
                     "last_row", "first_arrival", "last_arrival", "first_position", "last_position");
         }
 
-        private void print(ArchivedFile file) {
+        private void print(CataloguedArchiveFile file) {
             boolean empty = file.batches().isEmpty();
             Archived first = empty ? null : file.batches().getFirst();
             Archived last = empty ? null : file.batches().getLast();
@@ -94,7 +94,7 @@ final class ArchiveCommand extends CommandGroup {
         ArchiveOptions archiveOptions = new ArchiveOptions();
 
         @Mixin
-        OutputOptions.Configuration configuration = new OutputOptions.Configuration();
+        OutputResendOptions.Configuration configuration = new OutputResendOptions.Configuration();
 
         private boolean isWhole = true;
 
@@ -110,11 +110,11 @@ final class ArchiveCommand extends CommandGroup {
                 PrintWriter out = out();
                 if (archiveOptions.isBucket()) {
                     try (ObjectStore store = configuration.objects()) {
-                        new ArchiveBucketListing(out, damage -> noteDamage(ArchiveBucketRestore.lineOf(damage)))
+                        new ArchiveBucketReport(out, damage -> noteDamage(ArchiveBucketBatchSource.lineOf(damage)))
                                 .print(archiveOptions.open(store), selection, verifies, bar::add);
                     }
                 } else {
-                    print(selection, out, bar, damage -> noteDamage(ArchiveRestore.lineOf(damage)));
+                    print(selection, out, bar, damage -> noteDamage(ArchiveBatchSource.lineOf(damage)));
                 }
                 if (verifies && isWhole) {
                     out.println("no damage found");
@@ -141,7 +141,7 @@ final class ArchiveCommand extends CommandGroup {
         @Override
         void print(ArchiveSelection part, PrintWriter out, ProgressBar bar, Consumer<ArchiveDamage> damages)
                 throws CommandException, IOException {
-            ArchiveReader reader = archiveOptions.open(new BadSectorDisk(new FileDisk()));
+            ArchiveReader reader = archiveOptions.open(new BadSectorTolerantDisk(new FileSystemDisk()));
             Table table = new Table(out);
             reader.list(part, table::print, damages);
             table.printSum();
@@ -160,8 +160,9 @@ final class ArchiveCommand extends CommandGroup {
         @Override
         void print(ArchiveSelection part, PrintWriter out, ProgressBar bar, Consumer<ArchiveDamage> damages)
                 throws CommandException, IOException {
-            ArchiveReader reader = archiveOptions.open(new BadSectorDisk(bar.countingReads(new FileDisk())));
-            bar.expect(() -> reader.sum(part, ArchivedFile::length));
+            ArchiveReader reader =
+                    archiveOptions.open(new BadSectorTolerantDisk(bar.countingReads(new FileSystemDisk())));
+            bar.expect(() -> reader.sum(part, CataloguedArchiveFile::length));
             Table table = new Table(out);
             new ArchiveVerifier(reader, part, damages).verify(table::print);
             table.printSum();

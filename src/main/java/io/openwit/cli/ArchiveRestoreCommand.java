@@ -1,7 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
@@ -11,25 +11,25 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
+import io.openwit.follower.archive.ArchiveBatchSource;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveReader;
-import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.archive.RestoreFilter;
+import io.openwit.follower.archive.RestoreEndpointFilter;
+import io.openwit.follower.archive.bucket.ArchiveBucketBatchSource;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;
-import io.openwit.follower.archive.bucket.ArchiveBucketRestore;
-import io.openwit.follower.handoff.Destination;
-import io.openwit.follower.handoff.EndpointHistory;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
+import io.openwit.follower.handoff.StorageEndpointHistory;
+import io.openwit.follower.output.ArchiveToOutputRestorer;
+import io.openwit.follower.output.ArchiveToOutputRestorer.Request;
 import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.output.OutputRestore;
-import io.openwit.follower.output.OutputRestore.Request;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
-import io.openwit.wal.BadSectorDisk;
+import io.openwit.wal.BadSectorTolerantDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.DateTimeException;
@@ -81,7 +81,7 @@ final class ArchiveRestoreCommand extends Subcommand {
     private FlightOptions flight = new FlightOptions();
 
     @Mixin
-    private OutputOptions outputOptions = new OutputOptions();
+    private OutputResendOptions outputOptions = new OutputResendOptions();
 
     @Option(names = "--gaps", description = "With --output: only the batches that the output has skipped.")
     private boolean gaps;
@@ -110,7 +110,7 @@ final class ArchiveRestoreCommand extends Subcommand {
     private @Nullable Path state;
 
     private final SystemClocks clocks = new SystemClocks();
-    private final Disk disk = new BadSectorDisk(new FileDisk());
+    private final Disk disk = new BadSectorTolerantDisk(new FileSystemDisk());
 
     @Override
     public Integer call() throws CommandException, ConfigException, InterruptedException {
@@ -162,28 +162,28 @@ final class ArchiveRestoreCommand extends Subcommand {
             }
             HandoffConfig config = config();
             FlightEndpoint address = config.endpoint();
-            Map<ObjectUrl, RestoreFilter> shares = new LinkedHashMap<>();
-            for (Map.Entry<ObjectUrl, EndpointHistory> node : reader.endpoints().entrySet()) {
-                shares.put(node.getKey(), all ? RestoreFilter.all() : share(node.getValue(), address));
+            Map<ObjectUrl, RestoreEndpointFilter> shares = new LinkedHashMap<>();
+            for (Map.Entry<ObjectUrl, StorageEndpointHistory> node : reader.endpoints().entrySet()) {
+                shares.put(node.getKey(), all ? RestoreEndpointFilter.all() : share(node.getValue(), address));
             }
-            BatchSource source = new ArchiveBucketRestore(
+            BatchSource source = new ArchiveBucketBatchSource(
                     reader, selection, node -> Objects.requireNonNull(shares.get(node)),
                     ResendTarget.storage(config, clocks).checked());
             Path answers = stateOr(usualState(reader, address.toString()));
-            ResendProgress counts = ArchiveRestore.toStorage(source, address, disk, answers, report::resume);
+            ResendProgress counts = ArchiveBatchSource.toStorage(source, address, disk, answers, report::resume);
             shares.forEach((node, filter) -> filter.leftOut()
                     .forEach(line -> say("left out of " + node.name() + ": " + line)));
             report.printSum(counts, true);
-            return counts.complete() && shares.values().stream().noneMatch(RestoreFilter::hasLeftOutUnknown);
+            return counts.complete() && shares.values().stream().noneMatch(RestoreEndpointFilter::hasLeftOutUnknown);
         }
     }
 
     private boolean toOutput(ArchiveBucketReader reader, Request request, ResendReport report)
             throws CommandException, IOException, InterruptedException {
         String key = "output " + request.output().keyOf(request.selection(), request.part().toString());
-        BatchSource source = new ArchiveBucketRestore(
+        BatchSource source = new ArchiveBucketBatchSource(
                 reader, request.part(), _ -> (_, _) -> true,
-                OutputOptions.target(request.output(), request.selection()));
+                OutputResendOptions.target(request.output(), request.selection()));
         ResendCheckpoint answered = ResendCheckpoint.open(disk, stateOr(usualState(reader, key)), key);
         try (answered) {
             ResendProgress counts = report.resume(answered).run(source);
@@ -207,14 +207,14 @@ final class ArchiveRestoreCommand extends Subcommand {
 
     private boolean toOutput(ArchiveReader reader, Request request, ResendReport report)
             throws CommandException, IOException, InterruptedException {
-        OutputRestore restore = new OutputRestore(disk, reader, request);
+        ArchiveToOutputRestorer restore = new ArchiveToOutputRestorer(disk, reader, request);
         if (gaps && !disk.exists(restore.directory())) {
             throw CommandException.usage(restore.directory() + " does not exist, so no skipped rows are known: give the"
                     + " data directory of a node that has had this output");
         }
         say(plan(request, restore.gaps()));
-        ResendTarget target = OutputOptions.target(request.output(), request.selection());
-        OutputRestore.Result result;
+        ResendTarget target = OutputResendOptions.target(request.output(), request.selection());
+        ArchiveToOutputRestorer.Result result;
         try {
             result = restore.run(target, stateOr(restore.usualState()), report::resume);
             report.printSum(result.counts(), false);
@@ -248,34 +248,35 @@ final class ArchiveRestoreCommand extends Subcommand {
             HandoffConfig config, ArchiveReader reader, ArchiveSelection selection, ResendReport report)
             throws CommandException, IOException, InterruptedException {
         FlightEndpoint address = config.endpoint();
-        RestoreFilter filter = all ? RestoreFilter.all() : share(reader, address);
+        RestoreEndpointFilter filter = all ? RestoreEndpointFilter.all() : share(reader, address);
         BatchSource source =
-                new ArchiveRestore(reader, selection, filter, ResendTarget.storage(config, clocks).checked());
+                new ArchiveBatchSource(reader, selection, filter, ResendTarget.storage(config, clocks).checked());
         Path usual = reader.directory().resolve("restore-" + address.host() + "-" + address.port() + ".state");
-        ResendProgress counts = ArchiveRestore.toStorage(source, address, disk, stateOr(usual), report::resume);
+        ResendProgress counts = ArchiveBatchSource.toStorage(source, address, disk, stateOr(usual), report::resume);
         filter.leftOut().forEach(line -> say("left out: " + line));
         report.printSum(counts, true);
         return counts.complete() && !filter.hasLeftOutUnknown();
     }
 
-    private RestoreFilter share(ArchiveReader reader, FlightEndpoint to) throws CommandException {
+    private RestoreEndpointFilter share(ArchiveReader reader, FlightEndpoint to) throws CommandException {
         try {
-            return share(EndpointHistory.read(disk, reader.directory(), this::warn), to);
+            return share(StorageEndpointHistory.read(disk, reader.directory(), this::warn), to);
         } catch (IOException e) {
             throw archiveOptions.unreadable(e);
         }
     }
 
-    private RestoreFilter share(EndpointHistory recorded, FlightEndpoint to) throws CommandException {
-        EndpointHistory history = checked(() -> assumed == null
+    private RestoreEndpointFilter share(StorageEndpointHistory recorded, FlightEndpoint to) throws CommandException {
+        StorageEndpointHistory history = checked(() -> assumed == null
                 ? recorded
                 : recorded.assuming(
-                        Stream.of(assumed.split(",", -1)).map(String::strip).map(Destination::parse).toList()));
-        return checked(() -> RestoreFilter.of(history, name(), to, this::warn));
+                        Stream.of(assumed.split(",", -1)).map(String::strip).map(NamedStorageEndpoint::parse)
+                                .toList()));
+        return checked(() -> RestoreEndpointFilter.of(history, name(), to, this::warn));
     }
 
     private Optional<String> name() {
-        return endpoint.contains("=") ? Optional.of(Destination.parse(endpoint).name()) : Optional.empty();
+        return endpoint.contains("=") ? Optional.of(NamedStorageEndpoint.parse(endpoint).name()) : Optional.empty();
     }
 
     private HandoffConfig config() throws CommandException {

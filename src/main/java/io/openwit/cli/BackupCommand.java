@@ -2,10 +2,10 @@ package io.openwit.cli;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.openwit.admin.backup.Backup;
-import io.openwit.admin.backup.BackupCheck;
 import io.openwit.admin.backup.BackupRefusedException;
-import io.openwit.base.disk.DiskError;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.admin.backup.BackupVerificationResult;
+import io.openwit.base.disk.DiskErrorClassifier;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.FailureText;
@@ -76,12 +76,14 @@ final class BackupCommand extends Subcommand {
             throw CommandException.failed(failed + e.getFile() + ": no such file or directory", e);
         } catch (IOException e) {
             throw CommandException.failed(
-                    failed + (DiskError.isFull(e) ? "the volume of " + directory + " is full" : FailureText.of(e)), e);
+                    failed + (DiskErrorClassifier.isFull(e) ? "the volume of " + directory + " is full"
+                            : FailureText.of(e)),
+                    e);
         }
     }
 
     private int copy(ProgressBar bar) throws IOException, ConfigException {
-        Backup backup = new Backup(new FileDisk(), new SystemClocks(), acceptsDamage, maxOpenFiles(), bar::show);
+        Backup backup = new Backup(new FileSystemDisk(), new SystemClocks(), acceptsDamage, maxOpenFiles(), bar::show);
         Backup.Summary done = backup.run(dataDirectory(), directory);
         done.damages().forEach(damage -> tell("damaged in the node, and so in the backup: " + damage));
         say("backup as of " + done.began() + " is complete: " + done.files() + " files, "
@@ -91,7 +93,7 @@ final class BackupCommand extends Subcommand {
 
     private int verify(ProgressBar bar) throws IOException {
         bar.expect(() -> bytesIn(directory.resolve(".").toFile()));
-        BackupCheck check = BackupCheck.of(new FileDisk(), directory, bar::show);
+        BackupVerificationResult check = BackupVerificationResult.of(new FileSystemDisk(), directory, bar::show);
         check.damages().forEach(damage -> tell("damaged: " + damage));
         say("backup as of " + check.began() + ": " + check.files() + " files, " + check.bytes() + " bytes, "
                 + (check.damages().isEmpty()

@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
         name = "batch",
         description = "Asks an ingest node where a batch is: tenant, signal, rows, duplicates, state with times,"
                 + " segment, offset, sources, and its state at each output.")
-final class BatchCommand extends AdminCommand {
+final class BatchCommand extends AdminClientCommand {
     @Parameters(paramLabel = "ID", description = "As in the column batch_id: n1-5e0f93aa-3-8192.")
     private String id;
 

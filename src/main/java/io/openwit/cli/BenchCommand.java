@@ -6,17 +6,17 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.JvmFlags;
+import io.openwit.base.process.JvmFlagChecker;
 import io.openwit.cli.bench.BenchDirectory;
 import io.openwit.cli.bench.BenchTable;
-import io.openwit.cli.bench.Benchmark.Setup;
+import io.openwit.cli.bench.ComparisonBench;
 import io.openwit.cli.bench.DecodeBench;
+import io.openwit.cli.bench.DiskWritingBench.Setup;
 import io.openwit.cli.bench.KafkaBench;
-import io.openwit.cli.bench.PeersBench;
+import io.openwit.cli.bench.NoisyTenantBench;
 import io.openwit.cli.bench.PipelineBench;
 import io.openwit.cli.bench.ProtocolsBench;
 import io.openwit.cli.bench.SteadyLoad;
-import io.openwit.cli.bench.TenantsBench;
 import io.openwit.cli.bench.WalBench;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -106,9 +106,9 @@ final class BenchCommand extends Subcommand {
         @Override
         public final Integer call() throws CommandException, ConfigException, IOException, InterruptedException {
             Duration time = time();
-            JvmFlags.check();
+            JvmFlagChecker.check();
             logOnlyFailures();
-            try (StopSignal signal = StopSignal.listen(STOP_LIMIT);
+            try (StopSignalInterrupter signal = StopSignalInterrupter.listen(STOP_LIMIT);
                     BenchDirectory directory = BenchDirectory.below(dir)) {
                 try {
                     measure(new Setup(directory, time, this::progress));
@@ -121,7 +121,7 @@ final class BenchCommand extends Subcommand {
 
         /// The script that starts a node in a process of its own.
         final Path preparedScript() throws CommandException, IOException, InterruptedException {
-            Path script = PeersBench.findScript();
+            Path script = ComparisonBench.findScript();
             progress("making the AOT cache if it is missing");
             String pid = Long.toString(ProcessHandle.current().pid());
             ProcessBuilder prepare = new ProcessBuilder(script.toString(), "prepare", "--for", pid);
@@ -262,7 +262,7 @@ final class BenchCommand extends Subcommand {
 
         @Override
         void measure(Setup setup) throws CommandException, ConfigException, IOException, InterruptedException {
-            try (TenantsBench bench = new TenantsBench(setup, Main.class)) {
+            try (NoisyTenantBench bench = new NoisyTenantBench(setup, Main.class)) {
                 print(bench.run());
             }
         }

@@ -2,12 +2,12 @@ package io.openwit.cli;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
+import io.openwit.cli.bench.BenchClientKind;
 import io.openwit.cli.bench.BenchedProgram;
-import io.openwit.cli.bench.Benchmark.Setup;
-import io.openwit.cli.bench.LoadShape;
-import io.openwit.cli.bench.PeerBenchPlan;
-import io.openwit.cli.bench.PeersBench;
-import io.openwit.cli.bench.PeersReport;
+import io.openwit.cli.bench.ComparisonBench;
+import io.openwit.cli.bench.ComparisonBenchPlan;
+import io.openwit.cli.bench.ComparisonBenchReport;
+import io.openwit.cli.bench.DiskWritingBench.Setup;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,7 +59,7 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
                     + " connections), paced (large at 100,000 rows/s; latency counts from when a request was due),"
                     + " tenants (10 rows, 1,000 tenants; only OpenWit, over HTTP), quiet (20 rows, 1,000 rows/s, in a"
                     + " process of its own). Default: all")
-    private List<LoadShape> shapes = List.of(LoadShape.values());
+    private List<BenchClientKind> shapes = List.of(BenchClientKind.values());
 
     @Option(names = "--protocol", paramLabel = "http|grpc", defaultValue = "http",
             description = "The port that gets the load. Default: ${DEFAULT-VALUE}")
@@ -70,14 +70,14 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
     private String signal;
 
     @Option(names = "--rounds", paramLabel = "N", defaultValue = "3",
-            description = "Processes of each program, 1 to " + PeerBenchPlan.MAX_ROUNDS
+            description = "Processes of each program, 1 to " + ComparisonBenchPlan.MAX_ROUNDS
                     + ". The table has their medians."
                     + " Default: ${DEFAULT-VALUE}")
     private int rounds;
 
     @Option(names = "--warm", paramLabel = "N", defaultValue = "6",
             description = "Seconds of the same load before each measurement except cold, 0 to "
-                    + PeerBenchPlan.MAX_WARM_SECONDS + ". Default: ${DEFAULT-VALUE}")
+                    + ComparisonBenchPlan.MAX_WARM_SECONDS + ". Default: ${DEFAULT-VALUE}")
     private int warm;
 
     @Option(names = "--chart", paramLabel = "FILE", description = "Also draws the CPU time for a row, in SVG.")
@@ -90,12 +90,13 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
     @Override
     void measure(Setup setup) throws CommandException, IOException, InterruptedException {
         Optional<BenchedProgram> peer = peer();
-        PeerBenchPlan plan = checked(() -> new PeerBenchPlan(peer, forwards, shapes, Protocol.ofLabel(protocol),
-                Signal.ofLabel(signal), rounds, Duration.ofSeconds(warm), setup.time()));
+        ComparisonBenchPlan plan =
+                checked(() -> new ComparisonBenchPlan(peer, forwards, shapes, Protocol.ofLabel(protocol),
+                        Signal.ofLabel(signal), rounds, Duration.ofSeconds(warm), setup.time()));
         if (chart != null && (Files.isDirectory(chart) || !Files.isWritable(chart.toAbsolutePath().getParent()))) {
             throw CommandException.usage("--chart " + chart + " cannot be written");
         }
-        PeersReport report = new PeersBench(setup, plan, preparedScript()).run();
+        ComparisonBenchReport report = new ComparisonBench(setup, plan, preparedScript()).run();
         out().print(report.markdown());
         out().flush();
         if (chart != null) {

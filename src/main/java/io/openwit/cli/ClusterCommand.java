@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "cluster",
         description = "Lists the nodes of the cluster as one node sees them: roles, state, load, share of the rows.")
-final class ClusterCommand extends AdminCommand {
+final class ClusterCommand extends AdminClientCommand {
     static final String PATH = "/api/cluster";
 
     private static final String FORM = "%-16s %-38s %-10s %6s %8s %7s  %s%n";

@@ -35,7 +35,7 @@ final class DeadletterCommand extends CommandGroup {
     private static final String PATH = "/api/deadletters";
 
     /// A command that can be limited to the dead letters of one output.
-    abstract static class OutputSubcommand extends AdminCommand {
+    abstract static class OutputSubcommand extends AdminClientCommand {
         @Option(names = "--output", paramLabel = "NAME", description = "Only for this output.")
         private @Nullable String output;
 

@@ -3,14 +3,14 @@ package io.openwit.cli;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.JvmFlags;
+import io.openwit.base.process.JvmFlagChecker;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.bench.BenchDirectory;
 import io.openwit.cli.bench.BenchNode;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.cli.demo.Demo;
 import io.openwit.cli.demo.DemoLake;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.cli.demo.ShopTraffic;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
@@ -76,12 +76,12 @@ final class DemoCommand extends Subcommand {
         if (seconds < 1 || seconds > MAX_SECONDS) {
             throw new ParameterException(spec.commandLine(), "--seconds must be 1 to " + MAX_SECONDS);
         }
-        JvmFlags.check();
+        JvmFlagChecker.check();
         // Only failures are logged, because the demo prints to the same screen.
         Logger.getLogger("io.openwit").setLevel(LOG.isLoggable(Level.FINE) ? Level.FINE : Level.WARNING);
         Path directory = Files.createTempDirectory("openwit-demo-");
-        try (StopSignal signal = StopSignal.listen(STOP_LIMIT)) {
-            try (BrokerProcess broker = kafka ? startBroker(directory.resolve("broker")) : null) {
+        try (StopSignalInterrupter signal = StopSignalInterrupter.listen(STOP_LIMIT)) {
+            try (KafkaBrokerProcess broker = kafka ? startBroker(directory.resolve("broker")) : null) {
                 return run(directory, broker, signal);
             } finally {
                 signal.beginCleaning();
@@ -90,12 +90,12 @@ final class DemoCommand extends Subcommand {
         }
     }
 
-    private BrokerProcess startBroker(Path directory) throws IOException, InterruptedException {
+    private KafkaBrokerProcess startBroker(Path directory) throws IOException, InterruptedException {
         say("starting a Kafka broker …");
-        return new BrokerProcess(Files.createDirectory(directory), "");
+        return new KafkaBrokerProcess(Files.createDirectory(directory), "");
     }
 
-    private int run(Path directory, @Nullable BrokerProcess broker, StopSignal signal)
+    private int run(Path directory, @Nullable KafkaBrokerProcess broker, StopSignalInterrupter signal)
             throws CommandException, ConfigException, InterruptedException, IOException {
         List<String> settings = new ArrayList<>(List.of("processing.wal.segment_bytes=32MiB"));
         Optional<DemoLake> tables =

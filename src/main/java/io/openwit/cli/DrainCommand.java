@@ -1,15 +1,15 @@
 package io.openwit.cli;
 
-import io.openwit.admin.api.ArchiveSizes;
+import io.openwit.admin.api.ArchiveSizePage;
 import io.openwit.admin.api.ClusterPage;
 import io.openwit.admin.api.ClusterPage.Members;
 import io.openwit.admin.console.flow.ClusterFlowPage;
-import io.openwit.admin.console.flow.FlowView;
+import io.openwit.admin.console.flow.FlowPageResponse;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.client.ProgressPolling;
+import io.openwit.cli.client.NodeProgressPoller;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import java.time.Duration;
@@ -32,9 +32,9 @@ import picocli.CommandLine.Parameters;
             "The archive and the dead letters stay on the node's volume.",
             "Leave an ingest node running for 5 minutes, so that clients' retries of its rows are recognised."
         })
-class DrainCommand extends AdminCommand {
+class DrainCommand extends AdminClientCommand {
     /// Looks may fail, because the node that is asked may be restarted meanwhile.
-    private static final ProgressPolling POLLING = new ProgressPolling(Duration.ofMillis(500), 60);
+    private static final NodeProgressPoller POLLING = new NodeProgressPoller(Duration.ofMillis(500), 60);
 
     /// Looks between two lines about the progress.
     private static final int LOOKS_PER_LINE = 20;
@@ -107,7 +107,8 @@ class DrainCommand extends AdminCommand {
             throws InterruptedException {
         try {
             Stream<Long> lags = isAsked
-                    ? admin.get("/api/flow", FlowView.class).followers().stream().map(FlowView.FollowerStage::lagRows)
+                    ? admin.get("/api/flow", FlowPageResponse.class).followers().stream()
+                            .map(FlowPageResponse.FollowerStage::lagRows)
                     : admin.get("/api/flow/nodes", ClusterFlowPage.Nodes.class).nodes().stream()
                             .filter(of -> name.equals(of.node()))
                             .flatMap(of -> of.followers().stream())
@@ -124,8 +125,8 @@ class DrainCommand extends AdminCommand {
             return "Its dead letters stay on the node, and deleting its volume deletes them.";
         }
         try {
-            ArchiveSizes.Size archive =
-                    admin.get(ClusterCommand.PATH + "/archive?node=" + member.node(), ArchiveSizes.Size.class);
+            ArchiveSizePage.Size archive =
+                    admin.get(ClusterCommand.PATH + "/archive?node=" + member.node(), ArchiveSizePage.Size.class);
             return archiveAdvice("days: " + archive.days() + ", bytes: " + archive.bytes(), archive.inBucket())
                     + gapAdvice(archive.outputsWithGaps());
         } catch (CommandException e) {

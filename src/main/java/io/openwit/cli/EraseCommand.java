@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
             "A node that has the order finishes it by itself, also after a crash.",
             "Exits with 0 only if all nodes have finished."
         })
-final class EraseCommand extends AdminCommand {
+final class EraseCommand extends AdminClientCommand {
     private static final long LOOK_MILLIS = 100;
     private static final long RENEW_MILLIS = 1_000;
 
@@ -65,7 +65,7 @@ final class EraseCommand extends AdminCommand {
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
         TenantId tenant = tenant();
-        try (ErasureScope scope = new ErasureScope(tenant, this::connect)) {
+        try (ErasureNodeCoverage scope = new ErasureNodeCoverage(tenant, this::connect)) {
             scope.find(admin, furtherUrls, without);
             if (isLooking) {
                 scope.look();
@@ -86,7 +86,7 @@ final class EraseCommand extends AdminCommand {
         }
     }
 
-    private void showPlan(ErasureScope scope) {
+    private void showPlan(ErasureNodeCoverage scope) {
         say("Tenant " + name + " has:");
         boolean isKnown = false;
         for (NodeErasureProgress node : scope.nodes()) {
@@ -124,7 +124,7 @@ final class EraseCommand extends AdminCommand {
     /// With several nodes, all ingest nodes pause the tenant until each storage has deleted its files. Otherwise a
     /// storage would get later rows first and reject the order, or a former owner would take later rows for duplicates
     /// of erased ones.
-    private void erase(ErasureScope scope) throws InterruptedException {
+    private void erase(ErasureNodeCoverage scope) throws InterruptedException {
         List<NodeErasureProgress> held = new ArrayList<>();
         long began;
         try (ExecutorService holders = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -147,7 +147,8 @@ final class EraseCommand extends AdminCommand {
     }
 
     /// @param onHeld takes each node that has begun a pause for the other nodes
-    private static void order(ErasureScope scope, Consumer<NodeErasureProgress> onHeld) throws InterruptedException {
+    private static void order(ErasureNodeCoverage scope, Consumer<NodeErasureProgress> onHeld)
+            throws InterruptedException {
         List<NodeErasureProgress> nodes = scope.nodes();
         List<NodeErasureProgress> ingestNodes = nodes.stream().filter(node -> node.has(ErasurePlace.WAL)).toList();
         String id = UUID.randomUUID().toString();
@@ -181,7 +182,7 @@ final class EraseCommand extends AdminCommand {
         }
     }
 
-    private static void await(ErasureScope scope, long endNanos, Predicate<NodeErasureProgress> isDone)
+    private static void await(ErasureNodeCoverage scope, long endNanos, Predicate<NodeErasureProgress> isDone)
             throws InterruptedException {
         while (!scope.nodes().stream().allMatch(isDone) && System.nanoTime() - endNanos < 0) {
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
@@ -193,7 +194,7 @@ final class EraseCommand extends AdminCommand {
         }
     }
 
-    private int report(ErasureScope scope) throws CommandException {
+    private int report(ErasureNodeCoverage scope) throws CommandException {
         List<NodeErasureProgress> nodes = scope.nodes();
         nodes.forEach(node -> node.report().forEach(line -> say(node.name() + ": " + line)));
         scope.missing().forEach((other, why) -> say(other + ": NOT ERASED: " + why));

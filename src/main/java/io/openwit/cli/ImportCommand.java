@@ -1,6 +1,6 @@
 package io.openwit.cli;
 
-import io.openwit.base.disk.BlockInputStream;
+import io.openwit.base.disk.BulkReadInputStream;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
@@ -8,11 +8,11 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
-import io.openwit.cli.client.CommandHttpSender;
 import io.openwit.cli.client.OtlpClientSender;
+import io.openwit.cli.client.OtlpHttpClientSender;
 import io.openwit.cli.client.SendTarget;
 import io.openwit.cli.client.TokenOptions;
-import io.openwit.cli.files.FileImport;
+import io.openwit.cli.files.ImportFileReader;
 import io.openwit.cli.files.ImportInput;
 import io.openwit.cli.files.ImportUploader;
 import io.openwit.cli.terminal.ProgressBar;
@@ -86,12 +86,12 @@ final class ImportCommand extends Subcommand {
 
     @Override
     public Integer call() throws CommandException, IOException {
-        FileImport.Options options = new FileImport.Options(
+        ImportFileReader.Options options = new ImportFileReader.Options(
                 checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel)),
                 Optional.ofNullable(service), zone(), isRaw);
         Optional<TenantId> owner = checked(() -> Optional.ofNullable(tenant).map(TenantId::new));
         List<ImportInput> inputs = inputs();
-        try (OtlpClientSender sender = new CommandHttpSender(target(), clocks, Thread::startVirtualThread);
+        try (OtlpClientSender sender = new OtlpHttpClientSender(target(), clocks, Thread::startVirtualThread);
                 ProgressBar bar = openBar("importing", ProgressBar.Unit.BYTES)) {
             bar.expect(() -> inputs.stream().mapToLong(ImportInput::bytes).sum());
             ImportUploader upload = new ImportUploader(sender, url, owner, clocks, this::warn);
@@ -147,12 +147,12 @@ final class ImportCommand extends Subcommand {
     }
 
     /// @return whether the file was read to its end
-    private boolean send(ImportInput input, FileImport.Options options, ImportUploader upload, ProgressBar bar)
+    private boolean send(ImportInput input, ImportFileReader.Options options, ImportUploader upload, ProgressBar bar)
             throws CommandException {
         upload.begin(input.label());
         String itsName = Optional.ofNullable(name).or(input::name).orElse("");
         try (InputStream in = input.open()) {
-            FileImport.run(counting(in, bar), itsName, input.written(), options, upload);
+            ImportFileReader.run(counting(in, bar), itsName, input.written(), options, upload);
             return true;
         } catch (IOException e) {
             tell("openwit: " + input.label() + ": " + FailureText.of(e));
@@ -161,7 +161,7 @@ final class ImportCommand extends Subcommand {
     }
 
     private static InputStream counting(InputStream in, ProgressBar bar) {
-        return new BlockInputStream() {
+        return new BulkReadInputStream() {
             @Override
             public int read(byte[] out, int offset, int count) throws IOException {
                 int read = in.read(out, offset, count);

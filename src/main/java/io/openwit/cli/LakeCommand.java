@@ -5,7 +5,7 @@ import io.openwit.admin.api.LakeRepairPage;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.client.ProgressPolling;
+import io.openwit.cli.client.NodeProgressPoller;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import java.time.Duration;
@@ -29,10 +29,10 @@ final class LakeCommand extends CommandGroup {
                 "The node goes on if this command is interrupted. After a restart of the node, run the command again.",
                 "No row is stored twice, however often it runs. Exit code 1 if a file is damaged or stays behind."
             })
-    static final class Import extends AdminCommand {
+    static final class Import extends AdminClientCommand {
 
         private static final String PATH = "/api/lake/import";
-        private static final ProgressPolling POLLING = new ProgressPolling(Duration.ofMillis(250), 0);
+        private static final NodeProgressPoller POLLING = new NodeProgressPoller(Duration.ofMillis(250), 0);
         /// Looks between two lines about the progress.
         private static final int LOOKS_PER_LINE = 40;
 
@@ -98,7 +98,7 @@ final class LakeCommand extends CommandGroup {
                 "Names the time from which to restore the archives. If neither is older than the lake, it changes nothing.",
                 "The node goes on if this command is interrupted. After a restart of the node, run the command again."
             })
-    static final class Repair extends AdminCommand {
+    static final class Repair extends AdminClientCommand {
 
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {

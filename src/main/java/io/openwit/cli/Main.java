@@ -2,13 +2,13 @@ package io.openwit.cli;
 
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.natives.NativeLoadFailure;
+import io.openwit.base.natives.NativeLoadFailureExplainer;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DnsCacheSettings;
 import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.JvmTempDirectoryChooser;
 import io.openwit.base.process.ProcessLog;
 import io.openwit.base.process.Release;
-import io.openwit.base.process.TemporaryDirectory;
 import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.terminal.ArgumentEncodingCheck;
 import java.util.Arrays;
@@ -144,7 +144,7 @@ public final class Main implements Runnable {
         try {
             // A node knows its data directory. Another command may need no native library, so it goes on in any case.
             if (!(line.getCommand() instanceof RunCommand)) {
-                TemporaryDirectory.settle(() -> TemporaryDirectory.near(parsed.originalArgs()))
+                JvmTempDirectoryChooser.settle(() -> JvmTempDirectoryChooser.near(parsed.originalArgs()))
                         .ifPresent(problems -> Logger.getLogger(Main.class.getName())
                                 .fine("native libraries cannot be unpacked: " + problems));
             }
@@ -152,7 +152,7 @@ public final class Main implements Runnable {
         } catch (CommandException | InterruptedException e) {
             throw new ExecutionException(line, "the temporary directory cannot be changed", e);
         } catch (LinkageError e) {
-            String words = NativeLoadFailure.explain(e).orElseThrow(() -> e);
+            String words = NativeLoadFailureExplainer.explain(e).orElseThrow(() -> e);
             throw new ExecutionException(line, words, CommandException.failed(words, e));
         }
     }
@@ -178,7 +178,7 @@ public final class Main implements Runnable {
                     oneLine(CommandErrorText.of(known, line.getCommandSpec().qualifiedName())));
             case ConfigException known -> say(line, ExitCode.USAGE, oneLine(CommandErrorText.of(known)));
             case InterruptedException _ -> say(line, ExitCode.FAILED, "interrupted");
-            default -> say(line, ExitCode.FAILED, NativeLoadFailure.explain(e)
+            default -> say(line, ExitCode.FAILED, NativeLoadFailureExplainer.explain(e)
                     .orElseGet(() -> oneLine(FailureText.of(e)) + (verbose ? "" : " (--verbose shows where)")));
         };
     }

@@ -14,15 +14,15 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.rules.CrossKeyChecks;
-import io.openwit.config.rules.GatewayLimits;
+import io.openwit.config.rules.GatewayConfigFactory;
 import io.openwit.config.rules.RowRulesReader;
 import io.openwit.follower.output.OutputSettings;
 import io.openwit.gateway.DryRun;
 import io.openwit.gateway.DryRunJson;
-import io.openwit.gateway.Encoding;
-import io.openwit.gateway.TooLargeToShowException;
+import io.openwit.gateway.DryRunTooLargeException;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.rules.SeenSchemas;
+import io.openwit.gateway.rules.SeenAttributeTypes;
 import io.openwit.source.Compression;
 import io.openwit.source.CorruptBodyException;
 import io.openwit.wire.otlp.json.TextFormatDetector;
@@ -75,15 +75,16 @@ final class NormalizeCommand extends Subcommand {
         Config config = CrossKeyChecks.read(Optional.ofNullable(file), ConfigOverrides.ofProcess(sets), System::getenv);
         TenantId owner = checked(() -> new TenantId(tenant));
         Optional<Signal> asked = checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel));
-        int maxBytes = Math.toIntExact(GatewayLimits.largestRequest(config));
+        int maxBytes = Math.toIntExact(GatewayConfigFactory.largestRequest(config));
         byte[] request = read(System.in, maxBytes, 0);
         Optional<Signal> found = signalOf(request);
         Signal kind = asked.or(() -> found).orElse(Signal.LOGS);
-        Encoding encoding = kind == Signal.LOGS && found.isEmpty() ? Encoding.NDJSON : Encoding.JSON;
-        DryRunOutputs reached = new DryRunOutputs(config.get(OutputSettings.OUTPUTS), owner);
+        RequestEncoding encoding =
+                kind == Signal.LOGS && found.isEmpty() ? RequestEncoding.NDJSON : RequestEncoding.JSON;
+        DryRunOutputReport reached = new DryRunOutputReport(config.get(OutputSettings.OUTPUTS), owner);
         DryRun dryRun = new DryRun(
-                GatewayLimits.of(config), new SystemClocks(), () -> false, RowRulesReader.book(config),
-                new SeenSchemas());
+                GatewayConfigFactory.of(config), new SystemClocks(), () -> false, RowRulesReader.book(config),
+                new SeenAttributeTypes());
         Caller caller = new Caller(owner, "normalize", Set.of(kind));
         DryRun.Result result = dryRun.run(caller, kind, encoding, request, request.length, reached::add, all -> all);
         return switch (result.outcome()) {
@@ -121,7 +122,7 @@ final class NormalizeCommand extends Subcommand {
     private static String shown(Signal signal, DryRun.Result result) throws CommandException {
         try {
             return DryRunJson.stored(signal, result);
-        } catch (TooLargeToShowException e) {
+        } catch (DryRunTooLargeException e) {
             throw CommandException.failed(String.valueOf(e.getMessage()));
         }
     }
@@ -142,7 +143,7 @@ final class NormalizeCommand extends Subcommand {
                 });
     }
 
-    private static void explain(DryRun.Result result, Accepted accepted, DryRunOutputs reached, PrintWriter err) {
+    private static void explain(DryRun.Result result, Accepted accepted, DryRunOutputReport reached, PrintWriter err) {
         err.println("stored: " + rows(accepted.rows()));
         if (accepted.rejected() > 0) {
             err.println("rejected: " + rows(accepted.rejected()) + ": " + String.join("; ", result.reasons()));

@@ -3,7 +3,7 @@ package io.openwit.cli;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.JvmFlags;
+import io.openwit.base.process.JvmFlagChecker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,8 +39,8 @@ final class PrepareCommand extends Subcommand {
         if (place == null) {
             throw CommandException.usage("only the script makes the cache: call `./openwit prepare` without options");
         }
-        JvmFlags.check();
-        try (StopSignal _ = StopSignal.listen(STOP_LIMIT)) {
+        JvmFlagChecker.check();
+        try (StopSignalInterrupter _ = StopSignalInterrupter.listen(STOP_LIMIT)) {
             owners.forEach(PrepareCommand::stopAfter);
             Path file = Files.writeString(place.resolve("openwit.yaml"), "memory:\n  max_memory_gb: 4\n");
             command("run", "--print-heap", "--ignore-environment", "--config", file.toString());
@@ -54,7 +54,7 @@ final class PrepareCommand extends Subcommand {
         CompletableFuture<?> ended = ProcessHandle.of(owner)
                 .<CompletableFuture<?>>map(ProcessHandle::onExit)
                 .orElseGet(() -> CompletableFuture.completedFuture(owner));
-        // The shutdown hook of StopSignal lets the nodes stop in order.
+        // The shutdown hook of StopSignalInterrupter lets the nodes stop in order.
         var _ = ended.thenRunAsync(() -> System.exit(ExitCode.FAILED));
     }
 

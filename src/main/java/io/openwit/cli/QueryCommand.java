@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "query",
         description = "Runs read-only SQL on a node with storage. Its views are logs, traces and metrics.")
-final class QueryCommand extends AdminCommand {
+final class QueryCommand extends AdminClientCommand {
     /// How the rows are printed.
     enum Format {
         TABLE,

@@ -4,23 +4,23 @@ import io.openwit.admin.backup.BackupRefusedException;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.natives.NativeLibraryDirectory;
-import io.openwit.base.natives.NativeLoadFailure;
+import io.openwit.base.natives.NativeLoadFailureExplainer;
 import io.openwit.base.natives.Platform;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.HangUpSignal;
 import io.openwit.base.process.HeapSizeRestart;
-import io.openwit.base.process.JvmFlags;
+import io.openwit.base.process.JvmFlagChecker;
+import io.openwit.base.process.JvmTempDirectoryChooser;
 import io.openwit.base.process.ProcessSettings;
-import io.openwit.base.process.TemporaryDirectory;
+import io.openwit.base.process.SighupHandler;
 import io.openwit.base.reload.ReloadRequests;
 import io.openwit.config.ConfigOverrides;
-import io.openwit.config.IsolatedRunKeys;
-import io.openwit.config.rules.ContainerMemory;
+import io.openwit.config.IsolatedRunIgnoredKeys;
+import io.openwit.config.rules.ContainerMemoryLimit;
 import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.node.NodeRuntime;
@@ -93,7 +93,7 @@ public final class RunCommand extends Subcommand {
 
     @Override
     public Integer call() throws CommandException, ConfigException, InterruptedException {
-        JvmFlags.check();
+        JvmFlagChecker.check();
         if (printHeap) {
             MemoryPlan plan = plan();
             say(plan.heapFlag() + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
@@ -103,16 +103,16 @@ public final class RunCommand extends Subcommand {
             restartIfThePlanNeedsAnotherHeap();
         }
         prepareNativeCode();
-        HangUpSignal.listen(ReloadRequests::add);
+        SighupHandler.listen(ReloadRequests::add);
         Config config = read(Optional.ofNullable(file));
-        TemporaryDirectory.logMove();
+        JvmTempDirectoryChooser.logMove();
         CrossKeyChecks.warnings(config, Instant.now()).forEach(LOG::warning);
         if (forward != null && !config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest()) {
             LOG.warning("--forward has no effect, because only the roles standalone and ingest have outputs");
         }
         if (isIsolated) {
-            Role own = config.get(NodeSettings.DEPLOYMENT_ROLE);
-            if (own == Role.GATEWAY || own == Role.CONTROL) {
+            ProcessRole own = config.get(NodeSettings.DEPLOYMENT_ROLE);
+            if (own == ProcessRole.GATEWAY || own == ProcessRole.CONTROL) {
                 throw CommandException.usage("--isolated: role " + own.label() + " cannot run without other nodes");
             }
             LOG.warning("the node is isolated, and ignores these keys: "
@@ -121,7 +121,7 @@ public final class RunCommand extends Subcommand {
         Duration stopLimit = STOP_MARGIN
                 .plusMillis(config.get(ProcessSettings.SHUTDOWN_DELAY_MS))
                 .plusMillis(config.get(ProcessSettings.SHUTDOWN_MS));
-        try (StopSignal signal = StopSignal.listen(stopLimit)) {
+        try (StopSignalInterrupter signal = StopSignalInterrupter.listen(stopLimit)) {
             NodeRuntime node = new NodeRuntime(config, ExitCode::poisoned);
             try {
                 node.start();
@@ -153,7 +153,7 @@ public final class RunCommand extends Subcommand {
     private static void mentionMissingCache(Config config) {
         // The script `openwit` sets this property to its own path if it has no cache and can make one.
         String script = System.getProperty("openwit.prepare");
-        if (script != null && MemoryPlan.of(config, ContainerMemory.limitBytes()).hasRoomForAotCache()) {
+        if (script != null && MemoryPlan.of(config, ContainerMemoryLimit.limitBytes()).hasRoomForAotCache()) {
             LOG.info("there is no AOT cache, so the node takes longer to reach its speed: `" + script
                     + " prepare` makes it");
         }
@@ -163,7 +163,7 @@ public final class RunCommand extends Subcommand {
     private MemoryPlan plan() throws ConfigException {
         // A pipe can be read only once, and the node has to read it.
         return MemoryPlan.of(
-                read(Optional.ofNullable(file).filter(Files::isRegularFile)), ContainerMemory.limitBytes());
+                read(Optional.ofNullable(file).filter(Files::isRegularFile)), ContainerMemoryLimit.limitBytes());
     }
 
     private void restartIfThePlanNeedsAnotherHeap() throws CommandException, InterruptedException {
@@ -181,9 +181,9 @@ public final class RunCommand extends Subcommand {
     private void prepareNativeCode() throws CommandException, ConfigException, InterruptedException {
         Optional<String> obstacle = Platform.current().mismatch();
         if (obstacle.isEmpty()) {
-            obstacle = TemporaryDirectory.settle(this::temporaryInData)
+            obstacle = JvmTempDirectoryChooser.settle(this::temporaryInData)
                     .map(problems -> "native libraries cannot be unpacked (" + problems + "): "
-                            + NativeLoadFailure.NEEDS_DIRECTORY);
+                            + NativeLoadFailureExplainer.NEEDS_DIRECTORY);
         }
         if (obstacle.isPresent()) {
             // This gives the failure the configured format of the log.
@@ -210,7 +210,7 @@ public final class RunCommand extends Subcommand {
         try {
             Config config = CrossKeyChecks.read(source, overrides, System::getenv);
             NodeLogSetup.configure(config, isVerbose);
-            return isIsolated ? IsolatedRunKeys.of(config) : config;
+            return isIsolated ? IsolatedRunIgnoredKeys.of(config) : config;
         } catch (ConfigException e) {
             NodeLogSetup.configure(e.readable(), isVerbose);
             throw e;

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
             "The node never waits for this command. If rows come faster than it may show them, the command skips"
                     + " some and says so on standard error. It waits for a node that restarts."
         })
-final class TailCommand extends AdminCommand {
+final class TailCommand extends AdminClientCommand {
     private static final long PAUSE_MILLIS = 200;
     private static final long RETRY_MILLIS = 500;
     private static final int ROWS_PER_CALL = 1000;

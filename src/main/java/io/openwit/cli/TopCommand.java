@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
             "Refreshes in place each second until Ctrl-C, also across a restart of the node. Rates are averages over"
                     + " 5 seconds. A tenant's token shows only its own rows."
         })
-final class TopCommand extends AdminCommand {
+final class TopCommand extends AdminClientCommand {
     private static final Duration REFRESH = Duration.ofSeconds(1);
     private static final Duration STOP_LIMIT = Duration.ofSeconds(5);
 
@@ -41,7 +41,7 @@ final class TopCommand extends AdminCommand {
             out().flush();
             return ExitCode.DONE;
         }
-        try (StopSignal signal = StopSignal.listen(STOP_LIMIT)) {
+        try (StopSignalInterrupter signal = StopSignalInterrupter.listen(STOP_LIMIT)) {
             try {
                 write(ENTER);
                 follow(admin, first);

@@ -1,6 +1,6 @@
 package io.openwit.cli;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.FailureText;
@@ -68,7 +68,7 @@ final class WalCommand extends CommandGroup {
                         directory + " is not a directory: give a node's data directory, or its subdirectory wal");
             }
             try {
-                return read(new WalVerifier(new FileDisk(), directory));
+                return read(new WalVerifier(new FileSystemDisk(), directory));
             } catch (IOException e) {
                 throw CommandException.failed("the WAL in " + directory + " cannot be read: " + FailureText.of(e), e);
             }
@@ -119,7 +119,7 @@ final class WalCommand extends CommandGroup {
             Report report;
             try (ProgressBar bar = openBar("verifying", Unit.BYTES)) {
                 bar.expect(wal::fileBytes);
-                report = new WalVerifier(bar.countingReads(new FileDisk()), directory()).verify();
+                report = new WalVerifier(bar.countingReads(new FileSystemDisk()), directory()).verify();
             }
             int exitCode = print(report);
             if (exitCode == ExitCode.DONE) {

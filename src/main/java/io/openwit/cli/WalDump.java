@@ -11,7 +11,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.wal.WalVerifier.BatchReader;
 import io.openwit.wal.WalVerifier.Damage;
 import io.openwit.wal.WalVerifier.StoredBatch;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.write.OtlpWriter;
 import io.openwit.wire.otlp.write.RowJsonWriter;
@@ -99,7 +99,7 @@ public final class WalDump implements BatchReader {
             return;
         }
         try {
-            SealedRows opened = SealedRows.open(new Batch(batch.header(), rows), MAX_OPENED_BYTES);
+            DecodedBatchRows opened = DecodedBatchRows.open(new Batch(batch.header(), rows), MAX_OPENED_BYTES);
             OtlpWriter writer = new OtlpWriter(opened);
             for (int row = 0; row < opened.rows() && !enough(); row++) {
                 if (selection.duplicates() || !batch.duplicate(row)) {

@@ -1,7 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
@@ -13,11 +13,11 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.follower.copy.LostNodeWalCopy;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.otlp.OutputProgressFile;
-import io.openwit.follower.output.OfflineRecipients;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputDirectory;
+import io.openwit.follower.output.StoppedNodeBacklogs;
 import io.openwit.follower.output.WalReplay;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.ResendCheckpoint;
@@ -72,7 +72,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     private FlightOptions flight = new FlightOptions();
 
     @Mixin
-    private OutputOptions outputOptions = new OutputOptions();
+    private OutputResendOptions outputOptions = new OutputResendOptions();
 
     @Option(names = "--state", paramLabel = "FILE",
             description = "A file that keeps the answers until everything was sent, so that an interrupted replay"
@@ -80,7 +80,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     private @Nullable Path state;
 
     private final SystemClocks clocks = new SystemClocks();
-    private final Disk disk = new FileDisk();
+    private final Disk disk = new FileSystemDisk();
 
     @Override
     public Integer call() throws CommandException, ConfigException, InterruptedException {
@@ -88,7 +88,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             return super.call();
         }
         Optional<OutputConfig> output = outputOptions.read(spec, true);
-        Map<Destination, ResendTarget> storage = storage();
+        Map<NamedStorageEndpoint, ResendTarget> storage = storage();
         try (ObjectStore store = outputOptions.configuration.objects()) {
             LostNodeWalCopy copy = openCopy(store);
             try (ResendCheckpoint before = answeredBefore(output, storage)) {
@@ -122,7 +122,7 @@ final class WalReplayCommand extends WalCommand.Reading {
 
     /// @return whether the recipient has everything
     private boolean fromCopy(
-            LostNodeWalCopy copy, Optional<OutputConfig> output, Map<Destination, ResendTarget> storage,
+            LostNodeWalCopy copy, Optional<OutputConfig> output, Map<NamedStorageEndpoint, ResendTarget> storage,
             @Nullable ResendCheckpoint before)
             throws CommandException, IOException, InterruptedException {
         Map<String, Boolean> known = copy.outputs();
@@ -135,7 +135,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             if (copy.hasEndpoints() || !known.isEmpty()) {
                 requireAmong(known.keySet(), output.get());
             }
-            ResendTarget to = OutputOptions.target(output.get(), output.get().selection());
+            ResendTarget to = OutputResendOptions.target(output.get(), output.get().selection());
             warnOfRepeats(output.get());
             isComplete = send(copy.toOutput(output.get().name(), to), output, before, report).complete();
         } else if (!copy.hasEndpoints() && !known.isEmpty()) {
@@ -153,14 +153,14 @@ final class WalReplayCommand extends WalCommand.Reading {
     @Override
     int read(WalVerifier wal) throws CommandException, ConfigException, IOException, InterruptedException {
         Optional<OutputConfig> output = outputOptions.read(spec, false);
-        Map<Destination, ResendTarget> storage = storage();
+        Map<NamedStorageEndpoint, ResendTarget> storage = storage();
         if (wal.isOpen()) {
             throw CommandException.usage("the node of " + directory() + " is running, and sends its batches itself");
         }
         if (!Wal.isIn(disk, wal.directory()) && wal.followers().isEmpty()) {
             throw noWal();
         }
-        OfflineRecipients recipients = new OfflineRecipients(disk, wal);
+        StoppedNodeBacklogs recipients = new StoppedNodeBacklogs(disk, wal);
         List<String> undelivered = recipients.undeliveredOutputs();
         Set<String> withDeadLetters = nameDeadLetters(wal, recipients);
         boolean isComplete;
@@ -184,7 +184,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         return isComplete ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    private boolean toOutput(WalVerifier wal, OfflineRecipients recipients, OutputConfig output)
+    private boolean toOutput(WalVerifier wal, StoppedNodeBacklogs recipients, OutputConfig output)
             throws CommandException, IOException, InterruptedException {
         String name = output.name();
         requireAmong(recipients.outputs(), output);
@@ -199,7 +199,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         WalReplay replay = WalReplay.toOutput(
                 wal, recipients.position(name),
                 output.isOtlp() ? Optional.of(new OutputProgressFile(disk, files.progress())) : Optional.empty(),
-                OutputOptions.target(output, output.selection()));
+                OutputResendOptions.target(output, output.selection()));
         boolean isComplete = fromDirectory(replay, Optional.of(output), Map.of());
         long gaps = recipients.gapsOf(name);
         if (gaps > 0) {
@@ -210,7 +210,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     }
 
     private boolean fromDirectory(WalReplay replay, Optional<OutputConfig> output,
-            Map<Destination, ResendTarget> storage)
+            Map<NamedStorageEndpoint, ResendTarget> storage)
             throws CommandException, IOException, InterruptedException {
         try (ResendCheckpoint before = answeredBefore(output, storage);
                 ProgressBar bar = openBar("replaying", Unit.BYTES)) {
@@ -228,7 +228,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     /// Reports the batches that any recipient rejected before the node was lost. They are no longer in the WAL.
     ///
     /// @return the names of the outputs that have some, and [#STORAGE]
-    private Set<String> nameDeadLetters(WalVerifier wal, OfflineRecipients recipients) throws IOException {
+    private Set<String> nameDeadLetters(WalVerifier wal, StoppedNodeBacklogs recipients) throws IOException {
         Set<String> names = new HashSet<>();
         if (hasRefusedBatches(wal.directory().resolveSibling("deadletter"), "storage", "the deadletter directory")) {
             names.add(STORAGE);
@@ -297,11 +297,11 @@ final class WalReplayCommand extends WalCommand.Reading {
                         + " output " + name + remedy + " --output " + name + " --config FILE`"));
     }
 
-    private Map<Destination, ResendTarget> storage() throws CommandException {
-        Map<Destination, ResendTarget> targets = new LinkedHashMap<>();
+    private Map<NamedStorageEndpoint, ResendTarget> storage() throws CommandException {
+        Map<NamedStorageEndpoint, ResendTarget> targets = new LinkedHashMap<>();
         Set<String> names = new HashSet<>();
         for (String text : endpoints) {
-            Destination to = checked("--endpoint: ", () -> Destination.parse(text));
+            NamedStorageEndpoint to = checked("--endpoint: ", () -> NamedStorageEndpoint.parse(text));
             if (!names.add(to.name())) {
                 throw CommandException.usage("--endpoint: two servers have the name " + to.name());
             }
@@ -312,13 +312,14 @@ final class WalReplayCommand extends WalCommand.Reading {
 
     /// @return null without `--state`
     private @Nullable ResendCheckpoint answeredBefore(Optional<OutputConfig> output,
-            Map<Destination, ResendTarget> storage)
+            Map<NamedStorageEndpoint, ResendTarget> storage)
             throws CommandException {
         if (state == null) {
             return null;
         }
         String to = output.map(its -> "output " + its.keyOf(its.selection(), "replay"))
-                .orElseGet(() -> storage.keySet().stream().map(Destination::toString).collect(Collectors.joining(" ")));
+                .orElseGet(() -> storage.keySet().stream().map(NamedStorageEndpoint::toString)
+                        .collect(Collectors.joining(" ")));
         try {
             ResendCheckpoint before = ResendCheckpoint.open(disk, state, to);
             ResendReport.printResumed(before, out());

@@ -20,8 +20,8 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.control.RoutingPlanner;
 import io.openwit.cluster.control.RoutingPlanner.Fitness;
-import io.openwit.gateway.Route;
-import io.openwit.gateway.Routes;
+import io.openwit.gateway.IngestNodeRoute;
+import io.openwit.gateway.IngestNodeRoutes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -50,9 +50,9 @@ public final class ClusterRoutes implements Stepper {
     private final Connector connector;
     private final Supplier<ClusterView> cluster;
     private final Telemetry telemetry;
-    private final FormerOwnerLookup formerOwners;
+    private final ReroutedDuplicateLookup formerOwners;
     private final Map<NodeId, Link> links = new TreeMap<>();
-    private volatile @Nullable Routes routes;
+    private volatile @Nullable IngestNodeRoutes routes;
     private volatile @Nullable FingerprintKey key;
 
     /// Connects to an ingest node, without waiting for it.
@@ -87,17 +87,17 @@ public final class ClusterRoutes implements Stepper {
     /// One ingest node as this gateway knows it.
     ///
     /// @param alive whether gossip heard the node when it was looked at last
-    private record Link(HostPort address, Connection connection, Route route, boolean alive) {}
+    private record Link(HostPort address, Connection connection, IngestNodeRoute route, boolean alive) {}
 
     public ClusterRoutes(Connector connector, Supplier<ClusterView> cluster, Clocks clocks, Telemetry telemetry) {
         this.connector = connector;
         this.cluster = cluster;
         this.telemetry = telemetry;
-        formerOwners = new FormerOwnerLookup(clocks, telemetry.metrics());
+        formerOwners = new ReroutedDuplicateLookup(clocks, telemetry.metrics());
     }
 
     /// The present routes; null until an ingest node takes rows.
-    public @Nullable Routes current() {
+    public @Nullable IngestNodeRoutes current() {
         return routes;
     }
 
@@ -158,7 +158,8 @@ public final class ClusterRoutes implements Stepper {
                 known.connection().close();
             }
             Connection connection = connector.open(address.get(), member.node());
-            Route route = new Route(member.node().value(), formerOwners.around(connection), connection::isFailing);
+            IngestNodeRoute route =
+                    new IngestNodeRoute(member.node().value(), formerOwners.around(connection), connection::isFailing);
             links.put(member.node(), new Link(address.get(), connection, route, seen.alive()));
         }
         return lost;
@@ -192,8 +193,8 @@ public final class ClusterRoutes implements Stepper {
         view.members().stream()
                 .filter(seen -> !hasLeft(seen))
                 .forEach(seen -> kept.add(seen.member().node()));
-        Routes present = routes;
-        List<Route> used = present == null ? List.of() : present.nodes();
+        IngestNodeRoutes present = routes;
+        List<IngestNodeRoute> used = present == null ? List.of() : present.nodes();
         links.values().removeIf(link -> {
             boolean isForgotten = !kept.contains(new NodeId(link.route().name())) && !used.contains(link.route());
             if (isForgotten) {
@@ -204,7 +205,7 @@ public final class ClusterRoutes implements Stepper {
     }
 
     private void publish(RoutingTable table, Map<NodeId, Fitness> nodes) {
-        Routes fresh = new Routes(
+        IngestNodeRoutes fresh = new IngestNodeRoutes(
                 table,
                 table.nodes().stream().map(name -> route(new NodeId(name))).toList(),
                 true,
@@ -212,7 +213,7 @@ public final class ClusterRoutes implements Stepper {
                 table.nodes().stream()
                         .filter(name -> nodes.get(new NodeId(name)) == Fitness.FULL)
                         .collect(Collectors.toSet()));
-        Routes before = routes;
+        IngestNodeRoutes before = routes;
         if (fresh.equals(before)) {
             return;
         }
@@ -229,7 +230,7 @@ public final class ClusterRoutes implements Stepper {
         LOG.log(Level.INFO, "routing changed: nodes={0} left_out={1}", new Object[] {table.nodes(), out});
     }
 
-    private Route route(NodeId node) {
+    private IngestNodeRoute route(NodeId node) {
         return Objects.requireNonNull(links.get(node), () -> "no connection to " + node).route();
     }
 

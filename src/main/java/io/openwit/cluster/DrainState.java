@@ -2,14 +2,14 @@ package io.openwit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.DrainCommandRecord;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
-import io.openwit.cluster.control.ControlStore;
+import io.openwit.cluster.control.ControlPlaneStore;
 import io.openwit.cluster.control.RoutingPlanner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -75,7 +75,7 @@ public final class DrainState {
     private final List<Supplier<List<String>>> laggards = new CopyOnWriteArrayList<>();
     private final CountDownLatch stepped = new CountDownLatch(1);
     private volatile DesiredState desired;
-    private volatile Optional<ControlStore> store = Optional.empty();
+    private volatile Optional<ControlPlaneStore> store = Optional.empty();
     private volatile Supplier<ClusterView> view = () -> new ClusterView(List.of());
 
     /// Since when the node has had nothing left. Written by the loop; -1 while it has something left.
@@ -120,7 +120,7 @@ public final class DrainState {
     /// Lets [#step] follow the commands that other nodes get. Tells the listeners if the node drained at its last stop.
     ///
     /// @param shared of the nodes that share a Postgres; empty if this node does not
-    public void follow(Optional<ControlStore> shared, Supplier<ClusterView> seen) {
+    public void follow(Optional<ControlPlaneStore> shared, Supplier<ClusterView> seen) {
         store = shared;
         view = seen;
         if (drains()) {
@@ -195,7 +195,7 @@ public final class DrainState {
         stepped.countDown();
     }
 
-    private DesiredState shared(DesiredState before, ControlStore shared) {
+    private DesiredState shared(DesiredState before, ControlPlaneStore shared) {
         try {
             if (before.own()) {
                 return new DesiredState(shared.drain(node, before.drains(), before.order()), false);
@@ -208,8 +208,8 @@ public final class DrainState {
     }
 
     private DesiredState planned(DesiredState before) {
-        RoutingPlan plan = RoutingPlanner.plan(view.get());
-        if (plan.equals(RoutingPlan.NONE) || (before.own() && !plan.draining().contains(node))) {
+        IngestRoutingExclusions plan = RoutingPlanner.plan(view.get());
+        if (plan.equals(IngestRoutingExclusions.NONE) || (before.own() && !plan.draining().contains(node))) {
             return before;
         }
         return new DesiredState(before.order().updatedBy(plan.order(node)), false);
@@ -220,7 +220,7 @@ public final class DrainState {
         if (desired != before) {
             return;
         }
-        new FileDisk().replace(file, ByteBuffer.wrap(now.toString().getBytes(UTF_8)));
+        new FileSystemDisk().replace(file, ByteBuffer.wrap(now.toString().getBytes(UTF_8)));
         desired = now;
         if (now.drains() != before.drains()) {
             LOG.info(now.drains() ? "the node drains, and " + untilUndrain() : "the node takes work again");

@@ -2,8 +2,8 @@ package io.openwit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.disk.Crc32cMath;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.Crc32cCombiner;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
@@ -64,7 +64,7 @@ public final class KnownMembersFile {
             return;
         }
         try {
-            new FileDisk().replace(file, ByteBuffer.wrap(format(addresses).getBytes(UTF_8)));
+            new FileSystemDisk().replace(file, ByteBuffer.wrap(format(addresses).getBytes(UTF_8)));
             saved = Set.copyOf(addresses);
             hasFailed = false;
         } catch (IOException e) {
@@ -78,7 +78,7 @@ public final class KnownMembersFile {
     private static String format(List<String> addresses) {
         StringBuilder lines = new StringBuilder();
         addresses.forEach(address -> lines.append(address).append('\n'));
-        int checksum = Crc32cMath.of(UTF_8.encode(lines.toString()));
+        int checksum = Crc32cCombiner.of(UTF_8.encode(lines.toString()));
         return "crc32c=" + Integer.toHexString(checksum) + "\n" + lines;
     }
 }

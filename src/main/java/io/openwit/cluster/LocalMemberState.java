@@ -1,7 +1,7 @@
 package io.openwit.cluster;
 
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.MemberState;
-import io.openwit.base.model.RoutingPlan;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -16,7 +16,7 @@ public final class LocalMemberState {
     private final List<IntSupplier> queues = new CopyOnWriteArrayList<>();
     private final List<DoubleSupplier> buffers = new CopyOnWriteArrayList<>();
     private final List<Consumer<Boolean>> readinessListeners = new CopyOnWriteArrayList<>();
-    private volatile Supplier<RoutingPlan> plan = () -> RoutingPlan.NONE;
+    private volatile Supplier<IngestRoutingExclusions> plan = () -> IngestRoutingExclusions.NONE;
     private volatile long epoch;
 
     /// Joining, ready or leaving, without regard to drains. Changed under the lock of `this`.
@@ -44,7 +44,7 @@ public final class LocalMemberState {
     }
 
     /// Announces the plan of the control plane in this process from here on.
-    public void announcePlan(Supplier<RoutingPlan> ofControlPlane) {
+    public void announcePlan(Supplier<IngestRoutingExclusions> ofControlPlane) {
         plan = ofControlPlane;
     }
 
@@ -97,7 +97,7 @@ public final class LocalMemberState {
         return buffers.stream().mapToDouble(DoubleSupplier::getAsDouble).max().orElse(0);
     }
 
-    RoutingPlan plan() {
+    IngestRoutingExclusions plan() {
         return plan.get();
     }
 }

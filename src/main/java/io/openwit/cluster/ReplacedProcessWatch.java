@@ -1,8 +1,8 @@
 package io.openwit.cluster;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.base.stepper.IdleStepper;
-import io.openwit.wal.ingest.Fencing;
+import io.openwit.base.stepper.OnDemandStepper;
+import io.openwit.wal.ingest.ReplacedProcessGuard;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -12,14 +12,14 @@ import java.util.function.Supplier;
 ///
 /// This process then accepts nothing more. What it still sends is rejected by storage and Postgres, which know the
 /// epoch of its successor.
-public final class ReplacedProcessWatch implements IdleStepper {
+public final class ReplacedProcessWatch implements OnDemandStepper {
     /// After a pause, batches are throttled at most this long while Postgres does not answer.
     private static final long MAX_HOLD_NANOS = 5_000_000_000L;
 
     /// The pause of a node without a cluster and with its own Postgres. Only storage can know its successor.
-    private static final Rest REST_ALONE = new Rest(ReplacedNodeCheck.ASK_STORAGE_NANOS);
+    private static final Rest REST_ALONE = new Rest(ReplacedProcessCheck.ASK_STORAGE_NANOS);
 
-    private final Fencing fencing;
+    private final ReplacedProcessGuard fencing;
     private final boolean isAlone;
     private final Supplier<Optional<String>> successor;
     private final LongSupplier askedNanos;
@@ -34,7 +34,7 @@ public final class ReplacedProcessWatch implements IdleStepper {
     /// @param askedNanos when Postgres was last asked for a successor, by the monotonic clock
     /// @param onReplaced called once, with the words of `successor`
     public ReplacedProcessWatch(
-            Fencing fencing,
+            ReplacedProcessGuard fencing,
             boolean isAlone,
             Supplier<Optional<String>> successor,
             LongSupplier askedNanos,
@@ -56,7 +56,7 @@ public final class ReplacedProcessWatch implements IdleStepper {
             return false;
         }
         long now = clocks.monotonicNanos();
-        if (now - steppedNanos > Fencing.MAX_SILENCE.toNanos()) {
+        if (now - steppedNanos > ReplacedProcessGuard.MAX_SILENCE.toNanos()) {
             isHeld = true;
             resumedNanos = now;
         }

@@ -7,7 +7,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.config.rules.GossipConfigCheck;
-import io.openwit.config.rules.StorageEndpointsReader;
+import io.openwit.config.rules.StorageEndpointConfigReader;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class StartEpochFinder {
         if (ofPostgres.isEmpty() || isClustered && !isPostgresShared || hasCopy) {
             known = Math.max(known, ofClock(clocks));
         }
-        if (hasWal && StorageEndpointsReader.isStorageInside(config)) {
+        if (hasWal && StorageEndpointConfigReader.isStorageInside(config)) {
             return known; // the storage was lost or restored together with the WAL
         }
         for (OptionalLong ofStorage : storage.ask()) {

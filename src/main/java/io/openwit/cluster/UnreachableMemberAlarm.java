@@ -6,7 +6,7 @@ import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
-import io.openwit.cluster.PeerConnection.Reach;
+import io.openwit.cluster.PeerIngestConnection.Reach;
 import io.openwit.cluster.control.RoutingPlanner;
 import java.util.HashSet;
 import java.util.Map;

@@ -2,10 +2,10 @@
 /// so tests run them without a process.
 ///
 /// - Routing: [ClusterRoutes] keeps a gateway's routes up to date.
-/// - Drain: [DrainState] follows the operator's commands. [LocalMemberState] and [LocalMember] say what the node
-///   announces.
+/// - Drain: [DrainState] follows the operator's commands. [LocalMemberState] and [LocalMemberDescription] say what the
+///   node announces.
 /// - Fencing: [StartEpochFinder] finds the epoch of a start, and [DuplicateNodeCheck] refuses a second process of a
-///   node. [ReplacedProcessWatch] and [ReplacedNodeCheck] end the work of a process that a later start has replaced.
+///   node. [ReplacedProcessWatch] and [ReplacedProcessCheck] end the work of a process that a later start has replaced.
 ///
 /// | sub-package | has |
 /// |---|---|

@@ -3,7 +3,7 @@ package io.openwit.config;
 import io.openwit.base.deadletter.DeadLetterSettings;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.objects.ObjectSettings;
+import io.openwit.base.objects.ObjectStoreSettings;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.tls.TlsSettings;
@@ -12,7 +12,7 @@ import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.output.OutputSettings;
 import io.openwit.gateway.GatewaySettings;
 import io.openwit.gateway.access.AccessSettings;
-import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.source.SourceSettings;
 import io.openwit.source.grpc.GrpcSettings;
 import io.openwit.source.http.HttpSettings;
@@ -40,12 +40,12 @@ public final class ConfigKeys {
             IngestSettings.DEDUP,
             DeadLetterSettings.SECTION,
             IngestSettings.WAL,
-            RuleSettings.SECTION,
+            RowRuleSettings.SECTION,
             ArchiveSettings.SECTION,
             OutputSettings.SECTION,
             HandoffSettings.SECTION,
             StorageSettings.SECTION,
-            ObjectSettings.SECTION,
+            ObjectStoreSettings.SECTION,
             LakeSettings.SECTION,
             ClusterSettings.SECTION,
             PostgresSettings.SECTION,

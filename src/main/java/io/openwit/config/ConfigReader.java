@@ -8,7 +8,7 @@ import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ConfigMistake;
 import io.openwit.base.keys.NameSuggester;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.keys.SettingsReader;
+import io.openwit.base.keys.YamlConfigValuesReader;
 import io.openwit.base.keys.YamlException;
 import io.openwit.base.keys.YamlReader;
 import io.openwit.base.keys.YamlValue;
@@ -18,9 +18,9 @@ import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.keys.YamlValue.Text;
 import io.openwit.base.model.FailureText;
 import io.openwit.follower.handoff.HandoffSettings;
-import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.follower.output.OutputConfigReader;
 import io.openwit.follower.output.OutputSettings;
-import io.openwit.follower.output.OutputsReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -43,7 +43,7 @@ public final class ConfigReader {
     private static final String FORWARD = "--forward";
 
     private final List<ConfigMistake> mistakes = new ArrayList<>();
-    private final SettingsReader values = new SettingsReader(ConfigKeys.all(), mistakes::add);
+    private final YamlConfigValuesReader values = new YamlConfigValuesReader(ConfigKeys.all(), mistakes::add);
 
     private ConfigReader() {}
 
@@ -75,7 +75,7 @@ public final class ConfigReader {
         reader.override(overrides);
         Config config = new Config(reader.values.settings(), file, fileHasKeys,
                 changed -> read(file, Optional.of(changed), overrides, environment, rules));
-        reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RenameConfigCheck.mistakes(config)));
+        reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RenameRuleConfigCheck.mistakes(config)));
         reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RedactConfigCheck.mistakes(config)));
         // The rules need a value for each key.
         List<ConfigMistake> mistakes = reader.mistakes.isEmpty() ? rules.apply(config) : reader.mistakes;
@@ -123,9 +123,9 @@ public final class ConfigReader {
         overrides.role()
                 .ifPresent(name -> values.overwrite(NodeSettings.DEPLOYMENT_ROLE.name(), new Text(name, 0), "--role"));
         overrides.forward().ifPresent(url -> {
-            List<OutputEntry> others = values.settings().get(OutputSettings.OUTPUTS);
+            List<OutputConfigEntry> others = values.settings().get(OutputSettings.OUTPUTS);
             Consumer<String> found = text -> wrong(OutputSettings.OUTPUTS.name(), text);
-            values.put(OutputSettings.OUTPUTS, OutputsReader.withForward(others, url, FORWARD, found), FORWARD);
+            values.put(OutputSettings.OUTPUTS, OutputConfigReader.withForward(others, url, FORWARD, found), FORWARD);
         });
     }
 
@@ -149,7 +149,7 @@ public final class ConfigReader {
     private void set(String assignment) {
         Matcher set = SET.matcher(assignment);
         if (!set.matches()) {
-            wrong("", "--set " + SettingsReader.withoutValue(assignment) + ": must be KEY=VALUE");
+            wrong("", "--set " + YamlConfigValuesReader.withoutValue(assignment) + ": must be KEY=VALUE");
             return;
         }
         String name = set.group(1);

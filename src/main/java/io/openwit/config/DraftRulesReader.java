@@ -1,11 +1,11 @@
 package io.openwit.config;
 
-import static io.openwit.gateway.rules.RuleSettings.HASH_KEY_FILE;
+import static io.openwit.gateway.rules.RowRuleSettings.HASH_KEY_FILE;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigMistake;
-import io.openwit.base.keys.SettingsReader;
+import io.openwit.base.keys.YamlConfigValuesReader;
 import io.openwit.base.keys.YamlException;
 import io.openwit.base.keys.YamlReader;
 import io.openwit.base.keys.YamlValue;
@@ -29,7 +29,7 @@ public final class DraftRulesReader {
     /// @throws ConfigException the draft has mistakes; each begins with its line
     public static Config apply(String draft, Config base) throws ConfigException {
         List<ConfigMistake> mistakes = new ArrayList<>();
-        SettingsReader values = new SettingsReader(
+        YamlConfigValuesReader values = new YamlConfigValuesReader(
                 ConfigKeys.all().stream().filter(key -> isInDraft(key.name())).toList(), mistakes::add);
         try {
             values.read(sections(YamlReader.readWithoutVariables(draft)), DraftRulesReader::place);
@@ -37,7 +37,7 @@ public final class DraftRulesReader {
             mistakes.add(ConfigMistake.general(place(e.line()) + ": " + e.getMessage()));
         }
         Config config = base.withValuesOf(values.settings(), key -> isInDraft(key.name()));
-        mistakes.addAll(ConfigMistake.allOf("normalisation", RenameConfigCheck.mistakes(config)));
+        mistakes.addAll(ConfigMistake.allOf("normalisation", RenameRuleConfigCheck.mistakes(config)));
         mistakes.addAll(ConfigMistake.allOf("normalisation", RedactConfigCheck.mistakes(config)));
         if (config.get(HASH_KEY_FILE).isPresent() && !config.get(HASH_KEY_FILE).equals(base.get(HASH_KEY_FILE))) {
             mistakes.add(new ConfigMistake(HASH_KEY_FILE.name(),
@@ -59,7 +59,7 @@ public final class DraftRulesReader {
         for (Map.Entry<String, Field> section : sections.values().entrySet()) {
             if (!isInDraft(section.getKey())) {
                 throw new YamlException(section.getValue().line(), "a draft can set only " + VALIDATION + " and "
-                        + NORMALISATION + ", not " + SettingsReader.withoutValue(section.getKey()));
+                        + NORMALISATION + ", not " + YamlConfigValuesReader.withoutValue(section.getKey()));
             }
         }
         return sections;

@@ -1,17 +1,17 @@
 package io.openwit.config;
 
-import static io.openwit.gateway.rules.RuleSettings.HASH_KEY_FILE;
-import static io.openwit.gateway.rules.RuleSettings.REDACT_PATTERNS;
-import static io.openwit.gateway.rules.RuleSettings.REDACT_WITH;
+import static io.openwit.gateway.rules.RowRuleSettings.HASH_KEY_FILE;
+import static io.openwit.gateway.rules.RowRuleSettings.REDACT_PATTERNS;
+import static io.openwit.gateway.rules.RowRuleSettings.REDACT_WITH;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.reload.WatchedConfigFiles;
-import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.wire.redact.SensitiveValueFinder;
-import io.openwit.wire.rules.TextHashes;
+import io.openwit.wire.rules.Sha256TextHasher;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ public final class RedactConfigCheck {
     /// One line for each mistake. No file is read.
     static List<String> mistakes(Config config) {
         List<String> mistakes = new ArrayList<>();
-        if (config.get(REDACT_WITH) == RuleSettings.Replacement.HASH && config.get(HASH_KEY_FILE).isEmpty()) {
+        if (config.get(REDACT_WITH) == RowRuleSettings.Replacement.HASH && config.get(HASH_KEY_FILE).isEmpty()) {
             mistakes.add(config.about(REDACT_WITH) + " is hash, which needs " + HASH_KEY_FILE.name());
         }
         int count = 0;
@@ -56,6 +56,6 @@ public final class RedactConfigCheck {
             throw new InvalidConfigFileException(file.get() + ": the key has fewer than " + MIN_KEY_BYTES
                     + " bytes; make one with `openssl rand -hex 32`");
         }
-        return Optional.of(new SecretKeySpec(key.getBytes(ISO_8859_1), TextHashes.HMAC));
+        return Optional.of(new SecretKeySpec(key.getBytes(ISO_8859_1), Sha256TextHasher.HMAC));
     }
 }

@@ -5,9 +5,9 @@ import static java.util.stream.Collectors.joining;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.TenantId;
-import io.openwit.gateway.rules.RuleSettings;
-import io.openwit.gateway.rules.SchemaReader;
-import io.openwit.wire.rules.TenantSchema;
+import io.openwit.gateway.rules.RowRuleSettings;
+import io.openwit.gateway.rules.ValidationSchemaReader;
+import io.openwit.wire.rules.TenantAttributeSchema;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -67,9 +67,9 @@ public final class RulesYamlWriter {
         if (name.endsWith(">")) {
             entry(1, name.substring(0, name.lastIndexOf('.')), "");
             config.all(key).forEach((own, each) -> entry(2, own, value(key.type().show(each))));
-        } else if (key.equals(RuleSettings.SCHEMAS)) {
+        } else if (key.equals(RowRuleSettings.SCHEMAS)) {
             entry(1, name, "");
-            config.get(RuleSettings.SCHEMAS).forEach(this::schema);
+            config.get(RowRuleSettings.SCHEMAS).forEach(this::schema);
         } else if (config.get(key) instanceof List<?> items) {
             entry(1, name, items.stream().map(item -> value(item.toString())).collect(joining(", ", "[", "]")));
         } else {
@@ -77,14 +77,15 @@ public final class RulesYamlWriter {
         }
     }
 
-    private void schema(TenantSchema entry) {
-        String tenant = entry.tenant().map(TenantId::value).orElse(SchemaReader.ALL_TENANTS);
+    private void schema(TenantAttributeSchema entry) {
+        String tenant = entry.tenant().map(TenantId::value).orElse(ValidationSchemaReader.ALL_TENANTS);
         yaml.append("    - tenant: ").append(value(tenant)).append('\n');
         entry(3, "signal", entry.signal().label());
         entry(3, "attributes", "");
         new TreeMap<>(entry.schema().attributes())
-                .forEach((key, declared) -> entry(4, key, SchemaReader.show(declared, RulesYamlWriter::value)));
-        entry(3, "unknown", SchemaReader.label(entry.schema().unknown()));
+                .forEach((key, declared) -> entry(4, key,
+                        ValidationSchemaReader.show(declared, RulesYamlWriter::value)));
+        entry(3, "unknown", ValidationSchemaReader.label(entry.schema().unknown()));
     }
 
     /// @param value as YAML; empty if the lines below hold the value

@@ -43,7 +43,7 @@ public interface FollowerService {
     }
 
     /// The positions that the metastore writes to Postgres.
-    default List<ReportedPosition> positions() {
+    default List<ReportedFollowerPosition> positions() {
         return List.of();
     }
 

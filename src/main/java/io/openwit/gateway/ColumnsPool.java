@@ -2,7 +2,7 @@ package io.openwit.gateway;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.BatchColumns;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ final class ColumnsPool {
     private long idleBytes;
 
     /// Columns, and the memory that they had when they were returned.
-    private record Pooled(BatchColumns columns, long bytes) {}
+    private record Pooled(OpenBatchColumns columns, long bytes) {}
 
     /// @param workers number of workers; each has its own pool
     ColumnsPool(int workers) {
@@ -33,10 +33,10 @@ final class ColumnsPool {
 
     /// Returns empty columns. The ones returned last come first, because they are most likely still in the processor's
     /// cache.
-    BatchColumns take(Signal signal, TenantId tenant) {
+    OpenBatchColumns take(Signal signal, TenantId tenant) {
         Pooled pooled = idle.get(signal.ordinal()).pollLast();
         if (pooled == null) {
-            pooled = new Pooled(BatchColumns.of(signal), 0);
+            pooled = new Pooled(OpenBatchColumns.of(signal), 0);
         } else {
             idleBytes -= pooled.bytes;
         }
@@ -49,7 +49,7 @@ final class ColumnsPool {
         idleBytes = 0;
     }
 
-    void give(BatchColumns columns) {
+    void give(OpenBatchColumns columns) {
         Pooled pooled = new Pooled(columns, columns.heldBytes());
         if (idleBytes + pooled.bytes <= maxIdleBytes) {
             idleBytes += pooled.bytes;

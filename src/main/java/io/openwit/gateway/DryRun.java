@@ -18,14 +18,14 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.gateway.rules.SeenSchemas;
-import io.openwit.gateway.rules.TenantRules;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.gateway.rules.RowRuleSupplier;
+import io.openwit.gateway.rules.SeenAttributeTypes;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.write.OtlpWriter;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -61,8 +61,8 @@ public final class DryRun {
     private final GatewayConfig config;
     private final Clocks clocks;
     private final BooleanSupplier clockSuspect;
-    private final TenantRules rules;
-    private final SeenSchemas seen;
+    private final RowRuleSupplier rules;
+    private final SeenAttributeTypes seen;
 
     /// The dry runs in progress. Its monitor is held by the one that is running.
     private final Semaphore turns;
@@ -79,7 +79,8 @@ public final class DryRun {
     /// @param clockSuspect as in [Gateway]
     /// @param seen the attributes of earlier rows; a dry run adds nothing to them
     public DryRun(
-            GatewayConfig config, Clocks clocks, BooleanSupplier clockSuspect, TenantRules rules, SeenSchemas seen) {
+            GatewayConfig config, Clocks clocks, BooleanSupplier clockSuspect, RowRuleSupplier rules,
+            SeenAttributeTypes seen) {
         this(config, clocks, clockSuspect, rules, seen, new Semaphore(MAX_WAITING));
     }
 
@@ -87,8 +88,8 @@ public final class DryRun {
             GatewayConfig config,
             Clocks clocks,
             BooleanSupplier clockSuspect,
-            TenantRules rules,
-            SeenSchemas seen,
+            RowRuleSupplier rules,
+            SeenAttributeTypes seen,
             Semaphore turns) {
         this.config = config.forOneRequest(config.maxRequestBytes(), config.reader());
         this.clocks = clocks;
@@ -99,16 +100,17 @@ public final class DryRun {
     }
 
     /// A dry run with other limits and rules, which takes turns with this one.
-    public DryRun with(GatewayConfig otherConfig, TenantRules otherRules) {
+    public DryRun with(GatewayConfig otherConfig, RowRuleSupplier otherRules) {
         return new DryRun(otherConfig, clocks, clockSuspect, otherRules, seen, turns);
     }
 
     /// A dry run that rejects only the rows that no configuration would store.
     public DryRun withoutRules() {
-        ReaderLimits wide = new ReaderLimits(
-                ReaderLimits.DEFAULT.maxAttributes(), ReaderLimits.DEFAULT.maxValueBytes(), true, Long.MAX_VALUE,
-                Long.MAX_VALUE, ReaderLimits.MAX_ROW_BYTES, ReaderLimits.DEPTH);
-        return with(config.forOneRequest(Math.max(config.maxRequestBytes(), MAX_BYTES), wide), TenantRules.NONE);
+        RowContentLimits wide = new RowContentLimits(
+                RowContentLimits.DEFAULT.maxAttributes(), RowContentLimits.DEFAULT.maxValueBytes(), true,
+                Long.MAX_VALUE,
+                Long.MAX_VALUE, RowContentLimits.MAX_ROW_BYTES, RowContentLimits.DEPTH);
+        return with(config.forOneRequest(Math.max(config.maxRequestBytes(), MAX_BYTES), wide), RowRuleSupplier.NONE);
     }
 
     /// Notes why rows are rejected, and keeps none of them.
@@ -133,10 +135,10 @@ public final class DryRun {
     public <T> T run(
             Caller caller,
             Signal signal,
-            Encoding encoding,
+            RequestEncoding encoding,
             byte[] body,
             int length,
-            Consumer<SealedRows> viewer,
+            Consumer<DecodedBatchRows> viewer,
             Function<Result, T> show) {
         Function<RequestBody, ExportRequest> request =
                 copy -> new ExportRequest(caller, signal, encoding, copy, null, SOURCE);
@@ -151,7 +153,7 @@ public final class DryRun {
             Function<RequestBody, ExportRequest> request,
             byte[] body,
             int length,
-            Consumer<SealedRows> viewer,
+            Consumer<DecodedBatchRows> viewer,
             Function<Result, T> show) {
         if (!turns.tryAcquire()) {
             Outcome busy = new Throttled(false, Duration.ofSeconds(1), "too many dry runs are in progress");
@@ -175,11 +177,11 @@ public final class DryRun {
             Function<RequestBody, ExportRequest> around,
             byte[] body,
             int length,
-            Consumer<SealedRows> viewer) {
+            Consumer<DecodedBatchRows> viewer) {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         StoredRows stored = new StoredRows();
         Reasons reasons = new Reasons(new ArrayList<>());
-        Routes routes = Routes.lone(SOURCE, batch -> stored.add(batch, viewer));
+        IngestNodeRoutes routes = IngestNodeRoutes.lone(SOURCE, batch -> stored.add(batch, viewer));
         Gateway gateway = new Gateway(
                 config,
                 null,
@@ -211,7 +213,7 @@ public final class DryRun {
             return withoutRows(e.outcome());
         }
         if (stored.isTooLarge) {
-            return withoutRows(new Rejected(Refusal.TOO_LARGE, TooLargeToShowException.detail(MAX_STORED_BYTES)));
+            return withoutRows(new Rejected(Refusal.TOO_LARGE, DryRunTooLargeException.detail(MAX_STORED_BYTES)));
         }
         return new Result(outcome, stored.request, List.copyOf(reasons.lines()),
                 corrected(telemetry.metrics(), request));
@@ -223,10 +225,10 @@ public final class DryRun {
         final ByteSink request = new ByteSink(MAX_STORED_BYTES);
         boolean isTooLarge;
 
-        Outcome add(Batch batch, Consumer<SealedRows> viewer) {
+        Outcome add(Batch batch, Consumer<DecodedBatchRows> viewer) {
             try {
                 if (!isTooLarge) {
-                    SealedRows rows = SealedRows.open(batch, MAX_OPENED_BYTES);
+                    DecodedBatchRows rows = DecodedBatchRows.open(batch, MAX_OPENED_BYTES);
                     new OtlpWriter(rows).write(request);
                     viewer.accept(rows);
                 }

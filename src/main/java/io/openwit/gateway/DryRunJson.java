@@ -40,7 +40,7 @@ public final class DryRunJson {
 
     /// The rows that would be stored, as an export request that can be posted.
     ///
-    /// @throws TooLargeToShowException the text would be too long
+    /// @throws DryRunTooLargeException the text would be too long
     public static String stored(Signal signal, Result result) {
         return text(MAX_PRINTED_BYTES, out -> writeStored(out, signal, result, MAX_PRINTED_BYTES));
     }
@@ -49,7 +49,7 @@ public final class DryRunJson {
     /// or were not found, and the rows.
     ///
     /// @param accepted the outcome of `result`
-    /// @throws TooLargeToShowException the text would be too long
+    /// @throws DryRunTooLargeException the text would be too long
     public static String all(Signal signal, Result result, Accepted accepted) {
         return text(MAX_ANSWER_BYTES, out -> {
             out.writeStartObject();
@@ -80,7 +80,7 @@ public final class DryRunJson {
         try {
             new OtlpJsonWriter().toJson(signal, result.stored().array(), 0, result.stored().length(), json);
         } catch (LargeRequestException _) {
-            throw new TooLargeToShowException(maxBytes);
+            throw new DryRunTooLargeException(maxBytes);
         } catch (MalformedRequestException e) {
             throw new IllegalStateException("the rows cannot be shown: " + e.getMessage(), e);
         }
@@ -95,7 +95,7 @@ public final class DryRunJson {
             @Override
             public synchronized void write(byte[] bytes, int from, int length) {
                 if (length > maxBytes - count) {
-                    throw new TooLargeToShowException(maxBytes);
+                    throw new DryRunTooLargeException(maxBytes);
                 }
                 super.write(bytes, from, length);
             }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One OTLP export request from a source.
 ///
-/// @param encoding as the client or the topic names it; [Encoding#JSON] may also be log lines
+/// @param encoding as the client or the topic names it; [RequestEncoding#JSON] may also be log lines
 /// @param body decompressed; the source owns it and closes it after the answer
 /// @param idempotencyKey the client's name for the request, at most [#MAX_IDEMPOTENCY_KEY_BYTES] in UTF-8. A request
 ///     with the same key and the same content is a duplicate, whatever the times of its rows
@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 /// @param apart whether the rows get batches of their own, so that no other request affects their outcome
 /// @param source the source, as in the metric label: `grpc`, `http`, `kafka`
 /// @param trace the source ends it
-/// @param transcoder converts a body in [Encoding#FOREIGN]
+/// @param transcoder converts a body in [RequestEncoding#FOREIGN]
 public record ExportRequest(
         Caller caller,
         Signal signal,
-        Encoding encoding,
+        RequestEncoding encoding,
         RequestBody body,
         @Nullable String idempotencyKey,
         @Nullable SourceRange record,
@@ -38,21 +38,21 @@ public record ExportRequest(
 
     /// The name that identifies the request; null if only its content does.
     @Nullable
-    RequestName name() {
+    RequestDedupName name() {
         if (record != null) {
             // A header value cannot contain NUL, so no client's key equals the name of a record.
-            return RequestName.of("\0" + record.topic() + '\0' + record.partition() + '\0' + record.first());
+            return RequestDedupName.of("\0" + record.topic() + '\0' + record.partition() + '\0' + record.first());
         }
-        return idempotencyKey == null || idempotencyKey.isBlank() ? null : RequestName.of(idempotencyKey);
+        return idempotencyKey == null || idempotencyKey.isBlank() ? null : RequestDedupName.of(idempotencyKey);
     }
 
     /// Whether the rows are lines as loggers write them, in whose JSON the rules look for secrets.
     boolean hasLogLines() {
-        return encoding.isLines() || (encoding == Encoding.FOREIGN && signal == Signal.LOGS);
+        return encoding.isLines() || (encoding == RequestEncoding.FOREIGN && signal == Signal.LOGS);
     }
 
     /// The same request, whose body has another encoding.
-    public ExportRequest in(Encoding other) {
+    public ExportRequest in(RequestEncoding other) {
         return new ExportRequest(
                 caller, signal, other, body, idempotencyKey, record, recordMillis, apart, source, trace, transcoder);
     }
@@ -82,7 +82,7 @@ public record ExportRequest(
     public ExportRequest(
             Caller caller,
             Signal signal,
-            Encoding encoding,
+            RequestEncoding encoding,
             RequestBody body,
             @Nullable String idempotencyKey,
             @Nullable SourceRange record,
@@ -97,7 +97,7 @@ public record ExportRequest(
     public ExportRequest(
             Caller caller,
             Signal signal,
-            Encoding encoding,
+            RequestEncoding encoding,
             RequestBody body,
             @Nullable String idempotencyKey,
             String source) {

@@ -25,8 +25,8 @@ final class FailedDeliveryAttempts {
     private final GatewayDependencies shared;
     private final RecentlyFullNodes recent;
     private final long startNanos;
-    private final List<Route> unanswered = new ArrayList<>();
-    private final List<Route> refusing = new ArrayList<>();
+    private final List<IngestNodeRoute> unanswered = new ArrayList<>();
+    private final List<IngestNodeRoute> refusing = new ArrayList<>();
     private @Nullable Unavailable lastFailure;
     private @Nullable Throttled soonestRoom;
     private boolean isLate;
@@ -39,13 +39,13 @@ final class FailedDeliveryAttempts {
     }
 
     /// Notes that a node has failed. It may have stored the batch all the same.
-    void failed(Route node, Unavailable failure) {
+    void failed(IngestNodeRoute node, Unavailable failure) {
         unanswered.add(node);
         lastFailure = failure;
     }
 
     /// Notes that a node has had no room, and has stored nothing.
-    void refused(Route node, Throttled refusal) {
+    void refused(IngestNodeRoute node, Throttled refusal) {
         refusing.add(node);
         recent.add(node, key.tenant());
         isLate = shared.clocks().monotonicNanos() - startNanos > LATE.toNanos();
@@ -54,22 +54,22 @@ final class FailedDeliveryAttempts {
         }
     }
 
-    boolean hasFailed(Route node) {
+    boolean hasFailed(IngestNodeRoute node) {
         return unanswered.contains(node);
     }
 
     /// The node for the next attempt; empty if the gateway gives up, which it never does before the first attempt.
-    Optional<Route> next() {
+    Optional<IngestNodeRoute> next() {
         if (unanswered.size() >= shared.config().limits().sendAttempts() || refusing.size() >= MAX_REFUSALS || isLate) {
             return Optional.empty();
         }
-        Routes routes = shared.routes().get();
+        IngestNodeRoutes routes = shared.routes().get();
         return routes.next(key.route(), key.tenant(), key.signal().ordinal(), unanswered, this::hasNoRoom);
     }
 
     /// The refusals of other batches count only after this batch has had one. So a node gets its own batches, whose
     /// repeats it knows, as soon as it has room.
-    private boolean hasNoRoom(Route node) {
+    private boolean hasNoRoom(IngestNodeRoute node) {
         return !refusing.isEmpty() && (refusing.contains(node) || recent.has(node, key.tenant()));
     }
 

@@ -2,7 +2,7 @@ package io.openwit.gateway;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.fairness.FairShares;
+import io.openwit.base.fairness.TenantCapacityLimiter;
 import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
@@ -17,25 +17,25 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.system.OperatingSystem;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.RequestTrace;
-import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.gateway.access.Authentication;
+import io.openwit.gateway.access.AuthenticationResult;
 import io.openwit.gateway.access.Authenticator;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.access.ClientInfo;
-import io.openwit.gateway.access.Tokens;
+import io.openwit.gateway.access.TokenLookup;
+import io.openwit.gateway.access.UnauthenticatedClient;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.BufferPool;
-import io.openwit.gateway.limits.CountedConnection;
 import io.openwit.gateway.limits.Jitter;
 import io.openwit.gateway.limits.MemoryPermits;
 import io.openwit.gateway.limits.Quota;
+import io.openwit.gateway.limits.QuotaCountedConnection;
 import io.openwit.gateway.limits.Quotas;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.gateway.limits.TenantQuotaUsage;
-import io.openwit.gateway.rules.SeenSchemas;
-import io.openwit.gateway.rules.TenantRules;
+import io.openwit.gateway.rules.RowRuleSupplier;
+import io.openwit.gateway.rules.SeenAttributeTypes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -81,11 +81,11 @@ public final class Gateway implements AutoCloseable {
     private final long incarnation;
 
     private final AtomicLong requests = new AtomicLong();
-    private final UnacknowledgedRequests unacknowledged;
+    private final ExpectedRetries unacknowledged;
     private final PoisonRequestTracker failed;
     private final MemoryPermits permits;
     private final BufferPool pool;
-    private final SeenSchemas schemas = new SeenSchemas();
+    private final SeenAttributeTypes schemas = new SeenAttributeTypes();
     private final DryRun dryRun;
     private final List<GatewayWorker> workers = new ArrayList<>();
     private final AtomicInteger nextWorker = new AtomicInteger();
@@ -100,13 +100,13 @@ public final class Gateway implements AutoCloseable {
     /// @param virtualThreads runs the calls to ingest nodes, which block
     public Gateway(
             GatewayConfig config,
-            @Nullable Tokens tokens,
+            @Nullable TokenLookup tokens,
             Supplier<Map<TenantId, Quota>> quotas,
-            Supplier<Routes> routes,
+            Supplier<IngestNodeRoutes> routes,
             FingerprintKey key,
             Clocks clocks,
             BooleanSupplier clockSuspect,
-            TenantRules rules,
+            RowRuleSupplier rules,
             RejectedRowSink rejects,
             Telemetry telemetry,
             Executor virtualThreads,
@@ -114,7 +114,7 @@ public final class Gateway implements AutoCloseable {
         this.telemetry = telemetry;
         metrics = telemetry.metrics();
         incarnation = random.nextLong();
-        unacknowledged = new UnacknowledgedRequests(clocks, metrics);
+        unacknowledged = new ExpectedRetries(clocks, metrics);
         failed = new PoisonRequestTracker(rejects);
         dryRun = new DryRun(config, clocks, clockSuspect, rules, schemas);
         ConfigValues keys = config.keys();
@@ -144,13 +144,13 @@ public final class Gateway implements AutoCloseable {
     }
 
     /// The attributes that rows have had, by tenant and signal.
-    public SeenSchemas schemas() {
+    public SeenAttributeTypes schemas() {
         return schemas;
     }
 
     /// Begins the trace of a request. The source passes it on with the request, and ends it with the answer.
     ///
-    /// @param header as in [ClientInfo#header]
+    /// @param header as in [UnauthenticatedClient#header]
     public RequestTrace trace(String source, Function<String, @Nullable String> header) {
         return telemetry.spans().request(source, header);
     }
@@ -159,14 +159,14 @@ public final class Gateway implements AutoCloseable {
     /// refusals.
     ///
     /// @param signal the signal that the client wants to send
-    public Authentication authenticate(ClientInfo peer, Signal signal) {
+    public AuthenticationResult authenticate(UnauthenticatedClient peer, Signal signal) {
         return authenticate(peer, signal, RequestTrace.NONE);
     }
 
     /// Identifies the client of an open stream again, because its token may have changed.
-    public Authentication checkAgain(ClientInfo peer) {
-        Authentication authentication = authenticator.authenticate(peer, null);
-        if (authentication instanceof Authentication.Refused(Rejected(_, String detail))) {
+    public AuthenticationResult checkAgain(UnauthenticatedClient peer) {
+        AuthenticationResult authentication = authenticator.authenticate(peer, null);
+        if (authentication instanceof AuthenticationResult.Refused(Rejected(_, String detail))) {
             telemetry.audit().accessRefused(peer.source(), peer.address(), detail + "; its stream was ended");
         }
         return authentication;
@@ -175,12 +175,13 @@ public final class Gateway implements AutoCloseable {
     /// As [#authenticate(Peer, Signal)], as a stage of a trace.
     ///
     /// @param signal null for a stream, whose requests name their signals one by one
-    public Authentication authenticate(ClientInfo peer, @Nullable Signal signal, RequestTrace trace) {
+    public AuthenticationResult authenticate(UnauthenticatedClient peer, @Nullable Signal signal, RequestTrace trace) {
         try (var timing = telemetry.begin(Stage.AUTHENTICATE).in(trace)) {
-            Authentication authentication = authenticator.authenticate(peer, signal);
+            AuthenticationResult authentication = authenticator.authenticate(peer, signal);
             switch (authentication) {
-                case Authentication.Known known -> timing.with(SpanAttribute.TENANT, known.caller().tenant().value());
-                case Authentication.Refused(Rejected(Refusal refusal, String detail)) -> {
+                case AuthenticationResult.Known known ->
+                    timing.with(StageSpanAttribute.TENANT, known.caller().tenant().value());
+                case AuthenticationResult.Refused(Rejected(Refusal refusal, String detail)) -> {
                     metrics.requestRefused(peer.source(), null, refusal.label());
                     telemetry.audit().accessRefused(peer.source(), peer.address(), detail);
                     timing.failed(detail);
@@ -194,7 +195,7 @@ public final class Gateway implements AutoCloseable {
     ///
     /// @param connection asked for only if the tenant has a quota
     /// @return null if the request may go on; otherwise the tenant has too many connections
-    public @Nullable Throttled count(Caller caller, Supplier<CountedConnection> connection, String source) {
+    public @Nullable Throttled count(Caller caller, Supplier<QuotaCountedConnection> connection, String source) {
         TenantQuotaUsage use = quotas.of(caller.tenant());
         return use == null ? null : use.connect(connection.get(), source);
     }
@@ -206,8 +207,8 @@ public final class Gateway implements AutoCloseable {
     }
 
     /// Divides a limit of a source among tenants.
-    public FairShares newShares() {
-        return new FairShares(shared.clocks());
+    public TenantCapacityLimiter newShares() {
+        return new TenantCapacityLimiter(shared.clocks());
     }
 
     /// Creates a body for the decompressed bytes of a request. The caller closes it.
@@ -273,12 +274,12 @@ public final class Gateway implements AutoCloseable {
             }
             onDecoded = rows -> quota.decoded(bytes, expectedRows, rows);
         }
-        RequestName ownName = new RequestName(incarnation, requests.incrementAndGet() << PIECE_BITS);
+        RequestDedupName ownName = new RequestDedupName(incarnation, requests.incrementAndGet() << PIECE_BITS);
         // The Kafka source counts the failures of its records itself.
         boolean isRecord = request.record() != null;
         long content = isRecord ? 0 : PoisonRequestTracker.contentOf(request.body());
         boolean again = !isRecord && failed.hasFailed(content);
-        RequestIdentity identity = new RequestIdentity(ownName, unacknowledged);
+        RequestDedupNamer identity = new RequestDedupNamer(ownName, unacknowledged);
         PendingRequest pending = new PendingRequest(again ? request.alone() : request, identity, again, onDecoded);
         if (!pickWorker(request).offer(pending)) {
             return refused(request, "overload", permits.throttled("the workers' queues are full"));

@@ -5,14 +5,14 @@ import static io.openwit.gateway.GatewaySettings.BUFFER_BYTES;
 import static io.openwit.gateway.GatewaySettings.BUFFER_MESSAGES;
 
 import io.openwit.base.keys.ConfigValues;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.time.Duration;
 
 /// The configuration of a gateway. Each class reads its own keys of [GatewaySettings] when it is created.
 ///
 /// @param maxRequestBytes most bytes of one request at any source, after decompression
 /// @param reader limits for one row; `maxPartBytes` is replaced by the bytes of a batch, or by what fits in a message
-public record GatewayConfig(ConfigValues keys, int maxRequestBytes, ReaderLimits reader, Limits limits) {
+public record GatewayConfig(ConfigValues keys, int maxRequestBytes, RowContentLimits reader, Limits limits) {
     /// The limits that have no key.
     ///
     /// @param workers number of threads that read requests into columns
@@ -31,11 +31,11 @@ public record GatewayConfig(ConfigValues keys, int maxRequestBytes, ReaderLimits
             throw new IllegalArgumentException("maxBufferBytes is smaller than maxRequestBytes: "
                     + keys.get(BUFFER_BYTES) + " < " + maxRequestBytes);
         }
-        reader = reader.withPartBytes((int) Math.min(keys.get(BATCH_BYTES), ReaderLimits.MAX_ROW_BYTES));
+        reader = reader.withPartBytes((int) Math.min(keys.get(BATCH_BYTES), RowContentLimits.MAX_ROW_BYTES));
     }
 
     /// The configuration of a gateway that reads a single request, and makes one attempt to deliver it.
-    GatewayConfig forOneRequest(int requestBytes, ReaderLimits rows) {
+    GatewayConfig forOneRequest(int requestBytes, RowContentLimits rows) {
         long bufferBytes = Math.max(keys.get(BUFFER_BYTES), requestBytes);
         ConfigValues forOne = keys.with(BUFFER_MESSAGES, 1, "dry run").with(BUFFER_BYTES, bufferBytes, "dry run");
         Limits once = new Limits(1, limits.maxOpenBatches, limits.maxOpenBytes, 1, limits.sendBackoff);

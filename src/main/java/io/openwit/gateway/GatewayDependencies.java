@@ -5,8 +5,8 @@ import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.limits.BufferPool;
 import io.openwit.gateway.limits.MemoryPermits;
-import io.openwit.gateway.rules.SeenSchemas;
-import io.openwit.gateway.rules.TenantRules;
+import io.openwit.gateway.rules.RowRuleSupplier;
+import io.openwit.gateway.rules.SeenAttributeTypes;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -14,7 +14,8 @@ import java.util.function.Supplier;
 ///
 /// @param buffers memory for requests and sealed batches
 record GatewayDependencies(
-        GatewayConfig config, Supplier<Routes> routes, FingerprintKey key, Clocks clocks, BooleanSupplier clockSuspect,
-        TenantRules rules, RejectedRowSink rejects, Telemetry telemetry, MemoryPermits permits, BufferPool buffers,
+        GatewayConfig config, Supplier<IngestNodeRoutes> routes, FingerprintKey key, Clocks clocks,
+        BooleanSupplier clockSuspect,
+        RowRuleSupplier rules, RejectedRowSink rejects, Telemetry telemetry, MemoryPermits permits, BufferPool buffers,
         BatchOriginGenerator origins,
-        SeenSchemas schemas) {}
+        SeenAttributeTypes schemas) {}

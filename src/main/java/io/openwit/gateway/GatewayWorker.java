@@ -1,6 +1,6 @@
 package io.openwit.gateway;
 
-import io.openwit.base.fairness.FairQueue;
+import io.openwit.base.fairness.TenantFairQueue;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Refusal;
@@ -12,8 +12,8 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.TenantRowCounter;
 import io.openwit.gateway.limits.ArrowMemoryPermits;
 import io.openwit.gateway.limits.BodyRejectedException;
@@ -22,7 +22,7 @@ import io.openwit.wire.columnar.EqualRowNumbering;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.encoding.NoRoomException;
+import io.openwit.wire.encoding.NoBufferMemoryException;
 import io.openwit.wire.loglines.NdjsonTranscoder;
 import io.openwit.wire.otlp.RejectedRowCopier;
 import io.openwit.wire.otlp.answer.BinaryBodyDetector;
@@ -30,11 +30,11 @@ import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.otlp.answer.RequestTimePrecision;
-import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.otlp.json.TextFormatDetector.Content;
-import io.openwit.wire.otlp.write.ArrowTranscoder;
+import io.openwit.wire.otlp.write.ArrowToOtlpTranscoder;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.Transcoder;
 import java.time.Duration;
@@ -73,14 +73,14 @@ final class GatewayWorker implements Stepper {
     /// Requests from any thread, on their way into [#waiting].
     private final MpscAtomicArrayQueue<PendingRequest> arrived;
 
-    private final FairQueue<PendingRequest> waiting = new FairQueue<>();
+    private final TenantFairQueue<PendingRequest> waiting = new TenantFairQueue<>();
     private final AtomicLong waitingBytes = new AtomicLong();
     private final Wakeup wakeup = new Wakeup();
     private volatile boolean hurry;
 
     private final RequestReadResult result = new RequestReadResult();
-    private final SizeLimitedReader reader;
-    private final JsonTranscoder transcoder = new JsonTranscoder();
+    private final RequestToColumnsReader reader;
+    private final OtlpJsonTranscoder transcoder = new OtlpJsonTranscoder();
     private final NdjsonTranscoder lines = new NdjsonTranscoder();
     private final EmptyRequestExplainer emptyRequests = new EmptyRequestExplainer();
     private final TranscodingBuffers transcodingMemory;
@@ -97,7 +97,7 @@ final class GatewayWorker implements Stepper {
         metrics = shared.telemetry().metrics();
         arrived = new MpscAtomicArrayQueue<>(
                 Math.clamp(config.keys().get(GatewaySettings.BUFFER_MESSAGES), 2, Gateway.MAX_QUEUE));
-        reader = new SizeLimitedReader(shared, result);
+        reader = new RequestToColumnsReader(shared, result);
         rejectedRows = new RejectedRowCopier(config.reader());
         open = new OpenBatches(shared, delivery);
         clearedNanos = shared.clocks().monotonicNanos();
@@ -193,11 +193,12 @@ final class GatewayWorker implements Stepper {
     /// Reads a request and reports the outcome, whatever happens.
     private void read(PendingRequest pending) {
         ExportRequest request = pending.request();
-        RequestInProgress inProgress = new RequestInProgress(pending, shared.routes().get(), open, ordinals, metrics);
+        RequestPartsBuilder inProgress =
+                new RequestPartsBuilder(pending, shared.routes().get(), open, ordinals, metrics);
         Outcome outcome;
         try (var timing = shared.telemetry().begin(Stage.DECODE).in(request.trace())) {
-            timing.with(SpanAttribute.TENANT, request.caller().tenant().value())
-                    .with(SpanAttribute.BYTES, request.body().length());
+            timing.with(StageSpanAttribute.TENANT, request.caller().tenant().value())
+                    .with(StageSpanAttribute.BYTES, request.body().length());
             outcome = decode(request, inProgress);
         } catch (RuntimeException | Error e) {
             // This is a mistake in the code, and the columns may be half written. They are dropped, including the rows
@@ -224,19 +225,20 @@ final class GatewayWorker implements Stepper {
 
     /// Returns the outcome of reading the request. The outcomes of its parts are added when their batches have been
     /// delivered.
-    private Outcome decode(ExportRequest sent, RequestInProgress inProgress) {
+    private Outcome decode(ExportRequest sent, RequestPartsBuilder inProgress) {
         result.clear();
         byte[] bytes = sent.body().array();
         int length = sent.body().length();
         // Log shippers and scripts post their lines as application/json.
-        Content content = sent.encoding() == Encoding.JSON && sent.signal() == Signal.LOGS
+        Content content = sent.encoding() == RequestEncoding.JSON && sent.signal() == Signal.LOGS
                 ? TextFormatDetector.content(bytes, 0, length)
                 : Content.REQUEST;
-        ExportRequest request = content == Content.REQUEST ? sent : sent.in(Encoding.NDJSON);
-        if (request.apart() && (request.encoding() == Encoding.NDJSON || request.encoding() == Encoding.PROTOBUF)) {
+        ExportRequest request = content == Content.REQUEST ? sent : sent.in(RequestEncoding.NDJSON);
+        if (request.apart()
+                && (request.encoding() == RequestEncoding.NDJSON || request.encoding() == RequestEncoding.PROTOBUF)) {
             result.locateRejections();
         }
-        RequestTimePrecision.Precision times;
+        TimeUniquenessChecker.Precision times;
         try {
             rejectBinary(request.encoding(), bytes, length);
             RowRules rules = applyRules(request);
@@ -252,14 +254,14 @@ final class GatewayWorker implements Stepper {
             times = reader.read(request.signal(), bytes, length, inProgress);
             rejectRecordWithoutLines(request);
             String notUnderstood =
-                    times == RequestTimePrecision.Precision.NONE ? notUnderstood(request, bytes, length) : "";
+                    times == TimeUniquenessChecker.Precision.NONE ? notUnderstood(request, bytes, length) : "";
             if (!notUnderstood.isEmpty()) {
                 inProgress.abandon();
                 return withoutRows(request, notUnderstood);
             }
             if (request.transcoder() instanceof Transcoder foreign) {
                 foreign.decoded(result);
-                times = foreign.isIdentifiedAsAWhole() ? RequestTimePrecision.Precision.EXACT : times;
+                times = foreign.isIdentifiedAsAWhole() ? TimeUniquenessChecker.Precision.EXACT : times;
                 request.body().cover(Math.min(foreign.answerBytes(), bufferBytes / COPY_SHARE));
             }
             if (result.rejected() > 0) {
@@ -270,7 +272,7 @@ final class GatewayWorker implements Stepper {
             return refused(request, Refusal.TOO_LARGE, e.getMessage());
         } catch (MalformedRequestException e) {
             inProgress.abandon();
-            String otherSignal = request.encoding() == Encoding.PROTOBUF && request.record() == null
+            String otherSignal = request.encoding() == RequestEncoding.PROTOBUF && request.record() == null
                     ? emptyRequests.explain(request.signal(), bytes, 0, length, true, "")
                     : "";
             return otherSignal.isEmpty()
@@ -280,7 +282,7 @@ final class GatewayWorker implements Stepper {
             inProgress.abandon();
             countWithoutRoom(request);
             return e.outcome();
-        } catch (NoRoomException e) {
+        } catch (NoBufferMemoryException e) {
             return withoutRoom(request, e);
         } finally {
             arrowMemory.release();
@@ -294,8 +296,9 @@ final class GatewayWorker implements Stepper {
         return new Accepted(0, 0, result.rejected(), result.notice(request.encoding().isText()));
     }
 
-    private static void rejectBinary(Encoding encoding, byte[] body, int length) throws MalformedRequestException {
-        if (encoding == Encoding.ARROW || encoding == Encoding.FOREIGN) {
+    private static void rejectBinary(RequestEncoding encoding, byte[] body, int length)
+            throws MalformedRequestException {
+        if (encoding == RequestEncoding.ARROW || encoding == RequestEncoding.FOREIGN) {
             return;
         }
         String cause = BinaryBodyDetector.findFormat(body, length, encoding.isText());
@@ -335,7 +338,7 @@ final class GatewayWorker implements Stepper {
     /// @throws MalformedRequestException the request is a Kafka record. It becomes a dead letter, because its topic is
     ///     probably configured for another signal or format
     private String notUnderstood(ExportRequest request, byte[] bytes, int length) throws MalformedRequestException {
-        String names = request.encoding() == Encoding.JSON ? transcoder.unknownNames().toString() : "";
+        String names = request.encoding() == RequestEncoding.JSON ? transcoder.unknownNames().toString() : "";
         boolean hasRows = result.rows() + result.rejected() > 0;
         String explanation = emptyRequests.explain(request.signal(), bytes, 0, length, hasRows, names);
         if (!explanation.isEmpty() && request.record() != null) {
@@ -369,11 +372,11 @@ final class GatewayWorker implements Stepper {
         if (lines > 0) {
             byte[] text = request.body().array();
             byte[] copy = rejectedRows.lines(text, result, maxBytes);
-            Encoding encoding = isRedacted ? Encoding.NDJSON_REDACTED : Encoding.NDJSON;
+            RequestEncoding encoding = isRedacted ? RequestEncoding.NDJSON_REDACTED : RequestEncoding.NDJSON;
             rows.add(copied(lines, result.firstReason(), encoding, copy));
         }
         if (result.rejected() > lines) {
-            Encoding encoding = isRedacted ? Encoding.PROTOBUF_REDACTED : Encoding.PROTOBUF;
+            RequestEncoding encoding = isRedacted ? RequestEncoding.PROTOBUF_REDACTED : RequestEncoding.PROTOBUF;
             byte[] copy = rejectedRows.request(request.signal(), bytes, 0, length, result, maxBytes);
             rows.add(copied(result.rejected() - lines, result.rowReasons(), encoding, copy));
         }
@@ -382,7 +385,7 @@ final class GatewayWorker implements Stepper {
     }
 
     /// The last copy of [#rejectedRows], with a reason that says if rows are missing from it.
-    private RejectedRowSink.Rows copied(long rejected, String reason, Encoding encoding, byte[] copy) {
+    private RejectedRowSink.Rows copied(long rejected, String reason, RequestEncoding encoding, byte[] copy) {
         boolean isPart = copy.length > 0 && rejectedRows.copied() < rejected;
         String missing = isPart ? " (only " + rejectedRows.copied() + " rows are kept)" : "";
         return new RejectedRowSink.Rows(rejected, reason + missing, encoding, copy);
@@ -395,7 +398,7 @@ final class GatewayWorker implements Stepper {
 
     /// Answers a request that could not be converted to protobuf for lack of room. It is rejected if its
     /// JSON or its Arrow rows and its protobuf together exceed the whole buffer.
-    private Outcome withoutRoom(ExportRequest request, NoRoomException e) {
+    private Outcome withoutRoom(ExportRequest request, NoBufferMemoryException e) {
         long needed = transcodingMemory.permitsFor(request.body().length(), e.bytes()) + arrowMemory.neededBytes();
         if (needed > bufferBytes) {
             return refused(
@@ -414,7 +417,7 @@ final class GatewayWorker implements Stepper {
             case JSON -> transcoder.toProtobuf(request.signal(), bytes, 0, length, transcoded);
             case NDJSON, NDJSON_REDACTED -> lines.toProtobuf(bytes, 0, length, transcoded, result);
             case ARROW ->
-                ArrowTranscoder.toProtobuf(
+                ArrowToOtlpTranscoder.toProtobuf(
                         request.signal(), request.caller().tenant(), bytes, length, transcoded, arrowMemory);
             case TEXT, TEXT_REDACTED -> lines.plainToProtobuf(bytes, 0, length, transcoded);
             case FOREIGN -> {

@@ -56,7 +56,7 @@ final class IngestNodeDelivery {
     /// Sends a batch without waiting for the answer.
     void send(Key key, Batch batch, List<Part> parts) {
         FailedDeliveryAttempts attempts = new FailedDeliveryAttempts(key, shared, refusals);
-        Route to;
+        IngestNodeRoute to;
         try {
             to = attempts.next().orElseThrow();
         } catch (RuntimeException | Error e) {
@@ -78,7 +78,7 @@ final class IngestNodeDelivery {
     ///
     /// @param first the node of the first attempt
     private record BatchInDelivery(Key key, Batch batch, List<Part> parts, int rows, FailedDeliveryAttempts attempts,
-            Route first) {}
+            IngestNodeRoute first) {}
 
     private void submit(AsyncBatchConsumer queue, BatchInDelivery inFlight) {
         // A node that throws may have answered before, or may still answer. Only the first outcome counts.
@@ -156,7 +156,7 @@ final class IngestNodeDelivery {
 
     private Outcome retry(BatchInDelivery inFlight, Outcome first) {
         FailedDeliveryAttempts attempts = inFlight.attempts;
-        Route to = inFlight.first;
+        IngestNodeRoute to = inFlight.first;
         int pauses = 0;
         for (Outcome outcome = first;; outcome = consume(to, inFlight)) {
             switch (outcome) {
@@ -166,7 +166,7 @@ final class IngestNodeDelivery {
                 case Throttled throttled -> attempts.refused(to, throttled);
                 case Unavailable unavailable -> attempts.failed(to, unavailable);
             }
-            Optional<Route> next = attempts.next();
+            Optional<IngestNodeRoute> next = attempts.next();
             if (next.filter(attempts::hasFailed).isPresent()) {
                 shared.clocks().pause(jitter.around(backoff.pauseNanos(pauses++)));
                 next = attempts.next();
@@ -181,7 +181,7 @@ final class IngestNodeDelivery {
         }
     }
 
-    private static Outcome consume(Route to, BatchInDelivery inFlight) {
+    private static Outcome consume(IngestNodeRoute to, BatchInDelivery inFlight) {
         try {
             return checked(to, inFlight, to.node().consume(inFlight.batch));
         } catch (RuntimeException | Error e) {
@@ -189,7 +189,7 @@ final class IngestNodeDelivery {
         }
     }
 
-    private static Outcome checked(Route to, BatchInDelivery inFlight, Outcome outcome) {
+    private static Outcome checked(IngestNodeRoute to, BatchInDelivery inFlight, Outcome outcome) {
         if (outcome instanceof Accepted accepted
                 && accepted.rows() + accepted.duplicates() + accepted.rejected() != inFlight.rows) {
             LOG.log(
@@ -202,7 +202,7 @@ final class IngestNodeDelivery {
     }
 
     /// The requests must get an answer after any failure. Their clients may try again.
-    private static Outcome failed(Route to, int rows, Throwable cause) {
+    private static Outcome failed(IngestNodeRoute to, int rows, Throwable cause) {
         LOG.log(Level.SEVERE, "batch not delivered: node=" + to + " rows=" + rows, cause);
         return new Unavailable("the gateway failed to deliver the batch");
     }

@@ -8,7 +8,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.base.telemetry.Telemetry.Timing;
-import io.openwit.wire.columnar.BatchColumns;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,7 +17,7 @@ import java.util.Map;
 /// A batch that is being filled: its columns, and the requests that own the rows. Owned by one worker.
 final class OpenBatch {
     private final Key key;
-    private final BatchColumns columns;
+    private final OpenBatchColumns columns;
     private final long firstNanos;
     private final Timing timing;
     private final List<Part> parts = new ArrayList<>();
@@ -34,13 +34,13 @@ final class OpenBatch {
     /// be counted by source exactly. A tenant seldom sends a signal through two sources, so this does not create more
     /// batches.
     ///
-    record Key(TenantId tenant, Signal signal, Route route, String source) {}
+    record Key(TenantId tenant, Signal signal, IngestNodeRoute route, String source) {}
 
     /// The rows of one request, in the order of the batch.
     record Part(PendingRequest request, int rows) {}
 
     /// @param firstNanos when the first row was read, by the monotonic clock
-    OpenBatch(Key key, BatchColumns columns, long firstNanos, Timing timing) {
+    OpenBatch(Key key, OpenBatchColumns columns, long firstNanos, Timing timing) {
         this.key = key;
         this.columns = columns;
         this.firstNanos = firstNanos;
@@ -51,7 +51,7 @@ final class OpenBatch {
         return key;
     }
 
-    BatchColumns columns() {
+    OpenBatchColumns columns() {
         return columns;
     }
 

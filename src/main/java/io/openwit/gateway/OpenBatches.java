@@ -6,9 +6,9 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.SpanSampler;
 import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.OpenBatch.Key;
 import io.openwit.wire.columnar.BatchSealer;
@@ -227,10 +227,10 @@ final class OpenBatches {
             SpanSampler spans = telemetry.spans();
             BatchId origin = origins.next(spans.mark(!batch.traces().isEmpty()));
             timing.rootOf(spans.batch(Optional.of(origin), null, batch.key().signal()), batch.traces())
-                    .with(SpanAttribute.TENANT, batch.key().tenant().value())
-                    .with(SpanAttribute.SIGNAL, batch.key().signal().label())
-                    .with(SpanAttribute.ROWS, batch.columns().rows())
-                    .with(SpanAttribute.REQUESTS, batch.parts().size());
+                    .with(StageSpanAttribute.TENANT, batch.key().tenant().value())
+                    .with(StageSpanAttribute.SIGNAL, batch.key().signal().label())
+                    .with(StageSpanAttribute.ROWS, batch.columns().rows())
+                    .with(StageSpanAttribute.REQUESTS, batch.parts().size());
             sealed = batch.columns().seal(sealer, batch.sources(origin));
         } catch (RuntimeException | Error e) {
             if (!isForContent(e) || !OpenBatch.haveRecords(batch.parts())) {

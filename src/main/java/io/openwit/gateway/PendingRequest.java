@@ -21,7 +21,7 @@ final class PendingRequest {
             new Throttled(false, Duration.ofSeconds(10), "there is no room for dead letters");
 
     private final ExportRequest request;
-    private final RequestIdentity identity;
+    private final RequestDedupNamer identity;
     private final boolean keepsBody;
     private final LongConsumer onDecoded;
     private final CompletableFuture<Outcome> answer = new CompletableFuture<>();
@@ -40,7 +40,7 @@ final class PendingRequest {
 
     /// @param keepsBody whether the bytes of the body are needed until the request is answered
     /// @param onDecoded told the number of rows when the request has been decoded
-    PendingRequest(ExportRequest request, RequestIdentity identity, boolean keepsBody, LongConsumer onDecoded) {
+    PendingRequest(ExportRequest request, RequestDedupNamer identity, boolean keepsBody, LongConsumer onDecoded) {
         this.request = request;
         this.identity = identity;
         this.keepsBody = keepsBody;
@@ -55,7 +55,7 @@ final class PendingRequest {
         return keepsBody;
     }
 
-    RequestIdentity identity() {
+    RequestDedupNamer identity() {
         return identity;
     }
 

@@ -26,14 +26,14 @@ final class RecentlyFullNodes {
         this.clocks = clocks;
     }
 
-    synchronized void add(Route node, TenantId tenant) {
+    synchronized void add(IngestNodeRoute node, TenantId tenant) {
         refusedNanos.putLast(new Refused(node.name(), tenant), clocks.monotonicNanos());
         if (refusedNanos.size() > MAX_REFUSALS) {
             refusedNanos.pollFirstEntry();
         }
     }
 
-    synchronized boolean has(Route node, TenantId tenant) {
+    synchronized boolean has(IngestNodeRoute node, TenantId tenant) {
         Long nanos = refusedNanos.get(new Refused(node.name(), tenant));
         return nanos != null && clocks.monotonicNanos() - nanos < KEPT.toNanos();
     }

@@ -8,9 +8,9 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags;
 import io.openwit.wire.otlp.RejectedRowCopier;
 import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
-import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import io.openwit.wire.rules.DamagedProtobufRedactor;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SecretKeyRules;
 import java.io.ByteArrayInputStream;
@@ -29,7 +29,7 @@ import java.util.zip.GZIPInputStream;
 ///
 /// @param value empty if it exceeds [#MAX_BYTES], [#MAX_CONTENT_BYTES] or [#MAX_LAYERS], or cannot be searched
 @SuppressWarnings("ArrayRecordComponent") // never compared
-public record RedactedKafkaRecord(Encoding encoding, byte[] value) {
+public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
     /// Longest redacted value. Hashes can be longer than the values that they replace.
     static final int MAX_BYTES = 16 << 20;
 
@@ -46,7 +46,8 @@ public record RedactedKafkaRecord(Encoding encoding, byte[] value) {
     ///
     /// @param keepsHashes whether the value may have hashes already
     /// @return empty if the value can be kept as it is
-    static Optional<RedactedKafkaRecord> of(byte[] value, RowRules rules, ReaderLimits limits, boolean keepsHashes) {
+    static Optional<RedactedKafkaRecord> of(byte[] value, RowRules rules, RowContentLimits limits,
+            boolean keepsHashes) {
         if (!rules.normalisation().hasSecrets() && !rules.normalisation().redaction().isOn()) {
             return Optional.empty();
         }
@@ -58,7 +59,7 @@ public record RedactedKafkaRecord(Encoding encoding, byte[] value) {
             }
             content = inner;
         }
-        return Optional.of(new RedactedKafkaRecord(Encoding.NDJSON_REDACTED, new byte[0]));
+        return Optional.of(new RedactedKafkaRecord(RequestEncoding.NDJSON_REDACTED, new byte[0]));
     }
 
     /// The content of a value in gzip or zstd, up to its first damage and to a little more than [#MAX_CONTENT_BYTES].
@@ -83,7 +84,7 @@ public record RedactedKafkaRecord(Encoding encoding, byte[] value) {
     }
 
     private static Optional<RedactedKafkaRecord> ofContent(
-            byte[] value, RowRules rules, ReaderLimits limits, boolean keepsHashes) {
+            byte[] value, RowRules rules, RowContentLimits limits, boolean keepsHashes) {
         // A schema does not count, because tenant and signal may be unknown or wrong.
         RowRules secrets = new RowRules(Optional.empty(), false, rules.normalisation());
         RejectedRowCopier copies = new RejectedRowCopier(limits);
@@ -91,19 +92,19 @@ public record RedactedKafkaRecord(Encoding encoding, byte[] value) {
         Optional<byte[]> request = ofProtobuf(Arrays.copyOf(value, value.length + Bytes.SLACK), value.length, copies)
                 .or(() -> ofJson(value, copies));
         if (request.isPresent()) {
-            return request.map(copy -> new RedactedKafkaRecord(Encoding.PROTOBUF_REDACTED, copy));
+            return request.map(copy -> new RedactedKafkaRecord(RequestEncoding.PROTOBUF_REDACTED, copy));
         }
         // In damaged protobuf, tags and lengths look like letters and digits of the texts beside them.
         if (rules.normalisation().redaction().isOn()
                 && IntStream.range(0, value.length).anyMatch(i -> value[i] == OtlpTags.KeyValueTag.VALUE)) {
-            return Optional.of(new RedactedKafkaRecord(Encoding.NDJSON_REDACTED, new byte[0]));
+            return Optional.of(new RedactedKafkaRecord(RequestEncoding.NDJSON_REDACTED, new byte[0]));
         }
         copies.rules(secrets.forLines(), keepsHashes);
         byte[] lines =
                 copies.text(DamagedProtobufRedactor.withoutSecrets(value, new SecretKeyRules(secrets)), MAX_BYTES);
         return Arrays.equals(lines, value)
                 ? Optional.empty()
-                : Optional.of(new RedactedKafkaRecord(Encoding.NDJSON_REDACTED, lines));
+                : Optional.of(new RedactedKafkaRecord(RequestEncoding.NDJSON_REDACTED, lines));
     }
 
     private static Optional<byte[]> ofProtobuf(byte[] body, int length, RejectedRowCopier copies) {
@@ -116,7 +117,7 @@ public record RedactedKafkaRecord(Encoding encoding, byte[] value) {
         for (Signal signal : Signal.values()) {
             ByteSink request = new ByteSink(MAX_BYTES);
             try {
-                if (new JsonTranscoder().toProtobuf(signal, text, 0, text.length, request) > 0) {
+                if (new OtlpJsonTranscoder().toProtobuf(signal, text, 0, text.length, request) > 0) {
                     return Optional.of(copies.whole(signal, request.array(), request.length(), MAX_BYTES));
                 }
             } catch (MalformedRequestException _) {

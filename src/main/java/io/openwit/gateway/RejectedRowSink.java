@@ -32,7 +32,7 @@ public interface RejectedRowSink {
     /// @param rejected number of rejected rows; `value` may contain fewer. 0 for a whole request
     /// @param reason the reasons, in one line
     /// @param value a request that contains only these rows; empty if they exceed the limit
-    record Rows(long rejected, String reason, Encoding encoding, byte[] value) {
+    record Rows(long rejected, String reason, RequestEncoding encoding, byte[] value) {
         public boolean isWholeRequest() {
             return rejected == 0;
         }

@@ -1,6 +1,6 @@
 package io.openwit.gateway;
 
-import io.openwit.wire.columnar.BatchColumns;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.SectionFingerprint;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -27,7 +27,7 @@ final class RequestSections {
     ///
     /// @param resource the position of the resource in the request, from 0
     /// @param cuts how often the rows of the resource were cut before this section
-    record Section(BatchColumns columns, int from, int to, int resource, int cuts) {
+    record Section(OpenBatchColumns columns, int from, int to, int resource, int cuts) {
         SectionFingerprint content() {
             return columns.content(from, to);
         }
@@ -44,19 +44,19 @@ final class RequestSections {
     }
 
     /// Begins the section of the next resource.
-    void begin(BatchColumns columns) {
+    void begin(OpenBatchColumns columns) {
         begin(columns, resources++, 0);
     }
 
     /// Cuts the open section. The rows of its resource continue in other columns.
-    void cut(BatchColumns next) {
+    void cut(OpenBatchColumns next) {
         if (open == null) {
             throw new IllegalStateException("no section is open");
         }
         begin(next, open.resource, open.cuts + 1);
     }
 
-    private void begin(BatchColumns columns, int resource, int cuts) {
+    private void begin(OpenBatchColumns columns, int resource, int cuts) {
         end();
         columns.beginSection();
         open = new Section(columns, columns.rows(), columns.rows(), resource, cuts);
@@ -78,7 +78,7 @@ final class RequestSections {
     /// Makes the next reading put half of the sections in these columns into another piece.
     ///
     /// @return false if the columns have fewer than two sections
-    boolean halve(BatchColumns columns) {
+    boolean halve(OpenBatchColumns columns) {
         List<Section> together = all().stream().filter(section -> section.columns == columns).toList();
         if (together.size() < 2) {
             return false;

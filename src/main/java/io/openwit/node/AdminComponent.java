@@ -2,25 +2,25 @@ package io.openwit.node;
 
 import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminServer;
-import io.openwit.admin.NodeStatus;
+import io.openwit.admin.NodeReadiness;
+import io.openwit.admin.api.BatchDeadLetterService;
 import io.openwit.admin.api.BatchLookupPages;
-import io.openwit.admin.api.DeadLetterCollection;
 import io.openwit.admin.api.DeadLetterPages;
-import io.openwit.admin.api.DeadLetterPrinter;
+import io.openwit.admin.api.DeadLettersOfKind;
 import io.openwit.admin.api.KafkaStatusPages;
 import io.openwit.admin.api.LakeImportPages;
 import io.openwit.admin.api.LakeRepairPage;
-import io.openwit.admin.api.RejectedBatchService;
+import io.openwit.admin.api.RejectedBatchPrinter;
 import io.openwit.admin.api.RejectedInputRecorder;
 import io.openwit.admin.api.SeenSchemaPage;
+import io.openwit.admin.api.SourceTokenChecker;
 import io.openwit.admin.api.SqlQueryPage;
-import io.openwit.admin.api.TokenFileWatch;
 import io.openwit.admin.console.flow.ClusterFlowPage;
 import io.openwit.admin.console.flow.FlowHistoryPage;
 import io.openwit.admin.console.flow.FlowPage;
 import io.openwit.admin.console.flow.FlowSampler;
 import io.openwit.admin.console.flow.PipelineStages;
-import io.openwit.admin.console.flow.TenantsPage;
+import io.openwit.admin.console.flow.TenantTrafficPage;
 import io.openwit.admin.console.rejects.DeadLetterConsolePages;
 import io.openwit.admin.console.tail.TailPage;
 import io.openwit.base.keys.NodeSettings;
@@ -57,7 +57,7 @@ final class AdminComponent {
     private final Wiring wiring;
     private final NodeId self;
     private final Instant started;
-    private final List<DeadLetterCollection> deadLetters = new ArrayList<>();
+    private final List<DeadLettersOfKind> deadLetters = new ArrayList<>();
     private Optional<AdminServer> server = Optional.empty();
     private Optional<DeadLetterConsolePages> rejects = Optional.empty();
     private Optional<IngestComponent> ingest = Optional.empty();
@@ -71,7 +71,7 @@ final class AdminComponent {
     }
 
     /// Opens the port. Until [#endStart] it serves only metrics and health.
-    void open(TokenFileWatch credentials, ClusterComponent cluster) throws CommandException {
+    void open(SourceTokenChecker credentials, ClusterComponent cluster) throws CommandException {
         AdminServer opening = new AdminServer(
                 wiring.config(), credentials.ofAdminPort(), () -> status(cluster), wiring.telemetry(),
                 wiring.virtualThreads());
@@ -111,8 +111,8 @@ final class AdminComponent {
         ingest = Optional.of(own);
         PostgresBatchLookup finder = new PostgresBatchLookup(own.metadata().database());
         new BatchLookupPages(finder::find, finder::search).addTo(routes());
-        DeadLetterPrinter printer = new DeadLetterPrinter();
-        own.letters().forEach(kind -> deadLetters.add(new RejectedBatchService(kind, printer)));
+        RejectedBatchPrinter printer = new RejectedBatchPrinter();
+        own.letters().forEach(kind -> deadLetters.add(new BatchDeadLetterService(kind, printer)));
         routes().add(AdminPath.TAIL, new TailPage(own.node().wal(), own.node().fingerprintKey(), wiring.clocks(),
                 Runtime.getRuntime().availableProcessors()));
     }
@@ -134,7 +134,7 @@ final class AdminComponent {
     /// @param postgres empty if this node uses none
     /// @return the thread that takes the samples
     StepperThreads.Group watchFlow(
-            ClusterComponent cluster, Optional<MetadataComponent> postgres, Supplier<Map<TenantId, Quota>> quotas) {
+            ClusterComponent cluster, Optional<PostgresComponent> postgres, Supplier<Map<TenantId, Quota>> quotas) {
         PipelineStages parts = new PipelineStages(
                 wiring.role().hasGateway(),
                 ingest.map(own -> own.node().wal()),
@@ -148,7 +148,7 @@ final class AdminComponent {
         routes().add(AdminPath.FLOW_HISTORY, new FlowHistoryPage(watch));
         routes().add(AdminPath.FLOW_NODES, new ClusterFlowPage(otherNodes(postgres), wiring.clocks()));
         if (parts.hasGateway()) {
-            routes().add(AdminPath.TENANTS, new TenantsPage(watch));
+            routes().add(AdminPath.TENANTS, new TenantTrafficPage(watch));
         }
         StepperThreads.Group thread = wiring.threads();
         thread.start("flow-watch", watch.job());
@@ -156,7 +156,7 @@ final class AdminComponent {
     }
 
     /// An embedded Postgres has no other nodes.
-    private ClusterFlowPage.Source otherNodes(Optional<MetadataComponent> postgres) {
+    private ClusterFlowPage.Source otherNodes(Optional<PostgresComponent> postgres) {
         return postgres.isEmpty() || wiring.get(PostgresSettings.POSTGRES).isEmpty()
                 ? List::of
                 : () -> postgres.get().backlogs().except(self);
@@ -178,9 +178,9 @@ final class AdminComponent {
         server.ifPresent(AdminServer::close);
     }
 
-    private NodeStatus status(ClusterComponent cluster) {
+    private NodeReadiness status(ClusterComponent cluster) {
         MemberState state = cluster.state().state();
-        return new NodeStatus(
+        return new NodeReadiness(
                 state == MemberState.READY,
                 state.label(),
                 cluster.drain().explain(),
@@ -188,6 +188,6 @@ final class AdminComponent {
                 wiring.role().label(),
                 wiring.ports().addresses(),
                 wiring.get(IngestSettings.WAL_SYNC),
-                NodeStatus.standing(wiring.telemetry().alarms()));
+                NodeReadiness.standing(wiring.telemetry().alarms()));
     }
 }

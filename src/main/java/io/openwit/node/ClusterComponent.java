@@ -2,7 +2,7 @@ package io.openwit.node;
 
 import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminServer;
-import io.openwit.admin.api.ArchiveSizes;
+import io.openwit.admin.api.ArchiveSizePage;
 import io.openwit.admin.api.ClusterPage;
 import io.openwit.base.job.Job;
 import io.openwit.base.keys.NodeSettings;
@@ -14,12 +14,12 @@ import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.DrainState;
 import io.openwit.cluster.DuplicateNodeCheck;
-import io.openwit.cluster.LocalMember;
+import io.openwit.cluster.LocalMemberDescription;
 import io.openwit.cluster.LocalMemberState;
 import io.openwit.cluster.control.ControlPlane;
-import io.openwit.cluster.control.ControlStore;
-import io.openwit.cluster.control.ControlTables;
-import io.openwit.cluster.control.LoadThresholds;
+import io.openwit.cluster.control.ControlPlaneStore;
+import io.openwit.cluster.control.NodeOverloadThresholds;
+import io.openwit.cluster.control.PostgresControlPlaneStore;
 import io.openwit.config.ClusterSettings;
 import io.openwit.config.rules.GossipConfigCheck;
 import io.openwit.follower.metastore.ArchiveTables;
@@ -44,7 +44,7 @@ final class ClusterComponent {
     private final Supplier<ClusterView> view;
 
     /// What the nodes with the same Postgres share. Set by [#follow].
-    private Optional<ControlStore> store = Optional.empty();
+    private Optional<ControlPlaneStore> store = Optional.empty();
 
     /// The index of each node's archive, if the nodes share a Postgres. Set by [#follow].
     private Optional<Function<NodeId, ArchiveTables>> archives = Optional.empty();
@@ -61,7 +61,8 @@ final class ClusterComponent {
                 wiring.role().hasIngest() ? Duration.ZERO : GATEWAY_QUIET,
                 wiring.clocks());
         state = new LocalMemberState(drain);
-        LocalMember own = new LocalMember(wiring.config(), state, wiring.ports()::addresses, wiring.clocks());
+        LocalMemberDescription own =
+                new LocalMemberDescription(wiring.config(), state, wiring.ports()::addresses, wiring.clocks());
         gossip = GossipComponent.start(wiring, own);
         view = gossip.isPresent() ? gossip.get()::view : own::alone;
     }
@@ -101,9 +102,9 @@ final class ClusterComponent {
     ///
     /// @param postgres empty if this process uses none
     /// @return the thread that follows the commands
-    StepperThreads.Group follow(Optional<MetadataComponent> postgres) {
+    StepperThreads.Group follow(Optional<PostgresComponent> postgres) {
         if (gossip.isPresent() && GossipConfigCheck.sharesPostgres(wiring.config())) {
-            store = postgres.map(shared -> new ControlTables(shared.database()));
+            store = postgres.map(shared -> new PostgresControlPlaneStore(shared.database()));
             archives = postgres.map(shared -> node -> new ArchiveTables(shared.database(), node, 0));
         }
         drain.onChange(_ -> {
@@ -131,7 +132,7 @@ final class ClusterComponent {
                 start,
                 store.orElseThrow(),
                 view,
-                new LoadThresholds(
+                new NodeOverloadThresholds(
                         wiring.get(ClusterSettings.QUEUE_WARNING),
                         wiring.get(ClusterSettings.QUEUE_CRITICAL),
                         wiring.get(ClusterSettings.MEMORY_PERCENT)),
@@ -163,7 +164,7 @@ final class ClusterComponent {
         new ClusterPage(
                 wiring.get(NodeSettings.NODE_ID_KEY), view, node -> outOfReach.test(node), drain, store,
                 () -> wakeControl.run(), wiring.telemetry().audit()).addTo(routes);
-        routes.add(AdminPath.ARCHIVE, new ArchiveSizes(wiring, archives));
+        routes.add(AdminPath.ARCHIVE, new ArchiveSizePage(wiring, archives));
     }
 
     /// Tells the clients and the other members that this process is about to stop.

@@ -1,6 +1,6 @@
 package io.openwit.node;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.postgres.EmbeddedPostgresServer;
@@ -12,7 +12,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Release;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.follower.metastore.EpochFile;
+import io.openwit.follower.metastore.PostgresEpochFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -30,7 +30,7 @@ final class EmbeddedPostgresStarter {
 
     private final Wiring wiring;
     private final Path directory;
-    private final EpochFile note;
+    private final PostgresEpochFile note;
     private final boolean isNew;
     private final AtomicBoolean hasBegun = new AtomicBoolean();
 
@@ -50,7 +50,8 @@ final class EmbeddedPostgresStarter {
     EmbeddedPostgresStarter(Wiring wiring) {
         this.wiring = wiring;
         directory = wiring.directory().resolve("postgres");
-        note = new EpochFile(new FileDisk(), directory, Release.version(), wiring.get(NodeSettings.NODE_ID_KEY));
+        note = new PostgresEpochFile(new FileSystemDisk(), directory, Release.version(),
+                wiring.get(NodeSettings.NODE_ID_KEY));
         isNew = !EmbeddedPostgresServer.hasData(directory);
     }
 

@@ -7,16 +7,16 @@ import io.openwit.admin.erase.InputDeadLetterEraser;
 import io.openwit.admin.erase.LakeEraser;
 import io.openwit.admin.erase.QuarantineErasureCheck;
 import io.openwit.admin.erase.StorageEraser;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.GossipConfigCheck;
-import io.openwit.config.rules.StorageEndpointsReader;
+import io.openwit.config.rules.StorageEndpointConfigReader;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputConfigEntry;
 import io.openwit.follower.output.OutputSettings;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.lake.erase.LakeErasure;
@@ -41,7 +41,7 @@ final class ErasureComponent {
         this.wiring = wiring;
         thread = wiring.threads();
         erasures = new ErasureRunner(
-                new FileDisk(), wiring.directory().resolve("erasures"), wiring.clocks(), wiring.telemetry());
+                new FileSystemDisk(), wiring.directory().resolve("erasures"), wiring.clocks(), wiring.telemetry());
     }
 
     ErasureRunner erasures() {
@@ -79,10 +79,10 @@ final class ErasureComponent {
 
     ErasurePages pages() {
         Config whole = wiring.config().beforeIsolation();
-        List<String> outputs = whole.get(OutputSettings.OUTPUTS).stream().map(OutputEntry::name).toList();
+        List<String> outputs = whole.get(OutputSettings.OUTPUTS).stream().map(OutputConfigEntry::name).toList();
         List<String> cutOff = new ArrayList<>();
         if (wiring.config().isIsolated() && wiring.role().hasIngest()) {
-            StorageEndpointsReader.of(whole).forEach(to -> cutOff.add(to.endpoint().toString()));
+            StorageEndpointConfigReader.of(whole).forEach(to -> cutOff.add(to.endpoint().toString()));
             GossipConfigCheck.listen(whole).ifPresent(_ -> cutOff.add("cluster"));
         }
         return new ErasurePages(

@@ -1,10 +1,10 @@
 package io.openwit.node;
 
-import io.openwit.admin.api.TokenFileWatch;
-import io.openwit.admin.erase.ErasureBuckets;
+import io.openwit.admin.api.SourceTokenChecker;
+import io.openwit.admin.erase.BucketErasureCoordinator;
 import io.openwit.admin.erase.WalEraser;
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.erase.ErasureBucket;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.objects.ObjectStore;
@@ -14,24 +14,24 @@ import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.cluster.StartEpochFinder;
 import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.config.rules.OutputConfigs;
-import io.openwit.config.rules.ReloadedHeaders;
+import io.openwit.config.rules.ReloadedOutputHeaders;
 import io.openwit.config.rules.ResendConnectionOptions;
-import io.openwit.config.rules.StorageEndpointsReader;
+import io.openwit.config.rules.StorageEndpointConfigReader;
 import io.openwit.follower.FollowerLifecycle;
 import io.openwit.follower.FollowerService;
-import io.openwit.follower.IsolatedFollowerService;
-import io.openwit.follower.ReportedPosition;
+import io.openwit.follower.ReportedFollowerPosition;
+import io.openwit.follower.SuspendedFollowerService;
 import io.openwit.follower.archive.run.ArchiveService;
 import io.openwit.follower.copy.WalCopyService;
 import io.openwit.follower.deadletter.DeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.loss.LossWatchService;
 import io.openwit.follower.metastore.ArchiveTables;
-import io.openwit.follower.metastore.Metastore;
 import io.openwit.follower.metastore.MetastoreService;
+import io.openwit.follower.metastore.MetastoreWriter;
 import io.openwit.follower.metastore.NodeBatchQuery;
-import io.openwit.follower.metastore.NodeStart;
+import io.openwit.follower.metastore.NodeStartRecord;
 import io.openwit.follower.metastore.PostgresEraser;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputService;
@@ -56,8 +56,8 @@ final class FollowerWiring {
     private static final Logger LOG = Logger.getLogger(FollowerWiring.class.getName());
 
     private final Wiring wiring;
-    private final Disk disk = new FileDisk();
-    private final MetadataComponent metadata;
+    private final Disk disk = new FileSystemDisk();
+    private final PostgresComponent metadata;
     private final StorageHandoffService.Target target;
     private final Optional<ObjectStore> ofArchive;
     private final Optional<WalCopyService.Surroundings> ofCopy;
@@ -74,14 +74,15 @@ final class FollowerWiring {
     ///
     /// @param storage empty if batches go to the configured endpoints
     FollowerWiring(
-            Wiring wiring, MetadataComponent metadata, Optional<StorageComponent> storage, ErasureBuckets buckets,
+            Wiring wiring, PostgresComponent metadata, Optional<StorageComponent> storage,
+            BucketErasureCoordinator buckets,
             ObjectStoreComponent objects)
             throws CommandException, IOException {
         this.wiring = wiring;
         this.metadata = metadata;
         target = new StorageHandoffService.Target(
-                storage.map(own -> List.of(new Destination(Destination.ONLY, own.endpoint())))
-                        .orElseGet(() -> StorageEndpointsReader.of(wiring.config())),
+                storage.map(own -> List.of(new NamedStorageEndpoint(NamedStorageEndpoint.ONLY, own.endpoint())))
+                        .orElseGet(() -> StorageEndpointConfigReader.of(wiring.config())),
                 storage.map(StorageComponent::inside));
         ofArchive = buckets.open(ErasureBucket.Kind.ARCHIVE, objects::open);
         Supplier<OptionalLong> oldestStaging =
@@ -115,7 +116,7 @@ final class FollowerWiring {
         DeadLetterService deadLetters = new DeadLetterService(wiring, disk, configs.size(), erasure.erasures());
         OutputService outputs = new OutputService(
                 wiring, disk, node, config.maxBytes(), configs,
-                (name, started) -> ReloadedHeaders.open(
+                (name, started) -> ReloadedOutputHeaders.open(
                         wiring.config(), name, started, wiring.clocks(), wiring.telemetry()),
                 deadLetters);
         Optional<StorageHandoffService> storage = StorageHandoffService.open(wiring, disk, node, target, deadLetters);
@@ -127,7 +128,7 @@ final class FollowerWiring {
                 wiring, disk, node, hadWal, new NodeBatchQuery(metadata.database(), node.node(), node.epoch()),
                 copy.map(WalCopyService::recovery));
         if (storage.isPresent()) {
-            Optional<Path> ownToken = Optional.of(wiring.directory().resolve(TokenFileWatch.OWN_TOKEN_FILE));
+            Optional<Path> ownToken = Optional.of(wiring.directory().resolve(SourceTokenChecker.OWN_TOKEN_FILE));
             losses.watchStorage(
                     storage.get(), toPostgres, Optional.of(index).filter(_ -> !metadata.isNew()),
                     ResendConnectionOptions.of(wiring.config(), ownToken.filter(disk::exists)));
@@ -143,18 +144,18 @@ final class FollowerWiring {
         copy.ifPresent(all::add);
         storage.ifPresent(all::add);
         all.addAll(List.of(outputs, deadLetters, archive, losses));
-        Metastore metastore = new Metastore(
+        MetastoreWriter metastore = new MetastoreWriter(
                 metadata.batches(), toPostgres,
-                new NodeStart(
+                new NodeStartRecord(
                         node.node(), node.epoch(), node.incarnation(), !hadWal, wal.durable().bytes(),
                         outputs.started()),
                 all.stream().flatMap(each -> each.positions().stream()).toList(),
-                frame -> storage.map(own -> own.followerOf(frame)).orElse(ReportedPosition.ALL_OUTPUTS),
+                frame -> storage.map(own -> own.followerOf(frame)).orElse(ReportedFollowerPosition.ALL_OUTPUTS),
                 deadLetters::failed, outputs.gaps(), wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
         all.add(new MetastoreService(
                 wiring, metastore, new PostgresEraser(metadata.database(), wal, toPostgres), metadata::isStarting));
         if (wiring.config().isIsolated()) {
-            all.add(IsolatedFollowerService.besides(all, wal));
+            all.add(SuspendedFollowerService.besides(all, wal));
         }
 
         WalEraser ofWal = new WalEraser(node, writer, copy.map(WalCopyService::sweeper));

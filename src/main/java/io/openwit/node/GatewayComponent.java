@@ -12,15 +12,15 @@ import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.InitialMetricSeries;
-import io.openwit.config.rules.GatewayLimits;
-import io.openwit.config.rules.ReloadedRules;
+import io.openwit.config.rules.GatewayConfigFactory;
+import io.openwit.config.rules.ReloadedRowRules;
 import io.openwit.config.rules.RowRulesReader;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.RejectedRowSink;
-import io.openwit.gateway.access.Tokens;
+import io.openwit.gateway.access.TokenLookup;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.gateway.rules.RowRuleSet;
-import io.openwit.gateway.rules.TenantRules;
+import io.openwit.gateway.rules.RowRuleSupplier;
 import io.openwit.source.OtlpSource;
 import io.openwit.source.SourceSettings;
 import io.openwit.source.grpc.GrpcSettings;
@@ -47,7 +47,7 @@ final class GatewayComponent {
 
     private final Wiring wiring;
     private final Gateway gateway;
-    private final ReloadedRules reloaded;
+    private final ReloadedRowRules reloaded;
     private final StepperThreads.Group working;
     private final StepperThreads.Group accessCheck;
     private final @Nullable OtlpGrpcServer grpc;
@@ -58,7 +58,7 @@ final class GatewayComponent {
     /// @param nodes the caller closes them, after this component
     GatewayComponent(
             Wiring wiring,
-            Optional<Tokens> tokens,
+            Optional<TokenLookup> tokens,
             Supplier<Map<TenantId, Quota>> quotas,
             RejectedRowSink rejects,
             GatewayIngestNodes nodes)
@@ -66,9 +66,9 @@ final class GatewayComponent {
         this.wiring = wiring;
         working = wiring.threads();
         accessCheck = wiring.threads();
-        reloaded = new ReloadedRules(wiring.config());
+        reloaded = new ReloadedRowRules(wiring.config());
         gateway = new Gateway(
-                GatewayLimits.of(wiring.config()),
+                GatewayConfigFactory.of(wiring.config()),
                 tokens.orElse(null),
                 quotas,
                 nodes.routes(),
@@ -100,7 +100,7 @@ final class GatewayComponent {
     /// not watched.
     ///
     /// @throws CommandException the file has changed since the start and has a mistake
-    private TenantRules rules() throws CommandException {
+    private RowRuleSupplier rules() throws CommandException {
         Config config = wiring.config();
         Optional<Path> file = config.file().filter(Files::isRegularFile);
         if (file.isEmpty()) {

@@ -8,11 +8,11 @@ import io.openwit.base.model.RoutingTable;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.ClusterRoutes;
-import io.openwit.cluster.DirectConnection;
-import io.openwit.cluster.StandaloneRoutes;
+import io.openwit.cluster.LocalIngestConnection;
+import io.openwit.cluster.StandaloneMemberRoutes;
 import io.openwit.cluster.control.RoutingPlanner;
-import io.openwit.config.rules.StandaloneConfigCheck;
-import io.openwit.gateway.Routes;
+import io.openwit.config.rules.ResourceRoutingConfigCheck;
+import io.openwit.gateway.IngestNodeRoutes;
 import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wire.bulk.IngestClient;
 import io.openwit.wire.bulk.IngestLinkSettings;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// @param outOfReach the ingest nodes of the cluster that get no rows from here because of how they are set up
 /// @param closing ends the connections
 record GatewayIngestNodes(
-        Supplier<Routes> routes,
+        Supplier<IngestNodeRoutes> routes,
         FingerprintKey key,
         BooleanSupplier clockSuspect,
         Predicate<NodeId> outOfReach,
@@ -54,19 +54,20 @@ record GatewayIngestNodes(
     static GatewayIngestNodes ofStandalone(Wiring wiring, IngestNode own, Optional<Supplier<ClusterView>> cluster)
             throws InterruptedException {
         BooleanSupplier clockSuspect = own.wal().clock()::suspect;
-        if (cluster.isEmpty() || !StandaloneConfigCheck.routesByResource(wiring.config())) {
+        if (cluster.isEmpty() || !ResourceRoutingConfigCheck.routesByResource(wiring.config())) {
             String name = own.node().value();
-            Routes routes = cluster.isEmpty()
-                    ? Routes.lone(name, own)
-                    : Routes.fixed(new RoutingTable(List.of(name)), List.of(own));
+            IngestNodeRoutes routes = cluster.isEmpty()
+                    ? IngestNodeRoutes.lone(name, own)
+                    : IngestNodeRoutes.fixed(new RoutingTable(List.of(name)), List.of(own));
             return new GatewayIngestNodes(
                     () -> routes, own.fingerprintKey(), clockSuspect, node -> !node.equals(own.node()), () -> {});
         }
         IngestConnections links = new IngestConnections(wiring);
         HostPort address =
                 HostPort.parse(Objects.requireNonNull(wiring.ports().addresses().get(RoutingPlanner.PORT_NAME)));
-        StandaloneRoutes routes = new StandaloneRoutes(
-                new StandaloneRoutes.Own(own.node(), address, new DirectConnection(own), own.fencing()::hasEnded),
+        StandaloneMemberRoutes routes = new StandaloneMemberRoutes(
+                new StandaloneMemberRoutes.Own(own.node(), address, new LocalIngestConnection(own),
+                        own.fencing()::hasEnded),
                 links, cluster.get(), wiring.clocks(), wiring.telemetry());
         links.follow(routes);
         links.await(routes::hasTriedAll, FIRST_CONNECTIONS.toMillis());
@@ -92,7 +93,8 @@ record GatewayIngestNodes(
         }
         try {
             List<IngestClient> clients = listed.stream().map(links::open).toList();
-            Routes routes = Routes.fixed(new RoutingTable(listed.stream().map(HostPort::toString).toList()), clients);
+            IngestNodeRoutes routes =
+                    IngestNodeRoutes.fixed(new RoutingTable(listed.stream().map(HostPort::toString).toList()), clients);
             return await(
                     links, () -> routes,
                     () -> clients.stream().flatMap(its -> its.fingerprintKey().stream()).findFirst(),
@@ -105,7 +107,8 @@ record GatewayIngestNodes(
 
     /// Waits as long as it takes for routes and for the key.
     private static GatewayIngestNodes await(
-            IngestConnections links, Supplier<@Nullable Routes> routes, Supplier<Optional<FingerprintKey>> key,
+            IngestConnections links, Supplier<@Nullable IngestNodeRoutes> routes,
+            Supplier<Optional<FingerprintKey>> key,
             String which)
             throws InterruptedException {
         BooleanSupplier isKnown = () -> routes.get() != null && key.get().isPresent();

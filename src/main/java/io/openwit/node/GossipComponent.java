@@ -12,7 +12,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.cluster.KnownMembersFile;
-import io.openwit.cluster.LocalMember;
+import io.openwit.cluster.LocalMemberDescription;
 import io.openwit.cluster.gossip.GossipSecret;
 import io.openwit.cluster.gossip.HostResolver;
 import io.openwit.cluster.gossip.Membership;
@@ -40,7 +40,7 @@ final class GossipComponent {
     private static final Duration FIRST_VIEW = Duration.ofSeconds(5);
 
     private final Wiring wiring;
-    private final LocalMember own;
+    private final LocalMemberDescription own;
     private final Membership membership;
     private final KnownMembersFile file;
     private final StepperThreads.Group receiving;
@@ -50,7 +50,7 @@ final class GossipComponent {
     /// Joins the cluster, if the configuration names one.
     ///
     /// @throws CommandException the port cannot be opened, or the secret cannot be read
-    static Optional<GossipComponent> start(Wiring wiring, LocalMember own) throws CommandException {
+    static Optional<GossipComponent> start(Wiring wiring, LocalMemberDescription own) throws CommandException {
         Optional<HostPort> listen = GossipConfigCheck.listen(wiring.config());
         if (listen.isEmpty()) {
             // A node without a cluster sees itself.
@@ -71,7 +71,7 @@ final class GossipComponent {
         }
     }
 
-    private GossipComponent(Wiring wiring, HostPort listen, LocalMember own) throws CommandException {
+    private GossipComponent(Wiring wiring, HostPort listen, LocalMemberDescription own) throws CommandException {
         HostPort advertised = GossipConfigCheck.advertised(wiring.config(), listen);
         List<String> seeds = wiring.get(ClusterSettings.GOSSIP_SEEDS).stream().map(HostPort::toString).toList();
         Supplier<GossipSecret> secret = secret(wiring);

@@ -1,7 +1,7 @@
 package io.openwit.node;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.job.Job;
 import io.openwit.base.keys.HostPort;
@@ -14,7 +14,7 @@ import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.TaskMailbox;
-import io.openwit.cluster.ReplacedNodeCheck;
+import io.openwit.cluster.ReplacedProcessCheck;
 import io.openwit.cluster.ReplacedProcessWatch;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.follower.FollowerLifecycle;
@@ -39,7 +39,7 @@ final class IngestComponent {
     private static final Logger LOG = Logger.getLogger(IngestComponent.class.getName());
 
     private final Wiring wiring;
-    private final MetadataComponent metadata;
+    private final PostgresComponent metadata;
     private final FollowerWiring list;
     private final IngestNode node;
     private final FollowerWiring.Open followers;
@@ -51,14 +51,14 @@ final class IngestComponent {
     ///
     /// @param metadata the caller stops it, after this component
     IngestComponent(
-            Wiring wiring, MemoryPlan memory, MetadataComponent metadata, FollowerWiring list,
+            Wiring wiring, MemoryPlan memory, PostgresComponent metadata, FollowerWiring list,
             Predicate<String> gateways,
             ErasureComponent erasure)
             throws IOException, CommandException, InterruptedException {
         this.wiring = wiring;
         this.metadata = metadata;
         this.list = list;
-        Disk disk = new FileDisk();
+        Disk disk = new FileSystemDisk();
         ErasureRunner erasures = erasure.erasures();
         IngestConfig config = IngestSettings.read(
                 wiring.config(), wiring.directory().path(), memory.dedupRows(), memory.dedupRequests(),
@@ -105,7 +105,7 @@ final class IngestComponent {
         return followers.deadLetters();
     }
 
-    MetadataComponent metadata() {
+    PostgresComponent metadata() {
         return metadata;
     }
 
@@ -115,10 +115,10 @@ final class IngestComponent {
     /// @param leave called when a later start has replaced this one
     /// @return the thread of the watch
     StepperThreads.Group watchForSuccessor(Optional<Supplier<ClusterView>> members, Runnable leave) {
-        ReplacedNodeCheck replacement = new ReplacedNodeCheck(
+        ReplacedProcessCheck replacement = new ReplacedProcessCheck(
                 node.node(),
                 node.epoch(),
-                new ReplacedNodeCheck.Sources(
+                new ReplacedProcessCheck.Sources(
                         members, followers.replacedBy(), () -> list.epochsInStorage(node.node())),
                 wiring.directory().resolve("wal"),
                 leave,

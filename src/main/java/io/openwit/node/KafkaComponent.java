@@ -1,7 +1,7 @@
 package io.openwit.node;
 
 import io.openwit.base.deadletter.InputDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.StepperThreads;
@@ -87,7 +87,7 @@ public final class KafkaComponent {
                     client,
                     gateway,
                     deadLetters,
-                    new TopicIdFile(new FileDisk(), wiring.directory().path()),
+                    new TopicIdFile(new FileSystemDisk(), wiring.directory().path()),
                     wiring.clocks(),
                     wiring.telemetry(),
                     wiring.virtualThreads());

@@ -23,7 +23,7 @@ final class LakeOpener {
     /// Ends the start if the warehouse, Postgres or the catalog refuses this node, but not if they are only away.
     ///
     /// @param metadata the caller stops it, after the lake
-    static Lake open(Wiring wiring, ObjectStoreComponent objects, MetadataComponent metadata) throws CommandException {
+    static Lake open(Wiring wiring, ObjectStoreComponent objects, PostgresComponent metadata) throws CommandException {
         LakeConfig config = new LakeConfig(wiring.config());
         Lake lake = Lake.open(
                 wiring.get(NodeSettings.NODE_ID_KEY), config, objects.open(LakeSettings.LAKE_WAREHOUSE),
@@ -42,7 +42,7 @@ final class LakeOpener {
             ledger.prepare();
         } catch (MetastoreConfigException e) {
             if (!e.mayBeOutage()) {
-                throw MetadataComponent.misconfigured(e);
+                throw PostgresComponent.misconfigured(e);
             }
             LOG.warning("the node starts although Postgres rejects the lake's tables: " + e.getMessage());
         } catch (IOException e) {

@@ -1,9 +1,9 @@
 package io.openwit.node;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.admin.api.AuditFile;
-import io.openwit.admin.backup.BackupRestore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.admin.api.AuditLogWriter;
+import io.openwit.admin.backup.RestoredBackupPreparer;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.job.Job;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
@@ -25,7 +25,7 @@ import io.openwit.base.tls.NodeTls;
 import io.openwit.config.rules.CertificateLoader;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.config.rules.StoredNodeId;
-import io.openwit.wire.columnar.codec.CompressionCodecs;
+import io.openwit.wire.columnar.codec.ArrowCodecFactory;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import java.io.IOException;
@@ -61,7 +61,7 @@ public final class NodeRuntime {
     private @Nullable Telemetry telemetry;
     private volatile BooleanSupplier isReady = () -> false;
     private volatile LongSupplier followerLag = () -> 0;
-    private volatile Optional<MetadataComponent> postgres = Optional.empty();
+    private volatile Optional<PostgresComponent> postgres = Optional.empty();
 
     /// @param fatal called when a disk has failed or an invariant is broken; does not return
     public NodeRuntime(Config config, Consumer<String> fatal) {
@@ -78,10 +78,10 @@ public final class NodeRuntime {
     public void start() throws CommandException, IOException, InterruptedException {
         SystemClocks clocks = new SystemClocks();
         ProbeComponent.open(config, () -> isReady.getAsBoolean(), clocks, ports, stops);
-        CompressionCodecs.checkInstalled();
+        ArrowCodecFactory.checkInstalled();
         DataDirectory directory = DataDirectory.open(config.get(NodeSettings.DATA_DIR));
         stops.add("directory", directory::close);
-        BackupRestore.prepare(new FileDisk(), directory.path());
+        RestoredBackupPreparer.prepare(new FileSystemDisk(), directory.path());
         StoredNodeId.write(directory.path(), config.get(NodeSettings.NODE_ID_KEY));
         Telemetry counting = new Telemetry(clocks, OpenTelemetry.noop());
         telemetry = counting;
@@ -115,7 +115,7 @@ public final class NodeRuntime {
                 heap -> wiring.loops().start("heap-return", Job.every(HeapShrinker.PERIOD, clocks, heap::check)));
         // It has its own thread, so that a volume that hangs delays no scrape.
         wiring.loops().start("disk-watch", Job.every(DISK_LOOK, clocks,
-                () -> counting.metrics().diskFreeBytes.set(new FileDisk().usableBytes(directory.path()))));
+                () -> counting.metrics().diskFreeBytes.set(new FileSystemDisk().usableBytes(directory.path()))));
         counting.metrics().buildInfo.addLabelValues(Release.version(), wiring.role().label());
         startAudit(wiring);
         Startup startup = new Startup(wiring, memory, goodbyes, stops);
@@ -132,7 +132,7 @@ public final class NodeRuntime {
     ///
     /// @throws CommandException Postgres does not start; the message says why
     public void awaitEmbeddedPostgres() throws CommandException, InterruptedException {
-        Optional<EmbeddedPostgresStarter> used = postgres.flatMap(MetadataComponent::embedded);
+        Optional<EmbeddedPostgresStarter> used = postgres.flatMap(PostgresComponent::embedded);
         if (used.isPresent()) {
             used.get().await();
         }
@@ -153,7 +153,8 @@ public final class NodeRuntime {
 
     /// Stopped last, so that the file has the events of the other components.
     private void startAudit(Wiring wiring) {
-        AuditFile audit = new AuditFile(wiring.directory().path(), wiring.telemetry(), AuditFile.MAX_BYTES);
+        AuditLogWriter audit =
+                new AuditLogWriter(wiring.directory().path(), wiring.telemetry(), AuditLogWriter.MAX_BYTES);
         StepperThreads.Group thread = wiring.threads();
         thread.start("audit", audit);
         stops.add("audit", () -> {

@@ -1,8 +1,8 @@
 package io.openwit.node;
 
 import io.openwit.admin.api.RejectedInputRecorder;
-import io.openwit.admin.api.TokenFileWatch;
-import io.openwit.admin.erase.ErasureBuckets;
+import io.openwit.admin.api.SourceTokenChecker;
+import io.openwit.admin.erase.BucketErasureCoordinator;
 import io.openwit.base.erase.ErasureBucket;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.TenantId;
@@ -15,9 +15,9 @@ import io.openwit.cluster.DrainState;
 import io.openwit.cluster.StartEpochFinder;
 import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.config.rules.MemoryPlan;
-import io.openwit.config.rules.StorageEndpointsReader;
+import io.openwit.config.rules.StorageEndpointConfigReader;
 import io.openwit.follower.FollowerService;
-import io.openwit.gateway.access.Tokens;
+import io.openwit.gateway.access.TokenLookup;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.source.SourceSettings;
 import io.openwit.storage.LakeThreads;
@@ -36,17 +36,17 @@ final class Startup {
     private final MemoryPlan memory;
     private final ShutdownSteps goodbyes;
     private final ShutdownSteps stops;
-    private final TokenFileWatch credentials;
-    private final Optional<Tokens> clients;
+    private final SourceTokenChecker credentials;
+    private final Optional<TokenLookup> clients;
     private final Supplier<Map<TenantId, Quota>> quotas;
     private final Predicate<String> gateways;
     private final AdminComponent admin;
     private final ErasureComponent erasure;
-    private final ErasureBuckets buckets;
+    private final BucketErasureCoordinator buckets;
     private final ObjectStoreComponent objects;
     private volatile Supplier<MemberState> state = () -> MemberState.JOINING;
     private LongSupplier followerLag = () -> 0;
-    private Optional<MetadataComponent> postgres = Optional.empty();
+    private Optional<PostgresComponent> postgres = Optional.empty();
 
     /// Reads the tokens files, and the erasures of earlier starts.
     ///
@@ -57,12 +57,12 @@ final class Startup {
         this.memory = memory;
         this.goodbyes = goodbyes;
         this.stops = stops;
-        credentials = new TokenFileWatch(wiring);
+        credentials = new SourceTokenChecker(wiring);
         clients = credentials.ofClients();
         quotas = credentials.quotas();
         gateways = credentials.ofGateways();
         erasure = new ErasureComponent(wiring);
-        buckets = new ErasureBuckets(wiring, erasure.erasures());
+        buckets = new BucketErasureCoordinator(wiring, erasure.erasures());
         admin = new AdminComponent(wiring);
         objects = new ObjectStoreComponent(wiring);
         stops.add("objects", objects::stop);
@@ -103,15 +103,15 @@ final class Startup {
     }
 
     /// Empty if this node uses no Postgres.
-    Optional<MetadataComponent> postgres() {
+    Optional<PostgresComponent> postgres() {
         return postgres;
     }
 
     private ClusterComponent standaloneNode() throws CommandException, IOException, InterruptedException {
-        MetadataComponent metadata = beginMetadata();
+        PostgresComponent metadata = beginMetadata();
         ClusterComponent cluster = joinCluster();
         Optional<StorageComponent> storage = Optional.empty();
-        if (StorageEndpointsReader.isStorageInside(wiring.config())) {
+        if (StorageEndpointConfigReader.isStorageInside(wiring.config())) {
             Optional<String> ownToken = credentials.drawOwn();
             storage = Optional.of(startStorage(cluster, ownToken));
             if (ownToken.isPresent()) {
@@ -151,7 +151,7 @@ final class Startup {
     }
 
     private ClusterComponent ingestNode() throws CommandException, IOException, InterruptedException {
-        MetadataComponent metadata = beginMetadata();
+        PostgresComponent metadata = beginMetadata();
         ClusterComponent cluster = joinCluster();
         IngestComponent ingest = startIngest(cluster, metadata, Optional.empty());
         showAdminPages(cluster);
@@ -175,7 +175,7 @@ final class Startup {
     }
 
     private ClusterComponent controlNode() throws CommandException, IOException, InterruptedException {
-        MetadataComponent metadata = beginMetadata();
+        PostgresComponent metadata = beginMetadata();
         ClusterComponent cluster = joinCluster();
         cluster.refuseSecondNode();
         stops.add("drain", cluster.follow(Optional.of(metadata))::stop);
@@ -188,8 +188,8 @@ final class Startup {
         return cluster;
     }
 
-    private MetadataComponent beginMetadata() throws CommandException {
-        MetadataComponent metadata = new MetadataComponent(wiring);
+    private PostgresComponent beginMetadata() throws CommandException {
+        PostgresComponent metadata = new PostgresComponent(wiring);
         stops.add("metadata", metadata::stop);
         postgres = Optional.of(metadata);
         return metadata;
@@ -242,7 +242,7 @@ final class Startup {
     }
 
     /// @param storage empty if batches go to the configured endpoints
-    private IngestComponent startIngest(ClusterComponent cluster, MetadataComponent metadata,
+    private IngestComponent startIngest(ClusterComponent cluster, PostgresComponent metadata,
             Optional<StorageComponent> storage)
             throws CommandException, IOException, InterruptedException {
         cluster.refuseSecondNode();

@@ -1,6 +1,6 @@
 package io.openwit.node;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.process.CommandException;
@@ -13,10 +13,10 @@ import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.LocalStorageConnection;
 import io.openwit.gateway.Gateway;
 import io.openwit.storage.StorageNode;
-import io.openwit.storage.config.PeerConfig;
+import io.openwit.storage.config.QueryPeerConfig;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.Lake;
 import java.io.Closeable;
 import java.io.IOException;
@@ -59,9 +59,9 @@ final class StorageComponent {
                 wiring.config(), wiring.directory().resolve("storage"), memory.sqlBytes(),
                 RetentionConfigCheck.ofStorage(wiring.config()), StorageConfig.Limits.of(wiring.config()),
                 wiring.tls().server(StorageSettings.STORAGE_TLS),
-                new PeerConfig(at.host(), at.port(), wiring.tls().toStorage(), PeerConfig.SILENCE));
+                new QueryPeerConfig(at.host(), at.port(), wiring.tls().toStorage(), QueryPeerConfig.SILENCE));
         storage = new StorageNode(
-                new FileDisk(), config, lake, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(),
+                new FileSystemDisk(), config, lake, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(),
                 wiring.virtualThreads(), Thread.ofPlatform());
         erasure.add(storage);
         ForkJoinPool streams = new ForkJoinPool(MAX_STREAMS_INSIDE, StorageComponent::newStreamThread, null, true);
@@ -106,7 +106,7 @@ final class StorageComponent {
         return storage;
     }
 
-    StorageState store() {
+    StorageOnDisk store() {
         return storage.store();
     }
 

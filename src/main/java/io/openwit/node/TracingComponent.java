@@ -6,7 +6,7 @@ import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.SpanExport;
+import io.openwit.base.telemetry.OwnSpanExporter;
 import io.openwit.base.tls.NodeCertificates;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.config.rules.TracingConfigCheck;
@@ -22,14 +22,14 @@ final class TracingComponent {
     ///
     /// @return empty if no endpoint is set
     /// @throws CommandException the file of the token or of the CAs has a mistake
-    static Optional<SpanExport> open(Wiring wiring) throws CommandException {
+    static Optional<OwnSpanExporter> open(Wiring wiring) throws CommandException {
         Optional<String> endpoint = wiring.get(ProcessSettings.TRACING_ENDPOINT);
         if (endpoint.isEmpty()) {
             return Optional.empty();
         }
         try {
-            return Optional.of(new SpanExport(
-                    new SpanExport.Backend(endpoint.get(), token(wiring), trust(wiring)),
+            return Optional.of(new OwnSpanExporter(
+                    new OwnSpanExporter.Backend(endpoint.get(), token(wiring), trust(wiring)),
                     wiring.get(NodeSettings.NODE_ID_KEY),
                     wiring.get(ProcessSettings.TRACING_RATIO),
                     wiring.telemetry()));
@@ -47,12 +47,12 @@ final class TracingComponent {
                 (contents, _) -> TracingConfigCheck.token(file.get(), contents.getFirst())));
     }
 
-    private static Optional<SpanExport.Trust> trust(Wiring wiring) throws InvalidConfigFileException {
+    private static Optional<OwnSpanExporter.Trust> trust(Wiring wiring) throws InvalidConfigFileException {
         TlsFiles files = TracingConfigCheck.authorities(wiring.config());
         NodeCertificates certificates = wiring.tls().certificates();
         var check = certificates.trustManager(files);
         return check.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new SpanExport.Trust(certificates.client(files).context(), check.get()));
+                : Optional.of(new OwnSpanExporter.Trust(certificates.client(files).context(), check.get()));
     }
 }

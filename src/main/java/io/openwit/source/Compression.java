@@ -71,11 +71,11 @@ public enum Compression {
         return switch (this) {
             case IDENTITY -> in;
             case GZIP -> new GzipDecompressor(in);
-            case ZSTD -> new LibraryDecompressor(
-                    in, "zstd", body -> new ZstdInputStreamNoFinalizer(body).setLongMax(ZstdFrame.MAX_WINDOW_LOG));
-            case DEFLATE -> new LibraryDecompressor(in, "deflate", DeflateDecompressor::open);
-            case SNAPPY_FRAMED -> new LibraryDecompressor(in, "framed snappy", SnappyFrames::open);
-            case LZ4 -> new LibraryDecompressor(in, "lz4 with independent blocks", LZ4FrameInputStream::new);
+            case ZSTD -> new LibraryStreamDecompressor(
+                    in, "zstd", body -> new ZstdInputStreamNoFinalizer(body).setLongMax(ZstdFrameDecompressor.MAX_WINDOW_LOG));
+            case DEFLATE -> new LibraryStreamDecompressor(in, "deflate", DeflateDecompressor::open);
+            case SNAPPY_FRAMED -> new LibraryStreamDecompressor(in, "framed snappy", SnappyFrames::open);
+            case LZ4 -> new LibraryStreamDecompressor(in, "lz4 with independent blocks", LZ4FrameInputStream::new);
         };
     }
 
@@ -94,7 +94,7 @@ public enum Compression {
         }
         return this == GZIP
                 ? new WholeBodyDecompressor(this, packed, length, Libdeflate.neededBytes(packed, length), Libdeflate::gunzip)
-                : new WholeBodyDecompressor(this, packed, length, ZstdFrame.neededBytes(packed, length), ZstdFrame::decompress);
+                : new WholeBodyDecompressor(this, packed, length, ZstdFrameDecompressor.neededBytes(packed, length), ZstdFrameDecompressor::decompress);
     }
 
     /// Decompresses a zlib stream (RFC 1950) or raw deflate (RFC 1951). Not thread-safe.

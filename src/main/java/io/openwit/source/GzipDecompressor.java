@@ -1,6 +1,6 @@
 package io.openwit.source;
 
-import io.openwit.base.disk.BlockInputStream;
+import io.openwit.base.disk.BulkReadInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.zip.CRC32;
@@ -14,7 +14,7 @@ import java.util.zip.Inflater;
 /// damaged there, it would accept a part of the body.
 ///
 /// Source: RFC 1952.
-final class GzipDecompressor extends BlockInputStream {
+final class GzipDecompressor extends BulkReadInputStream {
     private static final int BUFFER_BYTES = 1 << 14;
     private static final int MAGIC_1 = 0x1F;
     private static final int MAGIC_2 = 0x8B;

@@ -1,6 +1,6 @@
 package io.openwit.source;
 
-import io.openwit.base.disk.BlockInputStream;
+import io.openwit.base.disk.BulkReadInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Design note: that call only ever accepts a body. In every other case (several members, a wrong length, damage) the
 /// stream of the compression reads the body from its start, so that one class decides on refusals and their messages.
-final class WholeBodyDecompressor extends BlockInputStream {
+final class WholeBodyDecompressor extends BulkReadInputStream {
     private final Compression compression;
     private final byte[] packed;
     private final int length;

@@ -4,7 +4,7 @@ import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.storage.config.LakeMaintenanceMode;
 import io.openwit.storage.config.LakeSettings;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeCommitter;
 import io.openwit.storage.lake.erase.DataFileRewriter;
@@ -38,7 +38,7 @@ public final class LakeThreads {
     ///
     /// @param erasure gets its parts before the threads start
     /// @return ends the maintenance; the caller runs it before the store is closed
-    public Runnable maintainWith(StorageState store, Consumer<LakeErasure.Parts> erasure) {
+    public Runnable maintainWith(StorageOnDisk store, Consumer<LakeErasure.Parts> erasure) {
         boolean isExternal = wiring.get(LakeSettings.LAKE_MAINTENANCE) == LakeMaintenanceMode.EXTERNAL;
         LakeMaintenance maintenance =
                 new LakeMaintenance(lake, store, isExternal, committer::holdsLease, wiring.random());

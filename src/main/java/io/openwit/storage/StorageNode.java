@@ -15,7 +15,7 @@ import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.scan.LakeCache;
@@ -24,21 +24,21 @@ import io.openwit.storage.maintenance.LocalParquetConversion;
 import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.maintenance.ParquetHousekeeper;
 import io.openwit.storage.maintenance.ParquetScrubber;
-import io.openwit.storage.peers.LakeReader;
+import io.openwit.storage.peers.LakeQueryInputFinder;
 import io.openwit.storage.peers.PeerAnnouncer;
 import io.openwit.storage.peers.StagedRowService;
 import io.openwit.storage.publish.LakeLedgerWatch;
 import io.openwit.storage.publish.StagedBatchPublisher;
-import io.openwit.storage.publish.move.ImportLimits;
 import io.openwit.storage.publish.move.LakeImport;
+import io.openwit.storage.publish.move.LakeImportRoundLimits;
 import io.openwit.storage.receive.FlightServers;
 import io.openwit.storage.receive.IncomingBatchValidator;
 import io.openwit.storage.receive.SharedSenderEndpoints;
 import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.ForeignFileBatchReader;
-import io.openwit.storage.sql.SqlQuery;
-import io.openwit.storage.sql.SqlStore;
+import io.openwit.storage.sql.SqlQueryRunner;
 import io.openwit.storage.sql.StagedRowCopies;
+import io.openwit.storage.sql.StorageQueryRunner;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,11 +63,11 @@ public final class StorageNode implements AutoCloseable {
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private final StagingWriter stagingWriter;
-    private final SqlStore sql;
+    private final StorageQueryRunner sql;
     private final ParquetConverter converter;
     private final TaskMailbox stagingWriterMailbox;
     private final TaskMailbox housekeeper;
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final Optional<LakeParts> inLake;
     private final SharedSenderEndpoints shared;
     private final FlightServers servers;
@@ -75,17 +75,17 @@ public final class StorageNode implements AutoCloseable {
 
     /// The parts that only a storage with a lake has.
     private record LakeParts(
-            LakeReader reader, StagedBatchPublisher publisher, LakeLedgerWatch watch, PeerAnnouncer announcer,
+            LakeQueryInputFinder reader, StagedBatchPublisher publisher, LakeLedgerWatch watch, PeerAnnouncer announcer,
             LakeImport importer) {
         static LakeParts open(
-                StorageState store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random,
+                StorageOnDisk store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random,
                 Executor threads)
                 throws IOException {
-            LakeReader reader = new LakeReader(store, copies, lake, random, threads);
+            LakeQueryInputFinder reader = new LakeQueryInputFinder(store, copies, lake, random, threads);
             StagedBatchPublisher publisher = new StagedBatchPublisher(store, lake, random, threads);
             LakeLedgerWatch watch = new LakeLedgerWatch(store, lake, publisher);
             store.known.publishTo(watch);
-            ImportLimits limits = ImportLimits.ofHeap(Runtime.getRuntime().maxMemory());
+            LakeImportRoundLimits limits = LakeImportRoundLimits.ofHeap(Runtime.getRuntime().maxMemory());
             return new LakeParts(reader, publisher, watch, new PeerAnnouncer(store, lake, random, threads),
                     new LakeImport(store, lake, publisher, limits, random, housekeeper));
         }
@@ -107,7 +107,7 @@ public final class StorageNode implements AutoCloseable {
             throws IOException {
         this.executor = executor;
         try {
-            store = StorageState.open(disk, config, clocks, telemetry);
+            store = StorageOnDisk.open(disk, config, clocks, telemetry);
             opened.push(store);
             StagedRowCopies copies = new StagedRowCopies(store);
             opened.push(copies);
@@ -121,7 +121,7 @@ public final class StorageNode implements AutoCloseable {
                 inLake = Optional.empty();
                 LakeLedgerWatch.warnOfFormerLake(store);
             }
-            sql = new SqlStore(store, copies, inLake.map(LakeParts::reader), allocator, queryThreads);
+            sql = new StorageQueryRunner(store, copies, inLake.map(LakeParts::reader), allocator, queryThreads);
             opened.push(sql);
             stagingWriter = new StagingWriter(store, random);
             opened.push(stagingWriter);
@@ -256,7 +256,7 @@ public final class StorageNode implements AutoCloseable {
         return inLake.isPresent();
     }
 
-    public SqlQuery sql() {
+    public SqlQueryRunner sql() {
         return sql;
     }
 
@@ -300,7 +300,7 @@ public final class StorageNode implements AutoCloseable {
     }
 
     /// For the threads that keep the lake.
-    public StorageState store() {
+    public StorageOnDisk store() {
         return store;
     }
 

@@ -1,14 +1,14 @@
 /// The storage endpoint that ships with OpenWit: it receives Arrow Flight, stores Parquet and answers SQL.
 ///
 /// ```
-///  receive      DoPut ─► FlightService ─► IncomingBatchValidator ─► StagingWriter ──force──► PutResult
+///  receive      DoPut ─► StorageFlightService ─► IncomingBatchValidator ─► StagingWriter ──force──► PutResult
 ///                      ┌───── landing/NNNN.land ──────────────┘
 ///                      ▼
 ///  maintenance  ParquetConverter ─► parquet/tenant=T/signal=S/day=D/NNNN.parquet
 ///                                    │ ParquetHousekeeper: merges small files, drops old days
 ///                                    │ ParquetScrubber: reads all files, to find damage
 ///                                    ▼
-///  sql          SqlQuery ─► QuerySnapshot ─► views over Parquet files and copies of staged rows
+///  sql          SqlQueryRunner ─► LocalQueryInputFiles ─► views over Parquet files and copies of staged rows
 /// ```
 ///
 /// [StorageNode] opens the parts and runs their threads. [LakeThreads] runs those that keep the tables of a lake.

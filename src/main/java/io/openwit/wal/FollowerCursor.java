@@ -130,7 +130,7 @@ public final class FollowerCursor {
         long position = passed(advanced);
         if (position != durable) {
             checkWithinWal(position);
-            file.write(position, FollowerCursors.note(needsRows));
+            file.write(position, FollowerCursorRegistry.note(needsRows));
             durable = position;
             segments.housekeeperWakeup.wake();
         }

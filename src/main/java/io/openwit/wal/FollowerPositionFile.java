@@ -49,7 +49,7 @@ public final class FollowerPositionFile implements Closeable {
     private boolean damaged;
     private final ByteBuffer slot = ByteBuffer.allocateDirect(SLOT_BYTES).order(LITTLE_ENDIAN);
     private final ByteBuffer[] pieces = {slot};
-    private final Checksum checksum = new Checksum();
+    private final WalChecksum checksum = new WalChecksum();
 
     /// Null until the first write, and after a failed one: what the old file holds is then unknown, and the next write
     /// makes a new file.

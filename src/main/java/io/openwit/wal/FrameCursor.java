@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads the durable frames of an open WAL in order, over segments and heads files. Owned by one thread.
 ///
-/// The cursor skips damage and reports it to [WalQuarantine]. It skips the copy of a batch too, unless the original is
-/// damaged or stands before the place where this cursor began; see [DuplicateBatchCopies].
+/// The cursor skips damage and reports it to [DamagedWalRanges]. It skips the copy of a batch too, unless the original
+/// is damaged or stands before the place where this cursor began; see [RecopiedBatchFilter].
 final class FrameCursor implements Closeable {
     private static final ByteBuffer NO_ROWS = ByteBuffer.allocate(0).asReadOnlyBuffer();
     private static final ByteBuffer NO_BUFFER = ByteBuffer.allocate(0);
@@ -22,7 +22,7 @@ final class FrameCursor implements Closeable {
     private final Segments segments;
     private final boolean withRows;
     private final long bornAt;
-    private final DuplicateBatchCopies copies;
+    private final RecopiedBatchFilter copies;
     private final TailCache.Loan loan;
 
     /// All frames before this position have been delivered or skipped.
@@ -51,7 +51,7 @@ final class FrameCursor implements Closeable {
         this.segments = segments;
         this.withRows = withRows;
         this.bornAt = bornAt;
-        copies = new DuplicateBatchCopies(segments, bornAt);
+        copies = new RecopiedBatchFilter(segments, bornAt);
         loan = segments.tail().new Loan();
         given = start;
         position = start;

@@ -2,7 +2,7 @@ package io.openwit.wal;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
@@ -113,7 +113,7 @@ record FrameHeader(
     ///
     /// @param nonce of the segment
     int unseededRowsCrc(long nonce) {
-        return rowBytes == 0 ? 0 : Crc32cMath.second(new Checksum().begin(nonce).value(), rowsCrc, rowBytes);
+        return rowBytes == 0 ? 0 : Crc32cCombiner.second(new WalChecksum().begin(nonce).value(), rowsCrc, rowBytes);
     }
 
     /// Bytes before the rows.
@@ -130,7 +130,7 @@ record FrameHeader(
     }
 
     /// Writes the head from `out`'s position on, and leaves the position behind it.
-    void encode(ByteBuffer out, long nonce, Checksum checksum) {
+    void encode(ByteBuffer out, long nonce, WalChecksum checksum) {
         int at = out.position();
         out.putInt(at + LENGTH_AT, length).putInt(at + LOG_LENGTH_AT, logLength);
         out.putInt(at + HEADER_BYTES_AT, header.encodedBytes()).putInt(at + ROW_BYTES_AT, rowBytes);
@@ -191,7 +191,7 @@ record FrameHeader(
     ///
     /// @param bytes the head keeps them: its header is a view of them
     /// @return null if the checksum is wrong or the header contradicts itself
-    static @Nullable FrameHeader decode(ByteBuffer bytes, long nonce, Checksum checksum) {
+    static @Nullable FrameHeader decode(ByteBuffer bytes, long nonce, WalChecksum checksum) {
         ByteBuffer in = bytes.order(LITTLE_ENDIAN);
         checksum.begin(nonce).add(in, 0, HEAD_CRC_AT).add(in, MASK_AT, in.limit() - MASK_AT);
         if (checksum.value() != in.getInt(HEAD_CRC_AT)) {

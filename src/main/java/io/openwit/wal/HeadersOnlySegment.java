@@ -1,6 +1,6 @@
 package io.openwit.wal;
 
-import io.openwit.base.disk.BlockAppender;
+import io.openwit.base.disk.DirectIoAppender;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import java.io.IOException;
@@ -19,7 +19,7 @@ final class HeadersOnlySegment {
     /// Damaged parts of the segment file are left out and reported.
     ///
     /// @return size of the heads file in bytes
-    static long write(Disk disk, Path directory, Segment segment, WalQuarantine quarantine) throws IOException {
+    static long write(Disk disk, Path directory, Segment segment, DamagedWalRanges quarantine) throws IOException {
         Path made = directory.resolve("heads.tmp");
         try (DiskFile out = disk.create(made)) {
             // The draft can be taken only once. If writing it fails, the next attempt reads the segment.
@@ -40,9 +40,9 @@ final class HeadersOnlySegment {
     }
 
     /// Copies the heads out of a segment file.
-    private static SegmentHeader.Summary copy(Disk disk, Segment segment, DiskFile out, WalQuarantine quarantine)
+    private static SegmentHeader.Summary copy(Disk disk, Segment segment, DiskFile out, DamagedWalRanges quarantine)
             throws IOException {
-        BlockAppender groups = new BlockAppender(out, SegmentHeader.BLOCK_BYTES);
+        DirectIoAppender groups = new DirectIoAppender(out, SegmentHeader.BLOCK_BYTES);
         // The offset is not needed, because the groups come in order and without gaps.
         WalGroupWriter.Target target = (pieces, count, _) -> groups.append(pieces, count);
         HeadersOnlySegmentWriter heads =

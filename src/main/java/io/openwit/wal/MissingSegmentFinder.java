@@ -79,7 +79,7 @@ final class MissingSegmentFinder {
     /// The lowest durable position of all followers for which segments are kept.
     private long leastPositionWithRows() throws IOException {
         return files.positions()
-                .filter(FollowerCursors::keepsRows)
+                .filter(FollowerCursorRegistry::keepsRows)
                 .mapToLong(FollowerPositionFile.Value::position)
                 .min()
                 .orElse(Long.MAX_VALUE);

@@ -107,7 +107,7 @@ final class RequestFingerprintSection {
         }
         out.limit(endedAt);
         out.putInt(MAGIC_AT, MAGIC).putLong(LENGTH_AT, out.limit() - RUNS_AT);
-        out.putInt(CRC_AT, new Checksum().begin(nonce).add(out, LENGTH_AT, out.limit() - LENGTH_AT).value());
+        out.putInt(CRC_AT, new WalChecksum().begin(nonce).add(out, LENGTH_AT, out.limit() - LENGTH_AT).value());
         file.write(new ByteBuffer[] {out.rewind()}, 1, offset);
     }
 
@@ -145,7 +145,7 @@ final class RequestFingerprintSection {
                 && in.getInt(MAGIC_AT) == MAGIC
                 && in.getLong(LENGTH_AT) == bytes - RUNS_AT
                 && in.getInt(CRC_AT)
-                        == new Checksum().begin(nonce).add(in.rewind(), LENGTH_AT, (int) bytes - LENGTH_AT).value();
+                        == new WalChecksum().begin(nonce).add(in.rewind(), LENGTH_AT, (int) bytes - LENGTH_AT).value();
         return whole ? in.position(RUNS_AT) : null;
     }
 }

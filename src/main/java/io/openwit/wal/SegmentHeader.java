@@ -118,7 +118,7 @@ record SegmentHeader(
         out.putLong(FILE_BYTES_AT, summary.fileBytes).putLong(ROWS_AT, summary.rows).putLong(PARTS_AT, summary.parts);
         out.putInt(NODE_BYTES_AT, name.length).put(NODE_AT, name);
         out.putLong(ROWS_MATCHING_ALONE_AT, summary.rowsMatchingAlone);
-        out.putInt(CRC_AT, new Checksum().begin(0).add(out, 0, CRC_AT).value());
+        out.putInt(CRC_AT, new WalChecksum().begin(0).add(out, 0, CRC_AT).value());
         return out.rewind();
     }
 
@@ -143,7 +143,7 @@ record SegmentHeader(
 
     static @Nullable SegmentHeader decode(ByteBuffer in, String name) throws ForeignWalException {
         boolean whole = in.getLong(MAGIC_AT) == MAGIC
-                && new Checksum().begin(0).add(in, 0, CRC_AT).value() == in.getInt(CRC_AT);
+                && new WalChecksum().begin(0).add(in, 0, CRC_AT).value() == in.getInt(CRC_AT);
         if (!whole) {
             return null;
         }

@@ -28,7 +28,7 @@ final class SegmentVerifier {
     private final @Nullable SegmentHeader following;
     private final List<Damage> damages;
     private final long fileBytes;
-    private final Checksum checksum = new Checksum();
+    private final WalChecksum checksum = new WalChecksum();
 
     /// Offset behind the last group, or -1 if it is not known.
     private final long knownEnd;
@@ -183,7 +183,7 @@ final class SegmentVerifier {
     }
 
     private boolean payloadIsWhole(long at, WalGroupHeader group) throws IOException {
-        Checksum payload = new Checksum().begin(header.nonce());
+        WalChecksum payload = new WalChecksum().begin(header.nonce());
         long payloadEnd = at + WalGroupHeader.BYTES + group.length();
         for (long from = at + WalGroupHeader.BYTES; from < payloadEnd;) {
             int part = (int) Math.min(CHUNK_BYTES, payloadEnd - from);

@@ -1,7 +1,7 @@
 package io.openwit.wal;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.DiskError;
+import io.openwit.base.disk.DiskErrorClassifier;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Invariant;
@@ -216,7 +216,7 @@ final class SegmentWriter {
     private IOException surviveIfFull(IOException cause) throws IOException {
         if (cause instanceof WalFullException) {
             broken = false;
-        } else if (DiskError.isFull(cause)) {
+        } else if (DiskErrorClassifier.isFull(cause)) {
             WalFullException full = abandon(cause);
             broken = false;
             return full;
@@ -248,7 +248,7 @@ final class SegmentWriter {
             full.write(new ByteBuffer[] {ByteBuffer.allocateDirect(WalGroupHeader.BYTES)}, 1, offset);
         } catch (IOException e) {
             // If the disk has no room for these bytes, the header was not written either.
-            if (!DiskError.isFull(e)) {
+            if (!DiskErrorClassifier.isFull(e)) {
                 throw e;
             }
         }

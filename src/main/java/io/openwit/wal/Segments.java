@@ -15,7 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class Segments {
     private final WalConfig config;
     private final Disk disk;
-    private final WalQuarantine quarantine;
+    private final DamagedWalRanges quarantine;
     private final TailCache tail;
     private final WalClock clock;
 
@@ -31,7 +31,7 @@ final class Segments {
 
     private volatile ErasedTenants erased = ErasedTenants.NOTHING;
 
-    Segments(WalConfig config, Disk disk, WalQuarantine quarantine, TailCache tail, WalClock clock) {
+    Segments(WalConfig config, Disk disk, DamagedWalRanges quarantine, TailCache tail, WalClock clock) {
         this.config = config;
         this.disk = disk;
         this.quarantine = quarantine;
@@ -55,11 +55,11 @@ final class Segments {
         return disk;
     }
 
-    WalQuarantine quarantine() {
+    DamagedWalRanges quarantine() {
         return quarantine;
     }
 
-    /// The open followers. Only [FollowerCursors] adds to them.
+    /// The open followers. Only [FollowerCursorRegistry] adds to them.
     List<FollowerCursor> followers() {
         return followers;
     }

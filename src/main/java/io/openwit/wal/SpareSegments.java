@@ -1,7 +1,7 @@
 package io.openwit.wal;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.DiskError;
+import io.openwit.base.disk.DiskErrorClassifier;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -207,7 +207,7 @@ final class SpareSegments {
             return new Spare(path, false, bytes);
         } catch (IOException e) {
             disk.delete(made);
-            if (DiskError.isFull(e)) {
+            if (DiskErrorClassifier.isFull(e)) {
                 throw new WalFullException("the volume of " + config.directory() + " is full", e);
             }
             throw e;

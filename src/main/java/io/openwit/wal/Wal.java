@@ -1,9 +1,9 @@
 package io.openwit.wal;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.DiskError;
-import io.openwit.base.disk.FreeSpace;
+import io.openwit.base.disk.DiskErrorClassifier;
 import io.openwit.base.disk.UnreadableSectorException;
+import io.openwit.base.disk.WalFreeSpaceCache;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
@@ -46,7 +46,7 @@ public final class Wal implements AutoCloseable {
     private final WalCapacity capacity;
     private final WalClock clock;
     private final SegmentWriter writer;
-    private final FollowerCursors followers;
+    private final FollowerCursorRegistry followers;
     private final WalHousekeeper housekeeper;
     private volatile BatchSizes onAppend = (_, _, _, _) -> {};
 
@@ -112,7 +112,8 @@ public final class Wal implements AutoCloseable {
             return new Wal(config, disk, clocks, random, telemetry, epochFloor, lock);
         } catch (IOException e) {
             lock.close();
-            throw DiskError.isFull(e) ? new WalFullException("the volume of " + directory + " is full", e) : e;
+            throw DiskErrorClassifier.isFull(e) ? new WalFullException("the volume of " + directory + " is full", e)
+                    : e;
         } catch (RuntimeException e) {
             lock.close();
             throw e;
@@ -130,7 +131,7 @@ public final class Wal implements AutoCloseable {
             throws IOException {
         this.lock = lock;
         TailCache tail = new TailCache(config.tailBytes(), config.segmentBytes(), telemetry.metrics());
-        WalQuarantine quarantine = new WalQuarantine(disk, config.directory(), telemetry);
+        DamagedWalRanges quarantine = new DamagedWalRanges(disk, config.directory(), telemetry);
         spares = new SpareSegments(disk, config, telemetry);
         WalRecovery found = new WalRecovery(disk, config, quarantine, telemetry);
         found.run();
@@ -142,14 +143,14 @@ public final class Wal implements AutoCloseable {
                 spares.adopt(segment);
             }
         }
-        capacity = new WalCapacity(segments, spares, new FreeSpace(disk, config.directory(), clocks));
+        capacity = new WalCapacity(segments, spares, new WalFreeSpaceCache(disk, config.directory(), clocks));
         int incarnation = random.nextInt();
         // The original of a backup may have been started again, and outputs may know its epochs. No start has had an
         // epoch above the seconds since 1970.
-        Path restored = config.directory().resolve(WalSnapshot.RESTORED);
+        Path restored = config.directory().resolve(WalBackupFileFinder.RESTORED);
         long ofOriginal = disk.exists(restored) ? clocks.wallNanos() / 1_000_000_000L : 0;
         long epoch = 1 + Math.max(Math.max(found.lastEpoch, ofOriginal), epochFloor.getAsLong());
-        followers = new FollowerCursors(segments, capacity, telemetry);
+        followers = new FollowerCursorRegistry(segments, capacity, telemetry);
         // Positions are never used twice, even if the WAL has lost its end and a follower had read further.
         long first = WalGroupHeader.aligned(Math.max(found.end, followers.farthest(found.end)));
         start = new StartName(epoch, incarnation);
@@ -367,7 +368,7 @@ public final class Wal implements AutoCloseable {
         return followers.open(name, needsRows);
     }
 
-    public FollowerCursors followers() {
+    public FollowerCursorRegistry followers() {
         return followers;
     }
 

@@ -1,6 +1,6 @@
 package io.openwit.wal;
 
-import io.openwit.base.disk.FreeSpace;
+import io.openwit.base.disk.WalFreeSpaceCache;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +15,7 @@ public final class WalCapacity {
 
     private final Segments segments;
     private final SpareSegments spares;
-    private final FreeSpace freeSpace;
+    private final WalFreeSpaceCache freeSpace;
 
     /// Bytes that groups can still take in the open segment.
     private volatile long openBytes;
@@ -25,7 +25,7 @@ public final class WalCapacity {
 
     private long lastPassed = -1;
 
-    WalCapacity(Segments segments, SpareSegments spares, FreeSpace freeSpace) {
+    WalCapacity(Segments segments, SpareSegments spares, WalFreeSpaceCache freeSpace) {
         this.segments = segments;
         this.spares = spares;
         this.freeSpace = freeSpace;

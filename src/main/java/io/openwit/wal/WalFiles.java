@@ -71,8 +71,8 @@ final class WalFiles {
     private Map<String, Optional<FollowerPositionFile.Value>> stored() throws IOException {
         Map<String, Optional<FollowerPositionFile.Value>> stored = new TreeMap<>();
         for (String file : disk.list(directory)) {
-            if (file.endsWith(FollowerCursors.POSITION_SUFFIX)) {
-                String name = file.substring(0, file.length() - FollowerCursors.POSITION_SUFFIX.length());
+            if (file.endsWith(FollowerCursorRegistry.POSITION_SUFFIX)) {
+                String name = file.substring(0, file.length() - FollowerCursorRegistry.POSITION_SUFFIX.length());
                 stored.put(name, FollowerPositionFile.peek(disk, directory.resolve(file)));
             }
         }
@@ -88,7 +88,7 @@ final class WalFiles {
     Map<String, Optional<WalPosition>> followers() throws IOException {
         Map<String, Optional<WalPosition>> followers = new TreeMap<>();
         stored().forEach((name, at) -> {
-            if (at.filter(FollowerCursors::isReleased).isEmpty()) {
+            if (at.filter(FollowerCursorRegistry::isReleased).isEmpty()) {
                 followers.put(name, at.map(value -> new WalPosition(value.position())));
             }
         });
@@ -98,7 +98,7 @@ final class WalFiles {
     /// The names of the followers that were released.
     Set<String> released() throws IOException {
         Map<String, Optional<FollowerPositionFile.Value>> released = stored();
-        released.values().removeIf(at -> at.filter(FollowerCursors::isReleased).isEmpty());
+        released.values().removeIf(at -> at.filter(FollowerCursorRegistry::isReleased).isEmpty());
         return released.keySet();
     }
 

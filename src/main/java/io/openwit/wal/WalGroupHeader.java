@@ -79,7 +79,7 @@ record WalGroupHeader(
     /// Writes this header at the start of `out`, with a new crc instead of [#crc].
     ///
     /// @return the new crc
-    int encode(ByteBuffer out, long nonce, Checksum checksum) {
+    int encode(ByteBuffer out, long nonce, WalChecksum checksum) {
         out.putInt(MAGIC_AT, MAGIC).put(VERSION_AT, (byte) VERSION);
         out.put(KIND_AT, (byte) kind.code).putShort(ZERO_AT, (short) 0);
         out.putLong(EPOCH_AT, epoch).putLong(SEQUENCE_AT, sequence).putLong(FIRST_AT, first).putLong(LENGTH_AT, length);
@@ -94,7 +94,7 @@ record WalGroupHeader(
     ///
     /// @param remaining bytes of the file from the start of `in`; the group's length must fit into them
     /// @return null if the bytes are no header of this file
-    static @Nullable WalGroupHeader decode(ByteBuffer in, SegmentHeader file, long remaining, Checksum checksum) {
+    static @Nullable WalGroupHeader decode(ByteBuffer in, SegmentHeader file, long remaining, WalChecksum checksum) {
         in.order(LITTLE_ENDIAN);
         if (in.limit() < BYTES || in.getInt(MAGIC_AT) != MAGIC || in.get(VERSION_AT) != VERSION) {
             return null;

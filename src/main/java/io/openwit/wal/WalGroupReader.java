@@ -38,7 +38,7 @@ final class WalGroupReader implements Closeable {
     private final SegmentHeader header;
     private final long size;
     private final int chunkBytes;
-    private final Checksum checksum = new Checksum();
+    private final WalChecksum checksum = new WalChecksum();
 
     /// Holds the bytes of the file from offset [#windowAt], from index 0 to its limit.
     private ByteBuffer window;
@@ -154,7 +154,7 @@ final class WalGroupReader implements Closeable {
     /// Whether the group's frames match its checksum. Reads all frames.
     boolean payloadIsWhole(long offset, WalGroupHeader group, long limit) throws IOException {
         // Not the field, which reading uses.
-        Checksum payload = new Checksum().begin(header.nonce());
+        WalChecksum payload = new WalChecksum().begin(header.nonce());
         long at = offset + WalGroupHeader.BYTES;
         long end = at + group.length();
         while (at < end) {

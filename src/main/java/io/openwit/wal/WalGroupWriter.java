@@ -2,7 +2,7 @@ package io.openwit.wal;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchHeader;
 import java.io.IOException;
@@ -36,7 +36,7 @@ final class WalGroupWriter {
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(WalGroupHeader.ALIGNMENT);
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-    private final Checksum checksum = new Checksum();
+    private final WalChecksum checksum = new WalChecksum();
 
     private final List<ByteBuffer> chunks = new ArrayList<>();
 
@@ -141,7 +141,7 @@ final class WalGroupWriter {
 
     private void addLarge(FrameHeader head, ByteBuffer rows) {
         endPiece();
-        payloadCrc = Crc32cMath.join(payloadCrc, head.unseededRowsCrc(nonce), rows.remaining());
+        payloadCrc = Crc32cCombiner.join(payloadCrc, head.unseededRowsCrc(nonce), rows.remaining());
         if (copiesAll) {
             copy(rows);
             addPiece(open.slice(pieceFrom, rows.remaining()));
@@ -179,7 +179,7 @@ final class WalGroupWriter {
             return;
         }
         int pieceCrc = checksum.beginUnseeded().add(open, pieceFrom, to - pieceFrom).value();
-        payloadCrc = Crc32cMath.join(payloadCrc, pieceCrc, to - pieceFrom);
+        payloadCrc = Crc32cCombiner.join(payloadCrc, pieceCrc, to - pieceFrom);
         int from = pieceCount == 0 ? 0 : pieceFrom;
         if (to > from) {
             addPiece(open.slice(from, to - from));

@@ -31,7 +31,7 @@ final class WalRecovery {
     private final Disk disk;
     private final Path directory;
     private final NodeId node;
-    private final WalQuarantine quarantine;
+    private final DamagedWalRanges quarantine;
     private final Telemetry telemetry;
 
     /// By number. All of them are closed.
@@ -62,7 +62,7 @@ final class WalRecovery {
         }
     }
 
-    WalRecovery(Disk disk, WalConfig config, WalQuarantine quarantine, Telemetry telemetry) {
+    WalRecovery(Disk disk, WalConfig config, DamagedWalRanges quarantine, Telemetry telemetry) {
         this.disk = disk;
         directory = config.directory();
         node = config.node();
@@ -240,7 +240,7 @@ final class WalRecovery {
         long end = WalGroupHeader.aligned(at + Math.max(claimed, 1)) + WalGroupHeader.ALIGNMENT;
         for (long sector = at; sector < end; sector += WalGroupHeader.ALIGNMENT) {
             ByteBuffer start = in.bytes(sector, Long.BYTES, in.size());
-            if (start != null && BadSectorDisk.isLost(start)) {
+            if (start != null && BadSectorTolerantDisk.isLost(start)) {
                 lostTo = sector + WalGroupHeader.ALIGNMENT;
                 end = Math.max(end, lostTo + WalGroupHeader.ALIGNMENT);
             }

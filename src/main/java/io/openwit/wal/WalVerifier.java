@@ -2,7 +2,7 @@ package io.openwit.wal;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.WalEpochStart;
@@ -135,7 +135,7 @@ public final class WalVerifier {
     /// @param directory the data directory of a node, or the directory `wal` in it
     public WalVerifier(Disk disk, Path directory) {
         Path folder = directory.resolve("wal");
-        files = new WalFiles(new BadSectorDisk(disk), disk.exists(folder) ? folder : directory);
+        files = new WalFiles(new BadSectorTolerantDisk(disk), disk.exists(folder) ? folder : directory);
         lost = new MissingSegmentFinder(files);
     }
 
@@ -147,7 +147,7 @@ public final class WalVerifier {
     /// Whether a running node has the WAL open. A program that has a WAL open itself must not ask: the operating system
     /// would end its lock.
     public boolean isOpen() throws IOException {
-        return FileDisk.isLocked(files.directory().resolve(Wal.LOCK));
+        return FileSystemDisk.isLocked(files.directory().resolve(Wal.LOCK));
     }
 
     /// The durable positions of all followers that were not released, by name. Empty if a position cannot be read.

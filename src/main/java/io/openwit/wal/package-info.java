@@ -8,7 +8,7 @@
 /// - writing: [WalGroupWriter], [PendingWriteGroup], [SegmentWriter], and [HeadersOnlySegment] for the heads of a
 ///   closed segment
 /// - what an open WAL shares: [Segments], [TailCache], [WalCapacity], [SpareSegments], [WalClock]
-/// - on top: [WalRecovery], [FollowerCursors], [WalHousekeeper], and [Wal], which puts all of them together
+/// - on top: [WalRecovery], [FollowerCursorRegistry], [WalHousekeeper], and [Wal], which puts all of them together
 ///
 /// [WalVerifier] shares only the format, so that it finds mistakes in the rest.
 ///

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.core.JsonParseException;
 import io.openwit.base.deadletter.RedriveResult;
-import io.openwit.base.telemetry.RowBalance;
+import io.openwit.base.telemetry.RowOutcomeCounts;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
@@ -56,7 +56,7 @@ class AdminPageJsonTest {
 
     @Test
     void recordsOfOtherPackagesKeepTheNamesThatPagesShow() {
-        assertThat(PageFields.of(RowBalance.ZERO).keySet())
+        assertThat(PageFields.of(RowOutcomeCounts.ZERO).keySet())
                 .containsExactly("received", "accepted", "duplicate", "rejected", "refused", "in_flight");
         assertThat(PageFields.of(RedriveResult.NONE).keySet()).containsExactly("stored", "refused", "reasons");
     }

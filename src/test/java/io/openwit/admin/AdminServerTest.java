@@ -9,10 +9,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.api.BatchLookupPages;
 import io.openwit.admin.api.ClusterPage;
-import io.openwit.admin.api.DeadLetterCollection;
 import io.openwit.admin.api.DeadLetterContent;
 import io.openwit.admin.api.DeadLetterGroups;
 import io.openwit.admin.api.DeadLetterPages;
+import io.openwit.admin.api.DeadLettersOfKind;
 import io.openwit.admin.api.KafkaStatusPages;
 import io.openwit.admin.api.SeenSchemaPage;
 import io.openwit.admin.api.SqlQueryPage;
@@ -32,21 +32,21 @@ import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cluster.DrainState;
-import io.openwit.cluster.LocalMember;
+import io.openwit.cluster.LocalMemberDescription;
 import io.openwit.cluster.LocalMemberState;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.follower.metastore.BatchInfo;
-import io.openwit.follower.metastore.BatchSearch;
-import io.openwit.gateway.rules.SeenSchemas;
+import io.openwit.follower.metastore.BatchSearchCriteria;
+import io.openwit.follower.metastore.BatchStatus;
+import io.openwit.gateway.rules.SeenAttributeTypes;
 import io.openwit.simulation.SimulatedDisk;
+import io.openwit.source.kafka.KafkaPartition;
 import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.source.kafka.KafkaStatus;
-import io.openwit.source.kafka.Partition;
 import io.openwit.source.kafka.PartitionStatus;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryResultSink;
-import io.openwit.storage.sql.SqlQuery;
+import io.openwit.storage.sql.SqlQueryRunner;
 import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -105,12 +105,12 @@ class AdminServerTest {
     private AdminServer server;
     private ErasureRunner erasures;
     private volatile boolean ready = true;
-    private final List<DeadLetterCollection> letters = new ArrayList<>();
+    private final List<DeadLettersOfKind> letters = new ArrayList<>();
     private volatile Optional<KafkaStatus> kafka = Optional.empty();
-    private volatile BatchSearch searched;
+    private volatile BatchSearchCriteria searched;
     private Config config;
     private DrainState drain;
-    private SqlQuery queries = (sql, visible, rows) -> {
+    private SqlQueryRunner queries = (sql, visible, rows) -> {
         rows.columns(COLUMNS);
         String seen = visible.equals(VisibleTenants.only(ACME)) ? "acme"
                 : visible.equals(VisibleTenants.ALL) ? "all" : "others";
@@ -128,18 +128,19 @@ class AdminServerTest {
     }
 
     /// There is a single batch, of the tenant acme.
-    private static Optional<BatchInfo> find(BatchId id) {
+    private static Optional<BatchStatus> find(BatchId id) {
         Instant at = Instant.ofEpochMilli(1_500);
-        Optional<BatchInfo.Failure> failure = Optional.of(new BatchInfo.Failure("send", "no", at));
-        return Optional.of(new BatchInfo(
+        Optional<BatchStatus.Failure> failure = Optional.of(new BatchStatus.Failure("send", "no", at));
+        return Optional.of(new BatchStatus(
                 id, ACME, Signal.LOGS, 1, 2, 3, 4, 5, 6, 7, Optional.of(-1L), Optional.empty(),
-                List.of(new SourceRange("t", 8, 9, 10)), at, BatchInfo.State.STORED,
-                Map.of(BatchInfo.State.STORED, at, BatchInfo.State.WAL_WRITTEN, at), Optional.empty(), Optional.empty(),
-                List.of(new BatchInfo.AtOutput("out", BatchInfo.OutputState.FAILED, failure))))
+                List.of(new SourceRange("t", 8, 9, 10)), at, BatchStatus.State.STORED,
+                Map.of(BatchStatus.State.STORED, at, BatchStatus.State.WAL_WRITTEN, at), Optional.empty(),
+                Optional.empty(),
+                List.of(new BatchStatus.AtOutput("out", BatchStatus.OutputState.FAILED, failure))))
                 .filter(_ -> id.equals(BATCH));
     }
 
-    private List<BatchSearch.Found> search(BatchSearch wanted) {
+    private List<BatchSearchCriteria.Found> search(BatchSearchCriteria wanted) {
         searched = wanted;
         return List.of();
     }
@@ -154,9 +155,9 @@ class AdminServerTest {
         AdminServer made = new AdminServer(
                 config,
                 new AdminAccessGuard(config, Optional.empty(), metricsToken, viewers, telemetry.audit()),
-                () -> new NodeStatus(
+                () -> new NodeReadiness(
                         ready, "ready", Optional.empty(), "n1", "standalone", Map.of("grpc", "127.0.0.1:4317"), true,
-                        NodeStatus.standing(telemetry.alarms())),
+                        NodeReadiness.standing(telemetry.alarms())),
                 telemetry,
                 threads);
         made.start();
@@ -173,7 +174,7 @@ class AdminServerTest {
         }
         LocalMemberState state = new LocalMemberState(drain);
         state.becomeReady();
-        LocalMember own = new LocalMember(config, state, Map::of, new SystemClocks());
+        LocalMemberDescription own = new LocalMemberDescription(config, state, Map::of, new SystemClocks());
         new ClusterPage(BATCH.node(), own::alone, _ -> false, drain, Optional.empty(), () -> {}, telemetry.audit())
                 .addTo(made);
         new ErasurePages(BATCH.node(), erasures, new ErasurePeers(Optional.empty(), List.of(), List.of(), List.of()))
@@ -427,7 +428,7 @@ class AdminServerTest {
     void aTenantSearchesAmongItsOwnBatches() throws Exception {
         assertThat(get("/api/batches?state=FAILED").statusCode()).isEqualTo(401);
         assertThat(get("/api/batches?state=FAILED&tenant=acme", "root").statusCode()).isEqualTo(200);
-        assertThat(searched.state()).contains(BatchInfo.State.FAILED);
+        assertThat(searched.state()).contains(BatchStatus.State.FAILED);
         assertThat(searched.tenant()).contains(ACME);
         assertThat(get("/api/batches?tenant=acme", "other").statusCode()).isEqualTo(200);
         assertThat(searched.tenant()).contains(new TenantId("other"));
@@ -541,7 +542,7 @@ class AdminServerTest {
     private record Named(String id) {}
 
     /// Dead letters of one kind, with their tenants by name.
-    private record Shelf(Map<String, TenantId> letters, List<String> sent) implements DeadLetterCollection {
+    private record Shelf(Map<String, TenantId> letters, List<String> sent) implements DeadLettersOfKind {
         @Override
         public void count(AdminCaller viewer, DeadLetterGroups groups) {}
 
@@ -641,7 +642,7 @@ class AdminServerTest {
         assertThat(get("/api/sources/kafka", "root").statusCode()).isEqualTo(404);
         kafka = Optional.of(new KafkaStatus("librdkafka 2.0.2", null, Stream.of("acme", "other", "many")
                 .map(name -> new PartitionStatus(
-                        new Partition("of-" + name, 0), "*",
+                        new KafkaPartition("of-" + name, 0), "*",
                         Optional.of(new TenantId(name)).filter(_ -> !name.equals("many")), -1, -1, OptionalLong.empty(),
                         Optional.empty()))
                 .toList()));
@@ -657,8 +658,8 @@ class AdminServerTest {
     @Test
     void aTenantSeesTheAttributesOfItsOwnRows() throws Exception {
         assertThat(get("/api/schemas?tenant=acme&signal=logs", "root").statusCode()).isEqualTo(404);
-        server.add(AdminPath.SCHEMAS, new SeenSchemaPage((tenant, _) -> new SeenSchemas.Schema(
-                List.of(new SeenSchemas.Key("of-" + tenant, "int", Map.of("int", 2L), 0)), true)));
+        server.add(AdminPath.SCHEMAS, new SeenSchemaPage((tenant, _) -> new SeenAttributeTypes.Schema(
+                List.of(new SeenAttributeTypes.Key("of-" + tenant, "int", Map.of("int", 2L), 0)), true)));
 
         assertThat(get("/api/schemas?tenant=acme&signal=logs").statusCode()).isEqualTo(401);
         assertThat(get("/api/schemas?tenant=acme&signal=logs", "root").body().replaceAll("\\s", ""))

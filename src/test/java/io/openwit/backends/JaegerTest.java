@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Otlp;
 import java.io.IOException;
@@ -64,8 +64,8 @@ class JaegerTest {
 
     @BeforeEach
     void choosePorts() throws IOException {
-        port = BrokerProcess.freePort();
-        queryPort = BrokerProcess.freePort();
+        port = KafkaBrokerProcess.freePort();
+        queryPort = KafkaBrokerProcess.freePort();
     }
 
     @Test
@@ -106,7 +106,7 @@ class JaegerTest {
 
     /// A process that is not started yet.
     private BackendProcess jaeger(String processors) throws IOException, InterruptedException {
-        String text = CONFIGURATION.formatted(processors, port, queryPort, BrokerProcess.freePort());
+        String text = CONFIGURATION.formatted(processors, port, queryPort, KafkaBrokerProcess.freePort());
         Path file = new RecipeFile("jaeger.yaml", text).writeTo(directory);
         return new BackendProcess(
                 directory, List.of(Programs.jaeger().toString(), "--config", file.toString()), "Everything is ready");

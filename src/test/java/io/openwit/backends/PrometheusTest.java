@@ -16,7 +16,7 @@ import io.opentelemetry.proto.metrics.v1.HistogramDataPoint;
 import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.metrics.v1.Sum;
-import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -58,7 +58,7 @@ class PrometheusTest {
 
     @BeforeEach
     void choosePort() throws IOException {
-        port = BrokerProcess.freePort();
+        port = KafkaBrokerProcess.freePort();
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Otlp;
 import java.io.IOException;
@@ -42,7 +42,7 @@ class VictoriaLogsTest {
 
     @BeforeEach
     void choosePort() throws IOException {
-        port = BrokerProcess.freePort();
+        port = KafkaBrokerProcess.freePort();
     }
 
     @Test

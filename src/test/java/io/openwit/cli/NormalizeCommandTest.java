@@ -161,7 +161,7 @@ class NormalizeCommandTest {
                 "outputs=[{name: v, otlp.endpoint: 'http://v.example', select.min_severity: ERROR}]")).isZero();
 
         assertThat(err.toString().lines().filter(line -> line.startsWith("row ")))
-                .hasSize(DryRunOutputs.MAX_LISTED_ROWS);
+                .hasSize(DryRunOutputReport.MAX_LISTED_ROWS);
         assertThat(err.toString().lines())
                 .contains("output v: 50 of 150 rows; left out: 100 by min_severity", "row 99 (\"m99\"): reaches v")
                 .endsWith("not listed: 50 rows");

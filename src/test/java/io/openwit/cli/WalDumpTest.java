@@ -17,7 +17,7 @@ import io.opentelemetry.proto.metrics.v1.Gauge;
 import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.trace.v1.Span;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
@@ -77,7 +77,7 @@ class WalDumpTest {
                 data.resolve("wal"), new NodeId("n1"), SEGMENT_BYTES, 8 * SEGMENT_BYTES, 0, true,
                 Duration.ofSeconds(300), 0);
         wal = Wal.open(
-                config, new FileDisk(), clocks, random, new Telemetry(clocks, OpenTelemetry.noop()), () -> 0);
+                config, new FileSystemDisk(), clocks, random, new Telemetry(clocks, OpenTelemetry.noop()), () -> 0);
         opened.add(wal);
     }
 
@@ -144,7 +144,7 @@ class WalDumpTest {
         damages.clear();
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         WalDump dump = new WalDump(selection, out, damages::add);
-        new WalVerifier(new FileDisk(), data).read(new WalPosition(from), new WalPosition(to), dump);
+        new WalVerifier(new FileSystemDisk(), data).read(new WalPosition(from), new WalPosition(to), dump);
         assertThat(dump.whole()).isEqualTo(damages.isEmpty());
         List<JsonNode> lines = new ArrayList<>();
         for (String line : out.toString(UTF_8).split("\n", -1)) {
@@ -389,7 +389,8 @@ class WalDumpTest {
         };
         WalDump dump = new WalDump(ALL, closed, damages::add);
 
-        new WalVerifier(new FileDisk(), directory).read(WalPosition.BEGINNING, new WalPosition(Long.MAX_VALUE), dump);
+        new WalVerifier(new FileSystemDisk(), directory).read(WalPosition.BEGINNING, new WalPosition(Long.MAX_VALUE),
+                dump);
 
         assertThat(dump.enough()).isTrue();
         assertThat(dump.outFailure()).get().extracting(IOException::getMessage).isEqualTo("Broken pipe");

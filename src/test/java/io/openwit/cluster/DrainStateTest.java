@@ -10,14 +10,14 @@ import com.google.common.collect.Maps;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.DrainCommandRecord;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.control.ControlPlane;
-import io.openwit.cluster.control.ControlStore;
-import io.openwit.cluster.control.LoadThresholds;
+import io.openwit.cluster.control.ControlPlaneStore;
+import io.openwit.cluster.control.NodeOverloadThresholds;
 import io.openwit.cluster.control.TestStore;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;
@@ -167,8 +167,9 @@ class DrainStateTest {
 
     private ControlPlane newLeader(DrainState drain) {
         Supplier<ClusterView> seen = () -> announced(
-                N1, drain.drains() ? MemberState.DRAINING : MemberState.READY, RoutingPlan.NONE);
-        return new ControlPlane("c1", postgres, seen, LoadThresholds.OWN, ControlPlane.LEASE, ControlPlane.LEASE,
+                N1, drain.drains() ? MemberState.DRAINING : MemberState.READY, IngestRoutingExclusions.NONE);
+        return new ControlPlane("c1", postgres, seen, NodeOverloadThresholds.OWN, ControlPlane.LEASE,
+                ControlPlane.LEASE,
                 clocks,
                 new Telemetry(clocks, OpenTelemetry.noop()));
     }
@@ -179,7 +180,7 @@ class DrainStateTest {
         drain.step();
     }
 
-    private static ClusterView announced(NodeId node, MemberState state, RoutingPlan plan) {
+    private static ClusterView announced(NodeId node, MemberState state, IngestRoutingExclusions plan) {
         Member member = new Member(node, 1, Set.of(), Map.of(), state, Member.IDLE, 0, plan, 1, "test");
         return view(new ClusterView.SeenMember(member, true, 0));
     }
@@ -238,7 +239,7 @@ class DrainStateTest {
         assertThat(refusals).isEmpty();
     }
 
-    private DrainState start(Optional<ControlStore> store) throws IOException {
+    private DrainState start(Optional<ControlPlaneStore> store) throws IOException {
         DrainState drain = new DrainState(N1, directory.resolve("drain"), Duration.ofSeconds(5), clocks);
         drain.onChange(refusals::add);
         drain.waitFor(() -> !hasWork);

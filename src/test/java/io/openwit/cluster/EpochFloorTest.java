@@ -3,7 +3,7 @@ package io.openwit.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.config.rules.CrossKeyChecks;
@@ -29,7 +29,7 @@ class EpochFloorTest {
 
     private final ManualClocks clocks = new ManualClocks();
     private final long ofClock = clocks.wallNanos() / 1_000_000_000L;
-    private Disk disk = new FileDisk();
+    private Disk disk = new FileSystemDisk();
 
     @Test
     void floorIsTheHighestEpochThatPostgresOrAnEndpointKnows() throws Exception {

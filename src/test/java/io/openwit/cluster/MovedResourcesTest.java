@@ -19,7 +19,7 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.cluster.FormerOwnerLookup.RecentlyReroutedTenants;
+import io.openwit.cluster.ReroutedDuplicateLookup.RecentlyReroutedTenants;
 import io.openwit.wal.FaultDisk;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
@@ -171,7 +171,7 @@ class MovedResourcesTest {
 
         assertThat(send("n2", TestBatches.of("a"))).isEqualTo(accepted(1, 0));
         assertThat(send("n2", TestBatches.of("b"))).isEqualTo(accepted(1, 0));
-        assertThat(late.waitedNanos).isEqualTo(FormerOwnerLookup.PATIENCE.toNanos());
+        assertThat(late.waitedNanos).isEqualTo(ReroutedDuplicateLookup.PATIENCE.toNanos());
         assertThat(telemetry.metrics().questions.labelValues("unanswered").get()).isEqualTo(2);
 
         node("n1").late = null;

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,7 +53,7 @@ class OtherStorageNodesTest {
     private static SeenMember member(String node, boolean alive, MemberRole... roles) {
         Member member = new Member(
                 new NodeId(node), 1, Set.of(roles), Map.of("flight", node + ".example:9401"), MemberState.READY,
-                Member.IDLE, 0, RoutingPlan.NONE, 1, "test");
+                Member.IDLE, 0, IngestRoutingExclusions.NONE, 1, "test");
         return new SeenMember(member, alive, 0);
     }
 }

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.process.CommandException;
 import io.openwit.wal.ManualClocks;
-import io.openwit.wal.ingest.Fencing;
+import io.openwit.wal.ingest.ReplacedProcessGuard;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ class ReplacedProcessWatchTest {
     private static final NodeId N1 = new NodeId("n1");
 
     private final ManualClocks clocks = new ManualClocks();
-    private final Fencing fencing = new Fencing(clocks);
+    private final ReplacedProcessGuard fencing = new ReplacedProcessGuard(clocks);
     private final AtomicReference<Optional<String>> successor = new AtomicReference<>(Optional.empty());
     private final AtomicLong askedNanos = new AtomicLong(clocks.monotonicNanos());
     private final List<String> replaced = new ArrayList<>();
@@ -36,7 +36,7 @@ class ReplacedProcessWatchTest {
 
     @Test
     void afterAPauseNothingIsAcceptedUntilPostgresWasAsked() {
-        clocks.pass(Fencing.MAX_SILENCE.toNanos());
+        clocks.pass(ReplacedProcessGuard.MAX_SILENCE.toNanos());
         assertThat(fencing.whyNot()).isNull();
         clocks.pass(1);
         assertThat(fencing.whyNot()).contains("was paused");
@@ -95,7 +95,8 @@ class ReplacedProcessWatchTest {
 
         DuplicateNodeCheck.check(view(7, false).alive(), N1, directory);
         Member joining = new Member(
-                N1, 0, Set.of(), Map.of("gossip", "a:7946"), MemberState.JOINING, 0, 0, RoutingPlan.NONE, 1, "test");
+                N1, 0, Set.of(), Map.of("gossip", "a:7946"), MemberState.JOINING, 0, 0, IngestRoutingExclusions.NONE, 1,
+                "test");
         DuplicateNodeCheck.check(List.of(joining), N1, directory);
         DuplicateNodeCheck.check(view(7, true).alive(), new NodeId("n2"), directory);
         assertThat(DuplicateNodeCheck.later(view(7, true), N1, 7)).isEmpty();
@@ -107,7 +108,7 @@ class ReplacedProcessWatchTest {
         Member member = new Member(
                 N1, epoch, Set.of(MemberRole.INGEST), Map.of("gossip", "a:7946", "admin", "a:9600"), MemberState.READY,
                 100,
-                0, RoutingPlan.NONE, 1, "test");
+                0, IngestRoutingExclusions.NONE, 1, "test");
         return new ClusterView(List.of(new SeenMember(member, alive, 0)));
     }
 }

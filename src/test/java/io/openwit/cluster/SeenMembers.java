@@ -2,11 +2,11 @@ package io.openwit.cluster;
 
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.cluster.control.RoutingPlanner;
 import java.util.List;
 import java.util.Map;
@@ -26,12 +26,13 @@ final class SeenMembers {
     }
 
     static SeenMember ingest(String node, long epoch, String bulk, MemberState state) {
-        return alive(node, epoch, MemberRole.INGEST, Map.of(RoutingPlanner.PORT_NAME, bulk), state, RoutingPlan.NONE);
+        return alive(node, epoch, MemberRole.INGEST, Map.of(RoutingPlanner.PORT_NAME, bulk), state,
+                IngestRoutingExclusions.NONE);
     }
 
     /// A leading control node whose plan drains these nodes.
     static SeenMember leader(NodeId... draining) {
-        RoutingPlan plan = new RoutingPlan(1, 1, Set.of(draining), Set.of());
+        IngestRoutingExclusions plan = new IngestRoutingExclusions(1, 1, Set.of(draining), Set.of());
         return alive("c1", 1, MemberRole.CONTROL, Map.of(), MemberState.READY, plan);
     }
 
@@ -40,7 +41,8 @@ final class SeenMembers {
     }
 
     private static SeenMember alive(
-            String node, long epoch, MemberRole role, Map<String, String> ports, MemberState state, RoutingPlan plan) {
+            String node, long epoch, MemberRole role, Map<String, String> ports, MemberState state,
+            IngestRoutingExclusions plan) {
         Member member =
                 new Member(new NodeId(node), epoch, Set.of(role), ports, state, Member.IDLE, 0, plan, 1, "test");
         return new SeenMember(member, true, 0);

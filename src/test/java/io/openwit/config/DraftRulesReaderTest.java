@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
-import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.gateway.rules.RowRuleSettings;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -57,7 +57,7 @@ class DraftRulesReaderTest {
 
             Config again = DraftRulesReader.apply(RulesYamlWriter.of(rules), config());
 
-            assertThat(rules.get(RuleSettings.HASH)).containsExactly(text, "*");
+            assertThat(rules.get(RowRuleSettings.HASH)).containsExactly(text, "*");
             assertThat(again.differences(rules)).as(RulesYamlWriter.of(rules)).isEmpty();
         }
     }

@@ -2,7 +2,7 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Account;
@@ -51,7 +51,7 @@ class PowerCutTest {
                 }
                 disk.unmount();
                 disk.mount();
-                assertThat(new WalVerifier(new FileDisk(), disk.path().resolve("data")).verify().damages())
+                assertThat(new WalVerifier(new FileSystemDisk(), disk.path().resolve("data")).verify().damages())
                         .as("damage after cut " + cut + ", seed " + seed)
                         .isEmpty();
             }

@@ -3,7 +3,7 @@ package io.openwit.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.guards.Effort;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ class SegmentRoomTest {
     @Test
     void forcedBlocksSurviveAPowerCutAndTheRestOfTheFileIsZeros(@TempDir Path directory) throws Exception {
         Needs.loopDevices();
-        FileDisk disk = new FileDisk();
+        FileSystemDisk disk = new FileSystemDisk();
         byte[] written = new byte[BLOCKS * BLOCK_BYTES];
         new Random(1).nextBytes(written);
         try (Mount mount = Mount.ext4(directory.resolve("image"), directory.resolve("disk"), DISK_BYTES)) {

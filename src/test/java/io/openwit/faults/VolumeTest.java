@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.system.FileSystemVolume;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
-import io.openwit.follower.archive.ArchivedFile;
+import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.archive.CataloguedArchiveFile;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
@@ -40,7 +40,7 @@ class VolumeTest {
     private static final long REAL_BYTES = 64L << 20;
     private static final int BLOCK_BYTES = 1 << 20;
 
-    private final FileDisk disk = new FileDisk();
+    private final FileSystemDisk disk = new FileSystemDisk();
 
     /// With two tenants, each file is forced separately.
     @ParameterizedTest
@@ -52,8 +52,8 @@ class VolumeTest {
         try (Mount mount = Mount.ext4(directory.resolve("image"), directory.resolve("disk"), DISK_BYTES);
                 FollowedWal wal = new FollowedWal(directory, clocks)) {
             ArchiveConfig config = ArchiveConfig.at(mount.path().resolve("archive"), DISK_BYTES);
-            try (Archive archive =
-                    new Archive(config, wal.follower("archive", true), disk, clocks, new Random(1), telemetry)) {
+            try (ArchiveWriter archive =
+                    new ArchiveWriter(config, wal.follower("archive", true), disk, clocks, new Random(1), telemetry)) {
                 for (int tenant = 0; tenant < tenants; tenant++) {
                     wal.append(TestBatches.logs(new TenantId("t" + tenant), "row of " + tenant));
                 }
@@ -69,7 +69,7 @@ class VolumeTest {
             mount.mount();
 
             List<ArchiveDamage> damages = new ArrayList<>();
-            List<ArchivedFile> files = new ArrayList<>();
+            List<CataloguedArchiveFile> files = new ArrayList<>();
             new ArchiveVerifier(new ArchiveReader(disk, config.dir()), ArchiveSelection.ALL, damages::add)
                     .verify(files::add);
             assertThat(damages).isEmpty();

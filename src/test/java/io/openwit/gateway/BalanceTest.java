@@ -11,7 +11,7 @@ import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.telemetry.RowBalance;
+import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.base.telemetry.TenantRowCounters;
 import io.openwit.gateway.GatewayFixture.Call;
 import io.openwit.source.SourceFixture;
@@ -33,12 +33,12 @@ class BalanceTest {
             TenantRowCounters balances = at.telemetry.metrics().balances;
             Call call = at.send(LogsRequest.of(5));
             at.run();
-            assertThat(balances.byTenant().get(ACME.value())).isEqualTo(new RowBalance(5, 0, 0, 0, 0, 5));
+            assertThat(balances.byTenant().get(ACME.value())).isEqualTo(new RowOutcomeCounts(5, 0, 0, 0, 0, 5));
 
             at.node().next().answer(new Accepted(3, 2, 0, ""));
             call.outcome();
 
-            assertThat(balances.byTenant().get(ACME.value())).isEqualTo(new RowBalance(5, 3, 2, 0, 0, 0));
+            assertThat(balances.byTenant().get(ACME.value())).isEqualTo(new RowOutcomeCounts(5, 3, 2, 0, 0, 0));
             assertThat(balances.byTenant()).doesNotContainKey(TenantId.DEFAULT.value());
         }
     }
@@ -47,11 +47,11 @@ class BalanceTest {
     void aBadRowOfARequestThatIsRepeatedIsRejectedOnce() throws Exception {
         try (SourceFixture source = new SourceFixture(new FakeRejects())) {
             source.node = _ -> FULL;
-            source.export(ACME, Signal.LOGS, Encoding.PROTOBUF, twoGoodRowsAndABadOne());
+            source.export(ACME, Signal.LOGS, RequestEncoding.PROTOBUF, twoGoodRowsAndABadOne());
             source.node = _ -> new Accepted(2, 0, 0, "");
-            source.export(ACME, Signal.LOGS, Encoding.PROTOBUF, twoGoodRowsAndABadOne());
+            source.export(ACME, Signal.LOGS, RequestEncoding.PROTOBUF, twoGoodRowsAndABadOne());
 
-            assertThat(source.telemetry.metrics().balances.all()).isEqualTo(new RowBalance(6, 2, 0, 1, 3, 0));
+            assertThat(source.telemetry.metrics().balances.all()).isEqualTo(new RowOutcomeCounts(6, 2, 0, 1, 3, 0));
         }
     }
 
@@ -66,7 +66,7 @@ class BalanceTest {
             offer.answer(new Unavailable("away"));
 
             assertThat(call.outcome()).isInstanceOf(Unavailable.class);
-            assertThat(at.telemetry.metrics().balances.all()).isEqualTo(new RowBalance(2, 0, 0, 0, 2, 0));
+            assertThat(at.telemetry.metrics().balances.all()).isEqualTo(new RowOutcomeCounts(2, 0, 0, 0, 2, 0));
         }
     }
 
@@ -83,7 +83,7 @@ class BalanceTest {
                 TenantId tenant = new TenantId("t" + client % 3);
                 sending.add(source.virtualThreads.submit(() -> {
                     for (int i = 0; i < requests; i++) {
-                        source.export(tenant, Signal.LOGS, Encoding.PROTOBUF, twoGoodRowsAndABadOne());
+                        source.export(tenant, Signal.LOGS, RequestEncoding.PROTOBUF, twoGoodRowsAndABadOne());
                     }
                     return null;
                 }));
@@ -94,7 +94,7 @@ class BalanceTest {
                 Thread.sleep(1);
             }
 
-            RowBalance end = balances.all();
+            RowOutcomeCounts end = balances.all();
             assertThat(end.received()).isEqualTo(3L * clients * requests);
             assertThat(end.inFlight()).isZero();
             assertThat(end.addsUp()).isTrue();

@@ -507,8 +507,8 @@ class BatchingTest {
                           {"timeUnixNano":"1795478400000000001","body":{"stringValue":"a"}},
                           {"timeUnixNano":"1795478400000000002","body":{"stringValue":"b"}}]}]}]}"""
                         .getBytes(UTF_8);
-        Call good = at.send(json, ACME, "http", Encoding.JSON);
-        Call bad = at.send("{\"resourceLogs\":[".getBytes(UTF_8), ACME, "http", Encoding.JSON);
+        Call good = at.send(json, ACME, "http", RequestEncoding.JSON);
+        Call bad = at.send("{\"resourceLogs\":[".getBytes(UTF_8), ACME, "http", RequestEncoding.JSON);
         at.run();
 
         Offer offer = at.node().next();
@@ -530,7 +530,7 @@ class BatchingTest {
 
         at.node().next().accept();
         assertThat(open.outcome()).isEqualTo(new Accepted(1, 0, 0, ""));
-        assertThat(at.export(LogsRequest.of(1), ACME, "grpc", Encoding.PROTOBUF, null))
+        assertThat(at.export(LogsRequest.of(1), ACME, "grpc", RequestEncoding.PROTOBUF, null))
                 .isInstanceOf(Unavailable.class);
         assertThat(at.gateway.idle()).isTrue();
     }

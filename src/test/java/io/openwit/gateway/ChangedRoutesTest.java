@@ -29,11 +29,11 @@ import io.openwit.wal.WalConfig;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.SteppedNode;
 import io.openwit.wire.columnar.MessageSizes;
-import io.openwit.wire.columnar.read.OpenedColumn;
-import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.DecodedColumn;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.DeclaredAttributeSchema;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.RowSchema;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,11 +65,12 @@ class ChangedRoutesTest {
 
     /// Rejects the invalid rows. That happens later than other checks, when a block of rows is stored.
     private static final RowRules SCHEMA = new RowRules(
-            Optional.of(new RowSchema(
-                    Map.of("label", new RowSchema.Declared(RowSchema.Type.STRING, true, List.of())),
-                    RowSchema.Unknown.KEEP)),
+            Optional.of(new DeclaredAttributeSchema(
+                    Map.of("label",
+                            new DeclaredAttributeSchema.Declared(DeclaredAttributeSchema.Type.STRING, true, List.of())),
+                    DeclaredAttributeSchema.Unknown.KEEP)),
             false,
-            Normalisation.NONE);
+            AttributeNormalisation.NONE);
 
     /// What identifies a request.
     enum Name {
@@ -202,7 +203,7 @@ class ChangedRoutesTest {
         at.routes = routes(List.of("n0"));
         assertThat(fingerprints(new DrawnRequest(Form.LOGS, entries))).isEqualTo(3);
         assertThat(fingerprints(new DrawnRequest(Form.SPANS, entries))).isEqualTo(1);
-        at.routes = Routes.lone("n0", consumer("n0"));
+        at.routes = IngestNodeRoutes.lone("n0", consumer("n0"));
         assertThat(fingerprints(new DrawnRequest(Form.LOGS, entries))).as("on a lone node").isEqualTo(1);
     }
 
@@ -218,7 +219,7 @@ class ChangedRoutesTest {
     void aLoneNodeAndASingleResourceKeepTheirFingerprints(
             boolean isLone, int resources, int bodyBytes, Name name, long sum) throws Exception {
         open(SMALL_BATCH_BYTES);
-        at.routes = isLone ? Routes.lone("n0", consumer("n0")) : routes(List.of("n0", "n1"));
+        at.routes = isLone ? IngestNodeRoutes.lone("n0", consumer("n0")) : routes(List.of("n0", "n1"));
         LogsRequest request = new LogsRequest();
         for (int i = 0; i < resources; i++) {
             request.resource("s" + i, 5, bodyBytes);
@@ -288,7 +289,7 @@ class ChangedRoutesTest {
 
     /// The node and the service of each row.
     private static List<String> places(Stored stored) throws Exception {
-        OpenedColumn services = SealedRows.open(stored.batch, 64 << 20).column("service_name");
+        DecodedColumn services = DecodedBatchRows.open(stored.batch, 64 << 20).column("service_name");
         return IntStream.range(0, services.count())
                 .mapToObj(row -> new String(services.bytes(), services.from(row), services.length(row), UTF_8))
                 .map(service -> stored.node + "/" + service)
@@ -345,14 +346,14 @@ class ChangedRoutesTest {
         }
     }
 
-    private Routes drawRoutes(Random random) {
+    private IngestNodeRoutes drawRoutes(Random random) {
         List<String> names = new ArrayList<>(IntStream.range(0, NODES).mapToObj(i -> "n" + i).toList());
         Collections.shuffle(names, random);
         return routes(names.subList(0, 1 + random.nextInt(NODES)));
     }
 
-    private Routes routes(List<String> names) {
-        return Routes.fixed(new RoutingTable(names), names.stream().map(this::consumer).toList());
+    private IngestNodeRoutes routes(List<String> names) {
+        return IngestNodeRoutes.fixed(new RoutingTable(names), names.stream().map(this::consumer).toList());
     }
 
     private BatchConsumer consumer(String name) {

@@ -23,17 +23,17 @@ import java.util.Random;
 record DrawnRequest(Form form, List<Entry> entries) {
     /// The kind of rows and their encoding.
     enum Form {
-        LOGS(Signal.LOGS, Encoding.PROTOBUF),
-        LINES(Signal.LOGS, Encoding.NDJSON),
-        ARROW(Signal.LOGS, Encoding.ARROW),
-        DELTAS(Signal.METRICS, Encoding.PROTOBUF),
-        DELTAS_AND_GAUGES(Signal.METRICS, Encoding.PROTOBUF),
-        SPANS(Signal.TRACES, Encoding.PROTOBUF);
+        LOGS(Signal.LOGS, RequestEncoding.PROTOBUF),
+        LINES(Signal.LOGS, RequestEncoding.NDJSON),
+        ARROW(Signal.LOGS, RequestEncoding.ARROW),
+        DELTAS(Signal.METRICS, RequestEncoding.PROTOBUF),
+        DELTAS_AND_GAUGES(Signal.METRICS, RequestEncoding.PROTOBUF),
+        SPANS(Signal.TRACES, RequestEncoding.PROTOBUF);
 
         final Signal signal;
-        final Encoding encoding;
+        final RequestEncoding encoding;
 
-        Form(Signal signal, Encoding encoding) {
+        Form(Signal signal, RequestEncoding encoding) {
             this.signal = signal;
             this.encoding = encoding;
         }

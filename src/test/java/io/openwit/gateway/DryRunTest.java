@@ -16,11 +16,11 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.gateway.rules.SeenSchemas;
-import io.openwit.gateway.rules.TenantRules;
+import io.openwit.gateway.rules.RowRuleSupplier;
+import io.openwit.gateway.rules.SeenAttributeTypes;
 import io.openwit.source.SourceFixture;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.RowRules;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -46,19 +46,20 @@ class DryRunTest {
     private static DryRun.Result run(DryRun dryRun, String lines) {
         byte[] body = lines.getBytes(UTF_8);
         return dryRun.run(
-                ACME, Signal.LOGS, Encoding.NDJSON, body, body.length, _ -> {}, all -> all);
+                ACME, Signal.LOGS, RequestEncoding.NDJSON, body, body.length, _ -> {}, all -> all);
     }
 
     @Test
     void typesOfEarlierRowsCountButThoseOfADryRunDoNot() throws Exception {
-        source.rules = new RowRules(Optional.empty(), true, Normalisation.NONE);
+        source.rules = new RowRules(Optional.empty(), true, AttributeNormalisation.NONE);
         DryRun dryRun = source.gateway.dryRun();
         assertThat(run(dryRun, "{\"message\":\"m\",\"code\":\"text\"}").outcome()).isEqualTo(new Accepted(1, 0, 0, ""));
 
         byte[] real = "{\"message\":\"m\",\"code\":1}".getBytes(UTF_8);
         try (RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "http")) {
             body.write(real, 0, real.length);
-            source.gateway.submit(new ExportRequest(ACME, Signal.LOGS, Encoding.NDJSON, body, null, "http")).outcome()
+            source.gateway.submit(new ExportRequest(ACME, Signal.LOGS, RequestEncoding.NDJSON, body, null, "http"))
+                    .outcome()
                     .join();
         }
 
@@ -91,7 +92,7 @@ class DryRunTest {
         byte[] request = ExportLogsServiceRequest.newBuilder().addResourceLogs(logs).build().toByteArray();
 
         DryRun.Result result = source.gateway.dryRun().run(
-                ACME, Signal.LOGS, Encoding.PROTOBUF, request, request.length, _ -> {}, all -> all);
+                ACME, Signal.LOGS, RequestEncoding.PROTOBUF, request, request.length, _ -> {}, all -> all);
 
         assertThat(result.outcome()).isInstanceOfSatisfying(Rejected.class, rejected -> {
             assertThat(rejected.refusal()).isEqualTo(Refusal.TOO_LARGE);
@@ -106,7 +107,7 @@ class DryRunTest {
         DryRun.Result result = run(source.gateway.dryRun(), ("{\"message\":\"m\",\"a\":" + nested + "}\n").repeat(200));
 
         assertThatThrownBy(() -> DryRunJson.all(Signal.LOGS, result, (Accepted) result.outcome()))
-                .isInstanceOf(TooLargeToShowException.class);
+                .isInstanceOf(DryRunTooLargeException.class);
     }
 
     @Test
@@ -114,7 +115,7 @@ class DryRunTest {
         byte[] traces = "{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"name\":\"s\"}]}]}]}".getBytes(UTF_8);
 
         DryRun.Result result = source.gateway.dryRun().run(
-                ACME, Signal.LOGS, Encoding.JSON, traces, traces.length, _ -> {}, all -> all);
+                ACME, Signal.LOGS, RequestEncoding.JSON, traces, traces.length, _ -> {}, all -> all);
 
         assertThat(DryRunJson.all(Signal.LOGS, result, (Accepted) result.outcome()))
                 .contains("no rows were found in this request of logs");
@@ -130,7 +131,7 @@ class DryRunTest {
                 Thread.currentThread().interrupt();
             }
             return false;
-        }, TenantRules.NONE, new SeenSchemas());
+        }, RowRuleSupplier.NONE, new SeenAttributeTypes());
         List<Future<DryRun.Result>> runs = new ArrayList<>();
         for (int i = 0; i <= DryRun.MAX_WAITING; i++) {
             runs.add(source.virtualThreads.submit(() -> run(blocked, "{\"message\":\"m\"}")));

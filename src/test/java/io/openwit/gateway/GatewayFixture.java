@@ -11,11 +11,11 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.access.Tokens;
+import io.openwit.gateway.access.TokenLookup;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
@@ -55,7 +55,7 @@ public final class GatewayFixture implements AutoCloseable {
     volatile RowRules rules = RowRules.NONE;
 
     /// The routes to the nodes. A test may change them.
-    volatile Routes routes;
+    volatile IngestNodeRoutes routes;
 
     private final AtomicInteger sealed = new AtomicInteger();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -71,8 +71,8 @@ public final class GatewayFixture implements AutoCloseable {
         public int maxRequestBytes = 4 << 20;
         int sendAttempts = 3;
         int nodes = 1;
-        ReaderLimits rows = ReaderLimits.DEFAULT;
-        public @Nullable Tokens tokens;
+        RowContentLimits rows = RowContentLimits.DEFAULT;
+        public @Nullable TokenLookup tokens;
         public volatile Map<TenantId, Quota> quotas = Map.of();
 
         GatewayConfig config() {
@@ -94,7 +94,7 @@ public final class GatewayFixture implements AutoCloseable {
             names.add("n" + i);
             nodes.add(new FakeNode());
         }
-        routes = Routes.fixed(new RoutingTable(names), nodes);
+        routes = IngestNodeRoutes.fixed(new RoutingTable(names), nodes);
         gateway = new Gateway(
                 limits.config(),
                 limits.tokens,
@@ -124,16 +124,16 @@ public final class GatewayFixture implements AutoCloseable {
     }
 
     public Call send(byte[] request, TenantId tenant, String source) {
-        return send(request, tenant, source, Encoding.PROTOBUF);
+        return send(request, tenant, source, RequestEncoding.PROTOBUF);
     }
 
-    public Call send(byte[] request, TenantId tenant, String source, Encoding encoding) {
+    public Call send(byte[] request, TenantId tenant, String source, RequestEncoding encoding) {
         return submit(request, () -> export(request, tenant, source, encoding, null, false));
     }
 
     /// Sends a request that needs separate batches.
     Call sendApart(byte[] request) {
-        return submit(request, () -> export(request, ACME, "grpc", Encoding.PROTOBUF, null, true));
+        return submit(request, () -> export(request, ACME, "grpc", RequestEncoding.PROTOBUF, null, true));
     }
 
     private Call submit(byte[] request, Callable<Outcome> export) {
@@ -145,12 +145,14 @@ public final class GatewayFixture implements AutoCloseable {
     }
 
     /// Passes a request to the gateway in the same way as an OTLP server.
-    public Outcome export(byte[] request, TenantId tenant, String source, Encoding encoding, @Nullable String key) {
+    public Outcome export(byte[] request, TenantId tenant, String source, RequestEncoding encoding,
+            @Nullable String key) {
         return export(request, tenant, source, encoding, key, false);
     }
 
     private Outcome export(
-            byte[] request, TenantId tenant, String source, Encoding encoding, @Nullable String key, boolean apart) {
+            byte[] request, TenantId tenant, String source, RequestEncoding encoding, @Nullable String key,
+            boolean apart) {
         try (RequestBody body = gateway.newBody(tenant, source)) {
             body.write(request, 0, request.length);
             Caller caller = new Caller(tenant, "test", EnumSet.allOf(Signal.class));

@@ -83,7 +83,7 @@ class MessageSizeTest {
             body.write(bytes, 0, bytes.length);
             Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
             PendingAnswer answer =
-                    at.gateway.submit(new ExportRequest(caller, signal, Encoding.PROTOBUF, body, null, "grpc"));
+                    at.gateway.submit(new ExportRequest(caller, signal, RequestEncoding.PROTOBUF, body, null, "grpc"));
             at.run();
             at.clocks.advance(GatewayFixture.TIMEOUT);
             at.run();

@@ -6,7 +6,7 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.GatewayFixture.Call;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -20,7 +20,7 @@ class OldRowsTest {
     void rowsAreRejectedByTheDaysOfTheirTenant() {
         Map<TenantId, Integer> own = Map.of(new TenantId("short"), 1, new TenantId("long"), 11, new TenantId("all"), 0);
         GatewayFixture.Limits limits = new GatewayFixture.Limits();
-        limits.rows = ReaderLimits.DEFAULT.withRetention(new RetentionDays(7, own));
+        limits.rows = RowContentLimits.DEFAULT.withRetention(new RetentionDays(7, own));
         long nanos = FakeClocks.START_NANOS - Duration.ofDays(10).toNanos();
         Instant time = Instant.EPOCH.plusNanos(nanos);
         byte[] request = LogsRequest.withTime(nanos, 1);

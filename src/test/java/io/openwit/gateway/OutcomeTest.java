@@ -72,12 +72,12 @@ class OutcomeTest {
                     PendingRequest request = new PendingRequest(new ExportRequest(
                             new Caller(ACME, "test", java.util.Set.of()),
                             io.openwit.base.model.Signal.LOGS,
-                            Encoding.PROTOBUF,
+                            RequestEncoding.PROTOBUF,
                             body(),
                             null,
                             "grpc"),
-                            new RequestIdentity(
-                                    RequestName.NONE, new UnacknowledgedRequests(at.clocks, at.telemetry.metrics())),
+                            new RequestDedupNamer(
+                                    RequestDedupName.NONE, new ExpectedRetries(at.clocks, at.telemetry.metrics())),
                             false,
                             _ -> {});
                     request.addPart();

@@ -32,7 +32,7 @@ class PoisonRequestTrackerTest {
     }
 
     private Outcome export(byte[] bytes) throws BodyRejectedException {
-        return source.export(new TenantId("acme"), Signal.LOGS, Encoding.PROTOBUF, bytes);
+        return source.export(new TenantId("acme"), Signal.LOGS, RequestEncoding.PROTOBUF, bytes);
     }
 
     private void failToRead() {
@@ -55,7 +55,7 @@ class PoisonRequestTrackerTest {
         assertThat(kept).singleElement().satisfies(letter -> {
             assertThat(letter.isWholeRequest()).isTrue();
             assertThat(letter.value()).isEqualTo(request);
-            assertThat(letter.encoding()).isEqualTo(Encoding.PROTOBUF);
+            assertThat(letter.encoding()).isEqualTo(RequestEncoding.PROTOBUF);
             assertThat(letter.reason()).contains("internal error in OpenWit", "a mistake, made by the test");
         });
     }
@@ -159,6 +159,7 @@ class PoisonRequestTrackerTest {
         RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "http");
         body.write(bytes, 0, bytes.length);
         return new ExportRequest(
-                new Caller(TenantId.DEFAULT, "test", Set.of()), Signal.LOGS, Encoding.PROTOBUF, body, null, "http");
+                new Caller(TenantId.DEFAULT, "test", Set.of()), Signal.LOGS, RequestEncoding.PROTOBUF, body, null,
+                "http");
     }
 }

@@ -76,7 +76,7 @@ class QueuedDeliveryTest {
 
     /// @param firstAttempt gets what takes the outcome; further attempts go to the fixture's node
     private Call send(Consumer<Consumer<Outcome>> firstAttempt) {
-        at.routes = Routes.lone("n0", new AsyncBatchConsumer() {
+        at.routes = IngestNodeRoutes.lone("n0", new AsyncBatchConsumer() {
             @Override
             public void submit(Batch batch, Consumer<Outcome> answer) {
                 firstAttempt.accept(answer);

@@ -16,8 +16,8 @@ import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.SourceFixture;
 import io.openwit.wire.redact.SensitiveKind;
-import io.openwit.wire.rules.Normalisation;
-import io.openwit.wire.rules.Redaction;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.RedactionRules;
 import io.openwit.wire.rules.RowRules;
 import java.util.Arrays;
 import java.util.List;
@@ -37,7 +37,7 @@ class RejectedRowSinkTest {
         source.close();
     }
 
-    private Outcome export(Encoding encoding, byte[] bytes) throws BodyRejectedException {
+    private Outcome export(RequestEncoding encoding, byte[] bytes) throws BodyRejectedException {
         return source.export(new TenantId("acme"), Signal.LOGS, encoding, bytes);
     }
 
@@ -53,11 +53,12 @@ class RejectedRowSinkTest {
     @Test
     void rejectedRowsAreKeptOnlyOnceTheOtherRowsAreAccepted() throws Exception {
         source.node = _ -> new Unavailable("away");
-        assertThat(export(Encoding.PROTOBUF, request(SourceFixture.TIME, -1, -2))).isInstanceOf(Unavailable.class);
+        assertThat(export(RequestEncoding.PROTOBUF, request(SourceFixture.TIME, -1, -2)))
+                .isInstanceOf(Unavailable.class);
         assertThat(kept).as("the request comes again").isEmpty();
 
         source.node = batch -> new Accepted(batch.header().rows(), 0, 0, "");
-        assertThat(export(Encoding.PROTOBUF, request(SourceFixture.TIME, -1, -2))).isInstanceOf(Accepted.class);
+        assertThat(export(RequestEncoding.PROTOBUF, request(SourceFixture.TIME, -1, -2))).isInstanceOf(Accepted.class);
 
         assertThat(kept).hasSize(1);
         assertThat(kept.getFirst().rejected()).isEqualTo(2);
@@ -70,16 +71,17 @@ class RejectedRowSinkTest {
     void aRequestIsThrottledWhenItsRejectedRowsMustBeKeptButDoNotFit() throws Exception {
         rejects.hasRoom = false;
 
-        assertThat(export(Encoding.PROTOBUF, request(SourceFixture.TIME, -1))).isInstanceOf(Throttled.class);
-        assertThat(export(Encoding.PROTOBUF, request(SourceFixture.TIME))).isInstanceOf(Accepted.class);
+        assertThat(export(RequestEncoding.PROTOBUF, request(SourceFixture.TIME, -1))).isInstanceOf(Throttled.class);
+        assertThat(export(RequestEncoding.PROTOBUF, request(SourceFixture.TIME))).isInstanceOf(Accepted.class);
     }
 
     @Test
     void linesThatAreNoObjectsAreKeptAsTheyCame() throws Exception {
-        export(Encoding.NDJSON,
+        export(RequestEncoding.NDJSON,
                 "{\"message\":\"good\"}\nno json\n{\"time\":\"1970-01-01T00:00:01Z\"}\n[1]".getBytes(UTF_8));
 
-        assertThat(kept).extracting(RejectedRowSink.Rows::encoding).containsExactly(Encoding.NDJSON, Encoding.PROTOBUF);
+        assertThat(kept).extracting(RejectedRowSink.Rows::encoding).containsExactly(RequestEncoding.NDJSON,
+                RequestEncoding.PROTOBUF);
         assertThat(kept).extracting(RejectedRowSink.Rows::rejected).containsExactly(2L, 1L);
         assertThat(new String(kept.getFirst().value(), UTF_8)).isEqualTo("no json\n[1]\n");
     }
@@ -94,7 +96,7 @@ class RejectedRowSinkTest {
             resource.addScopeLogsBuilder().addLogRecordsBuilder().setTimeUnixNano(-1);
         }
 
-        export(Encoding.PROTOBUF, request.build().toByteArray());
+        export(RequestEncoding.PROTOBUF, request.build().toByteArray());
 
         assertThat(kept.getFirst().value().length).isLessThanOrEqualTo(1 << 20);
         assertThat(ExportLogsServiceRequest.parseFrom(kept.getFirst().value()).getResourceLogsList())
@@ -111,7 +113,7 @@ class RejectedRowSinkTest {
         try (RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "kafka")) {
             body.write(lines, 0, lines.length);
             Caller caller = new Caller(TenantId.DEFAULT, "test", Set.of(Signal.LOGS));
-            source.gateway.submit(new ExportRequest(caller, Signal.LOGS, Encoding.NDJSON, body, null, "kafka"))
+            source.gateway.submit(new ExportRequest(caller, Signal.LOGS, RequestEncoding.NDJSON, body, null, "kafka"))
                     .outcome()
                     .join();
 
@@ -130,7 +132,8 @@ class RejectedRowSinkTest {
             try (RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "http")) {
                 body.write(point, 0, point.length);
                 source.gateway
-                        .submit(new ExportRequest(caller, Signal.METRICS, Encoding.PROTOBUF_REDACTED, body, letter,
+                        .submit(new ExportRequest(caller, Signal.METRICS, RequestEncoding.PROTOBUF_REDACTED, body,
+                                letter,
                                 "http"))
                         .outcome().join();
             }
@@ -142,8 +145,8 @@ class RejectedRowSinkTest {
 
     @Test
     void aRefusedRecordKeepsNothingThatRedactWouldHide() {
-        Redaction all = Redaction.of(Set.of(SensitiveKind.values()));
-        source.rules = new RowRules(Optional.empty(), false, Normalisation.NONE.with(Optional.empty(), all));
+        RedactionRules all = RedactionRules.of(Set.of(SensitiveKind.values()));
+        source.rules = new RowRules(Optional.empty(), false, AttributeNormalisation.NONE.with(Optional.empty(), all));
         byte[] json = "[{\"key\":\"password\",\"value\":{\"stringValue\":\"leak\"}},\"leak@a.de".getBytes(UTF_8);
         byte[] cutProtobuf = Arrays.copyOf(request(SourceFixture.TIME), 10);
 

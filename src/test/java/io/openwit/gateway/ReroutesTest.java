@@ -25,7 +25,7 @@ class ReroutesTest {
     private static final Outcome NO_ANSWER = new Unavailable("no answer");
     private static final Outcome FULL = new Throttled(false, Duration.ofSeconds(1), "full");
 
-    private final List<Route> nodes = new ArrayList<>();
+    private final List<IngestNodeRoute> nodes = new ArrayList<>();
     private final Set<Integer> failing = ConcurrentHashMap.newKeySet();
     private final GatewayFixture at;
 
@@ -33,7 +33,8 @@ class ReroutesTest {
         Limits limits = new Limits();
         limits.nodes = 3;
         at = new GatewayFixture(limits);
-        IntStream.range(0, 3).forEach(i -> nodes.add(new Route("n" + i, at.nodes.get(i), () -> failing.contains(i))));
+        IntStream.range(0, 3)
+                .forEach(i -> nodes.add(new IngestNodeRoute("n" + i, at.nodes.get(i), () -> failing.contains(i))));
         use(0, 1, 2);
     }
 
@@ -43,18 +44,20 @@ class ReroutesTest {
     }
 
     private void use(int... which) {
-        List<Route> used = IntStream.of(which).mapToObj(nodes::get).toList();
-        at.routes = new Routes(new RoutingTable(used.stream().map(Route::name).toList()), used, true);
+        List<IngestNodeRoute> used = IntStream.of(which).mapToObj(nodes::get).toList();
+        at.routes =
+                new IngestNodeRoutes(new RoutingTable(used.stream().map(IngestNodeRoute::name).toList()), used, true);
     }
 
     /// Sends a request and seals its batch for node 0.
     private Call sendTo0() {
-        List<Route> before = at.routes.nodes();
+        List<IngestNodeRoute> before = at.routes.nodes();
         use(0);
         Call call = at.send(LogsRequest.of(2));
         at.clocks.advance(GatewayFixture.TIMEOUT);
         at.worker.step();
-        at.routes = new Routes(new RoutingTable(before.stream().map(Route::name).toList()), before, true);
+        at.routes = new IngestNodeRoutes(new RoutingTable(before.stream().map(IngestNodeRoute::name).toList()), before,
+                true);
         return call;
     }
 
@@ -121,7 +124,7 @@ class ReroutesTest {
     void aFreeNodeStandsInBeforeOneThatSaysItIsFull() {
         for (int free : List.of(1, 2)) {
             Call call = sendTo0();
-            at.routes = new Routes(at.routes.table(), nodes, true, true, Set.of("n0", "n" + (3 - free)));
+            at.routes = new IngestNodeRoutes(at.routes.table(), nodes, true, true, Set.of("n0", "n" + (3 - free)));
             at.nodes.get(0).next().answer(FULL);
 
             assertThat(holder()).isEqualTo(free);
@@ -149,8 +152,8 @@ class ReroutesTest {
     void aBatchIsOfferedToFewOfManyFullNodes() {
         FakeNode full = new FakeNode();
         full.answerBy(_ -> FULL);
-        IntStream.range(1, 3).forEach(i -> nodes.set(i, new Route("n" + i, full)));
-        IntStream.range(3, 9).forEach(i -> nodes.add(new Route("n" + i, full)));
+        IntStream.range(1, 3).forEach(i -> nodes.set(i, new IngestNodeRoute("n" + i, full)));
+        IntStream.range(3, 9).forEach(i -> nodes.add(new IngestNodeRoute("n" + i, full)));
         use(IntStream.range(0, 9).toArray());
 
         assertThat(refusedBy0()).isEqualTo(FULL);
@@ -276,7 +279,7 @@ class ReroutesTest {
     @Test
     void withAFixedListARefusalGoesToTheClient() {
         Call call = sendTo0();
-        at.routes = Routes.fixed(at.routes.table(), at.nodes);
+        at.routes = IngestNodeRoutes.fixed(at.routes.table(), at.nodes);
         at.nodes.get(0).next().answer(FULL);
 
         assertThat(call.outcome()).isEqualTo(FULL);
@@ -284,10 +287,10 @@ class ReroutesTest {
 
     @Test
     void withAFixedListABatchIsOfferedToItsOwnNodeAlone() {
-        at.routes = Routes.fixed(new RoutingTable(List.of("n0")), at.nodes.subList(0, 1));
+        at.routes = IngestNodeRoutes.fixed(new RoutingTable(List.of("n0")), at.nodes.subList(0, 1));
         Call call = at.send(LogsRequest.of(2));
         at.run();
-        at.routes = Routes.fixed(new RoutingTable(List.of("n0", "n1", "n2")), at.nodes);
+        at.routes = IngestNodeRoutes.fixed(new RoutingTable(List.of("n0", "n1", "n2")), at.nodes);
         at.nodes.get(0).next().answer(NO_ANSWER);
         at.nodes.get(0).next().accept();
 

@@ -45,7 +45,7 @@ class RetriesTest {
             body.write(request, 0, request.length);
             Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
             PendingAnswer answer = at.gateway.submit(new ExportRequest(
-                    caller, Signal.LOGS, Encoding.PROTOBUF, body, null, record, 0, false,
+                    caller, Signal.LOGS, RequestEncoding.PROTOBUF, body, null, record, 0, false,
                     record == null ? "grpc" : "kafka"));
             at.clocks.advance(GatewayFixture.TIMEOUT);
             at.run();
@@ -113,13 +113,13 @@ class RetriesTest {
 
     @Test
     void eachOfSeveralEqualRequestsHasARetryOfItsOwn() {
-        UnacknowledgedRequests unacknowledged = new UnacknowledgedRequests(at.clocks, at.telemetry.metrics());
-        RequestName content = new RequestName(1, 1);
-        unacknowledged.add(content, new RequestName(2, 1));
-        unacknowledged.add(content, new RequestName(2, 2));
+        ExpectedRetries unacknowledged = new ExpectedRetries(at.clocks, at.telemetry.metrics());
+        RequestDedupName content = new RequestDedupName(1, 1);
+        unacknowledged.add(content, new RequestDedupName(2, 1));
+        unacknowledged.add(content, new RequestDedupName(2, 2));
 
-        assertThat(unacknowledged.take(content)).isEqualTo(new RequestName(2, 1));
-        assertThat(unacknowledged.take(content)).isEqualTo(new RequestName(2, 2));
+        assertThat(unacknowledged.take(content)).isEqualTo(new RequestDedupName(2, 1));
+        assertThat(unacknowledged.take(content)).isEqualTo(new RequestDedupName(2, 2));
         assertThat(unacknowledged.take(content)).isNull();
     }
 
@@ -194,7 +194,8 @@ class RetriesTest {
                 body.write(request, 0, request.length);
                 Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
                 PendingAnswer answer = at.gateway.submit(new ExportRequest(
-                        caller, Signal.LOGS, Encoding.PROTOBUF, body, null, new SourceRange("t", 0, 7, 7), 0, false,
+                        caller, Signal.LOGS, RequestEncoding.PROTOBUF, body, null, new SourceRange("t", 0, 7, 7), 0,
+                        false,
                         "kafka"));
                 at.clocks.advance(GatewayFixture.TIMEOUT);
                 at.run();
@@ -235,16 +236,17 @@ class RetriesTest {
 
     @Test
     void namesAreForgottenWhenTheyAreOldOrTooMany() {
-        UnacknowledgedRequests unacknowledged = new UnacknowledgedRequests(at.clocks, at.telemetry.metrics());
-        for (int i = 0; i <= UnacknowledgedRequests.MAX_REQUESTS; i++) {
-            unacknowledged.add(new RequestName(1, i / 2), new RequestName(2, i));
+        ExpectedRetries unacknowledged = new ExpectedRetries(at.clocks, at.telemetry.metrics());
+        for (int i = 0; i <= ExpectedRetries.MAX_REQUESTS; i++) {
+            unacknowledged.add(new RequestDedupName(1, i / 2), new RequestDedupName(2, i));
         }
 
-        assertThat(at.gauge("openwit_untold_requests")).isEqualTo(UnacknowledgedRequests.MAX_REQUESTS);
-        assertThat(unacknowledged.take(new RequestName(1, 0))).as("the oldest left").isEqualTo(new RequestName(2, 1));
-        assertThat(unacknowledged.take(new RequestName(1, 0))).isNull();
-        at.clocks.advance(UnacknowledgedRequests.KEPT.plusMillis(1));
-        assertThat(unacknowledged.take(new RequestName(1, 5))).isNull();
+        assertThat(at.gauge("openwit_untold_requests")).isEqualTo(ExpectedRetries.MAX_REQUESTS);
+        assertThat(unacknowledged.take(new RequestDedupName(1, 0))).as("the oldest left")
+                .isEqualTo(new RequestDedupName(2, 1));
+        assertThat(unacknowledged.take(new RequestDedupName(1, 0))).isNull();
+        at.clocks.advance(ExpectedRetries.KEPT.plusMillis(1));
+        assertThat(unacknowledged.take(new RequestDedupName(1, 5))).isNull();
         assertThat(at.gauge("openwit_untold_requests")).isZero();
     }
 }

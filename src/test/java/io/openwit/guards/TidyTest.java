@@ -152,11 +152,11 @@ class TidyTest {
     /// The sources for clients.
     private enum Source {
         /// JSON, and what belongs to HTTP/1.1 or Kafka, cannot reach it.
-        GRPC(Set.of(11, 13, 23, 24, 25, 26, 27, 28, 29, 48, 49), "OtlpGrpcServerTest.", "MessageSizeLimiterTest.", "EachSourceTest.a"),
+        GRPC(Set.of(11, 13, 23, 24, 25, 26, 27, 28, 29, 48, 49), "OtlpGrpcServerTest.", "GrpcMessageSizeLimiterTest.", "EachSourceTest.a"),
         /// In addition, the gRPC source deals with its connections, headers and unknown compressions.
         BULK(
                 Set.of(10, 11, 12, 13, 15, 16, 23, 24, 25, 26, 27, 28, 29, 48, 49),
-                "ArrowApiServiceTest.", "ArrowTranscoderTest.", "MessageSizeLimiterTest.", "EachSourceTest.a"),
+                "ArrowApiServiceTest.", "ArrowToOtlpTranscoderTest.", "GrpcMessageSizeLimiterTest.", "EachSourceTest.a"),
         HTTP(Set.of(48, 49), "OtlpHttpServerTest.", "BadInputTest.", "EachSourceTest.a"),
         /// The broker deals with connections, compression and access.
         KAFKA(Set.of(8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 20, 47), "KafkaSourceTest.", "TopicMappingTest.", "EachSourceTest.a");

@@ -19,7 +19,7 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.DrainState;
-import io.openwit.cluster.LocalMember;
+import io.openwit.cluster.LocalMemberDescription;
 import io.openwit.cluster.LocalMemberState;
 import io.openwit.config.rules.CertificateLoader;
 import io.openwit.config.rules.CrossKeyChecks;
@@ -78,13 +78,13 @@ class GossipComponentTest {
                 });
     }
 
-    private LocalMember own(Wiring wiring) throws IOException {
+    private LocalMemberDescription own(Wiring wiring) throws IOException {
         Path file = wiring.directory().resolve("drain");
         LocalMemberState state =
                 new LocalMemberState(new DrainState(new NodeId("any"), file, Duration.ZERO, wiring.clocks()));
         state.setEpoch(1);
         states.add(state);
-        return new LocalMember(wiring.config(), state, wiring.ports()::addresses, wiring.clocks());
+        return new LocalMemberDescription(wiring.config(), state, wiring.ports()::addresses, wiring.clocks());
     }
 
     private HostPort join(Wiring wiring) throws CommandException, IOException {

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.sun.net.httpserver.HttpServer;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.JvmFlags;
+import io.openwit.base.process.JvmFlagChecker;
 import io.openwit.cli.Main;
 import io.openwit.gateway.access.Token;
-import io.openwit.gateway.access.TokenSet;
+import io.openwit.gateway.access.TokensAndQuotas;
 import io.openwit.gateway.access.TokensFileParser;
 import io.openwit.guards.Effort;
 import java.io.IOException;
@@ -174,7 +174,7 @@ class MainTest {
 
         List<String> lines = out.toString().lines().toList();
         assertThat(lines).hasSize(2);
-        TokenSet tokens = TokensFileParser.parse(Path.of("tokens.yaml"), "tokens:\n" + lines.get(1) + "\n");
+        TokensAndQuotas tokens = TokensFileParser.parse(Path.of("tokens.yaml"), "tokens:\n" + lines.get(1) + "\n");
         Token token = tokens.tokens().getFirst();
         assertThat(token.sha256()).isEqualTo(Token.sha256Of(lines.getFirst()));
         assertThat(token.tenant().value()).isEqualTo("acme");
@@ -207,7 +207,7 @@ class MainTest {
         assertThat(check.waitFor()).isZero();
         assertThat(Files.isExecutable(Path.of("openwit"))).isTrue();
         assertThat(Files.readString(Path.of("openwit")))
-                .contains(JvmFlags.OPEN_NIO, JvmFlags.UNSAFE_MEMORY, JvmFlags.NATIVE_ACCESS,
+                .contains(JvmFlagChecker.OPEN_NIO, JvmFlagChecker.UNSAFE_MEMORY, JvmFlagChecker.NATIVE_ACCESS,
                         "-XX:OnOutOfMemoryError='kill -9 %p'", "-XX:+ExitOnOutOfMemoryError");
     }
 }

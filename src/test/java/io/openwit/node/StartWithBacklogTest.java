@@ -12,7 +12,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.cli.bench.BatchProducers;
+import io.openwit.cli.bench.BenchBatchSenders;
 import io.openwit.cli.bench.BenchBatches;
 import io.openwit.cli.bench.BenchIngestNode;
 import io.openwit.cli.bench.BenchIngestNode.Behind;
@@ -108,7 +108,7 @@ class StartWithBacklogTest {
     void aNodeThatWasKilledIsReadyInTwoSecondsWithAGigabyteThatNobodyHasRead() throws Exception {
         Batch batch = BenchBatches.ofRequests(Signal.LOGS, REQUESTS, ROWS_PER_REQUEST);
         BenchIngestNode before = new BenchIngestNode(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true);
-        BatchProducers.Result result =
+        BenchBatchSenders.Result result =
                 before.send(2, batch, List.of(TenantId.DEFAULT), LIMIT, BACKLOG_BYTES / batch.bytes());
         assertThat(result.accepted().count()).isEqualTo(BACKLOG_BYTES / batch.bytes());
         awaitHeads();

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.base.disk.FileDisk;
-import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.objects.SharedS3;
@@ -69,7 +69,7 @@ class ArchiveInBucketTest {
                 node.stop();
                 assertThat(node.errors()).doesNotContain("archive.url lacks batches");
             }
-            new FileDisk().deleteTree(data);
+            new FileSystemDisk().deleteTree(data);
 
             Ended restored = restore(url.resolve("n1"), second);
 
@@ -94,7 +94,7 @@ class ArchiveInBucketTest {
             ObjectUrl pack = objects.stream().filter(name -> name.name().endsWith(".pack")).findAny().orElseThrow();
             byte[] bytes = store.readAll(pack);
             bytes[bytes.length - 1] ^= 1;
-            store.put(pack, ObjectContent.of(bytes));
+            store.put(pack, ObjectUploadBody.of(bytes));
 
             Ended restored = restore(url, third);
 
@@ -131,7 +131,7 @@ class ArchiveInBucketTest {
             send(node, 8);
             node.awaitDone("handoff", LIMIT);
         }
-        new FileDisk().deleteTree(data);
+        new FileSystemDisk().deleteTree(data);
 
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
             await().atMost(LIMIT).until(() -> node.admin("/health/ready").contains("storage-rows-lost"));
@@ -186,7 +186,7 @@ class ArchiveInBucketTest {
                         .until(() -> archive("ls", url).out().contains("60 batches"));
                 node.kill();
             }
-            new FileDisk().deleteTree(data);
+            new FileSystemDisk().deleteTree(data);
 
             assertThat(restore(url, second).code()).isZero();
             assertThat(texts(second)).hasSize(60 * ROWS);

@@ -3,9 +3,9 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.base.disk.FileDisk;
-import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.objects.SharedS3;
@@ -51,7 +51,7 @@ final class CopiedNodes implements AutoCloseable {
         store = new RoutingObjectStore(s3.config(), new Metrics());
         // A new server can hold up its second upload for seconds, while it adds volumes. With this one, that is the
         // probe of a starting node, and not the upload of a request.
-        store.put(url.resolve("warm-up"), ObjectContent.of(new byte[1 << 16]));
+        store.put(url.resolve("warm-up"), ObjectUploadBody.of(new byte[1 << 16]));
         storage = Loads.open(directory.resolve("storage"));
         toBucket = new CutProxy(s3.port());
         toStorage = new CutProxy(storage.node.port());
@@ -75,7 +75,7 @@ final class CopiedNodes implements AutoCloseable {
     }
 
     void deleteDisk(String node) throws IOException {
-        new FileDisk().deleteTree(directory.resolve(node));
+        new FileSystemDisk().deleteTree(directory.resolve(node));
     }
 
     /// Sends new rows until they are acknowledged. Each request waits for the one before it, and so has its own object.

@@ -9,7 +9,7 @@ import static io.openwit.pipeline.CopiedNodes.awaitPassed;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.follower.handoff.CutProxy;
@@ -112,7 +112,7 @@ class CopyReplayCommandTest {
             List<ObjectUrl> objects = objectsWithRows();
             byte[] bytes = nodes.store.readAll(objects.get(1));
             bytes[bytes.length - 1] ^= 1;
-            nodes.store.put(objects.get(1), ObjectContent.of(bytes));
+            nodes.store.put(objects.get(1), ObjectUploadBody.of(bytes));
             nodes.store.delete(objects.get(3));
             String[] damage = {objects.get(1) + " is damaged", objects.get(3) + " is missing"};
 

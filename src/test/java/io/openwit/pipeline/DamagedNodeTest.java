@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
@@ -125,7 +125,7 @@ class DamagedNodeTest {
 
     private static long archivedRows(Path data) throws IOException {
         AtomicLong rows = new AtomicLong();
-        new ArchiveReader(new FileDisk(), data).list(ArchiveSelection.ALL, file -> rows.addAndGet(file.rows()),
+        new ArchiveReader(new FileSystemDisk(), data).list(ArchiveSelection.ALL, file -> rows.addAndGet(file.rows()),
                 _ -> {});
         return rows.get();
     }

@@ -8,10 +8,10 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.openwit.admin.erase.ErasurePages;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.follower.handoff.CutProxy;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.otlp.FakeBackend;
@@ -220,12 +220,12 @@ class EraseTest {
     @Test
     void theCommandReachesTheMembersOfAClusterAndNamesTheNodesThatItLacks() throws Exception {
         Path secret = Files.writeString(directory.resolve("gossip.secret"), "0123456789abcdef".repeat(4));
-        String seed = "127.0.0.1:" + BrokerProcess.freePort();
+        String seed = "127.0.0.1:" + KafkaBrokerProcess.freePort();
         nodes.addAll(Shape.startRoles(directory, Map.of(), port -> port, (role, settings) -> {
             // Storage belongs to no cluster.
             if (!role.equals("storage")) {
                 settings.put("networking.gossip.listen_addr",
-                        role.equals("ingest") ? seed : "127.0.0.1:" + BrokerProcess.freePort());
+                        role.equals("ingest") ? seed : "127.0.0.1:" + KafkaBrokerProcess.freePort());
                 settings.put("networking.gossip.seeds", "[" + seed + "]");
                 settings.put("networking.gossip.secret_file", secret.toString());
                 settings.remove("gateway.ingest_nodes");
@@ -338,7 +338,7 @@ class EraseTest {
             assertThat(filesWith(bucket.resolve(place), MARKER)).as(place).isNotEmpty();
         }
         // Release 0.3.0 has no such directory.
-        new FileDisk().deleteTree(data.resolve("buckets"));
+        new FileSystemDisk().deleteTree(data.resolve("buckets"));
         node.settings.keySet().removeAll(on.keySet());
         node.settings.put("archive.url", "file://" + bucket + "/moved");
         node.startAgain();
@@ -505,7 +505,7 @@ class EraseTest {
             if (!Files.isDirectory(path)) {
                 return Files.readString(path, ISO_8859_1).contains(text) ? List.of(path) : List.of();
             }
-            for (String name : new FileDisk().list(path)) {
+            for (String name : new FileSystemDisk().list(path)) {
                 found.addAll(filesWith(path.resolve(name), text));
             }
         } catch (NoSuchFileException _) {

@@ -2,7 +2,7 @@ package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.guards.Effort;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
@@ -111,7 +111,7 @@ class LostNodeTest {
 
     private static void damageRowsOf(Path wal, int request) throws IOException {
         List<StoredBatch> batches = new ArrayList<>();
-        new WalVerifier(new FileDisk(), wal).read(WalPosition.BEGINNING, new WalPosition(Long.MAX_VALUE),
+        new WalVerifier(new FileSystemDisk(), wal).read(WalPosition.BEGINNING, new WalPosition(Long.MAX_VALUE),
                 new WalVerifier.BatchReader() {
                     @Override
                     public boolean wants(StoredBatch batch) {

@@ -1,7 +1,7 @@
 package io.openwit.pipeline;
 
 import io.openwit.base.keys.Config;
-import io.openwit.config.IsolatedRunKeys;
+import io.openwit.config.IsolatedRunIgnoredKeys;
 import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
@@ -58,7 +58,7 @@ public final class NodeInJvm extends RunningNode {
             ports.putAll(captured.call(() -> {
                 Config config = CrossKeyChecks.read(file, assignments(), Optional.of(role), System::getenv);
                 CrossKeyChecks.warnings(config, Instant.now()).forEach(LOG::warning);
-                runtime = new NodeRuntime(isIsolated ? IsolatedRunKeys.of(config) : config, this::diskFailed);
+                runtime = new NodeRuntime(isIsolated ? IsolatedRunIgnoredKeys.of(config) : config, this::diskFailed);
                 runtime.start();
                 return runtime.ports();
             }));

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
@@ -117,7 +117,7 @@ class OutputGapTest {
             }
             assertThat(Otlp.post(node, "logs", request.build().toByteArray()).statusCode()).isEqualTo(200);
         }
-        WalVerifier wal = new WalVerifier(new FileDisk(), data);
+        WalVerifier wal = new WalVerifier(new FileSystemDisk(), data);
         await().atMost(Duration.ofMinutes(1))
                 .until(() -> wal.firstBatch(new WalPosition(positionOf("archive"))).isEmpty()
                         && Stream.of("output:healthy", "output:vendor", "output:warehouse")
@@ -126,7 +126,7 @@ class OutputGapTest {
 
     private long positionOf(String follower) {
         try {
-            return new WalVerifier(new FileDisk(), data).followers().getOrDefault(follower, Optional.empty())
+            return new WalVerifier(new FileSystemDisk(), data).followers().getOrDefault(follower, Optional.empty())
                     .orElse(WalPosition.BEGINNING).bytes();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

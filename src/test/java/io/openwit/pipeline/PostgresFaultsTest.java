@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.openwit.base.postgres.EmbeddedPostgresServerTest;
 import io.openwit.base.postgres.MetadataDatabase;
-import io.openwit.follower.metastore.BatchInfo.State;
-import io.openwit.follower.metastore.BatchSearch;
+import io.openwit.follower.metastore.BatchSearchCriteria;
+import io.openwit.follower.metastore.BatchStatus.State;
 import io.openwit.follower.metastore.PostgresBatchLookup;
 import io.openwit.guards.Effort;
 import java.io.IOException;
@@ -127,10 +127,10 @@ class PostgresFaultsTest {
         try (MetadataDatabase database = new MetadataDatabase(postgres.connectionString(), 1)) {
             PostgresBatchLookup finder = new PostgresBatchLookup(database);
             await().atMost(LIMIT).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(() -> {
-                List<BatchSearch.Found> known = finder.search(new BatchSearch(
+                List<BatchSearchCriteria.Found> known = finder.search(new BatchSearchCriteria(
                         Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), MAX_BATCHES));
-                assertThat(known).extracting(BatchSearch.Found::state).containsOnly(State.STORED);
-                check.accept(known.stream().map(BatchSearch.Found::id).toList());
+                assertThat(known).extracting(BatchSearchCriteria.Found::state).containsOnly(State.STORED);
+                check.accept(known.stream().map(BatchSearchCriteria.Found::id).toList());
             });
         }
     }

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.deadletter.InputDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -76,7 +76,7 @@ class RejectPagesTest {
 
     private static void keepRecordsWithSecrets() throws IOException {
         InputDeadLetterStore records = new InputDeadLetterStore(
-                new FileDisk(), directory.resolve("data/deadletter"), InputDeadLetterStore.Kind.RECORDS, 1 << 20,
+                new FileSystemDisk(), directory.resolve("data/deadletter"), InputDeadLetterStore.Kind.RECORDS, 1 << 20,
                 new Telemetry(new SystemClocks(), OpenTelemetry.noop()));
         Map<String, String> values = Map.of(
                 "json", """

@@ -4,8 +4,8 @@ import static io.openwit.pipeline.CopiedNodes.assertSucceeded;
 import static io.openwit.pipeline.CopiedNodes.soon;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.objects.SharedS3;
@@ -46,7 +46,7 @@ class ReleasedBucketTest {
         try (ObjectStore store = openStore(); Stream<Path> files = Files.walk(bucket)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 store.put(new ObjectUrl(SharedS3.BUCKET, bucket.relativize(file).toString()),
-                        ObjectContent.of(Files.readAllBytes(file)));
+                        ObjectUploadBody.of(Files.readAllBytes(file)));
             }
         }
     }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.TenantId;
-import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.guards.Effort;
@@ -44,7 +44,7 @@ class SeveralEndpointsTest {
 
     @Test
     void batchesOwedToOneEndpointAreNeverSentToAnother() throws Exception {
-        int portOfB = BrokerProcess.freePort();
+        int portOfB = KafkaBrokerProcess.freePort();
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("security.authentication.enabled", "true");
         settings.put("security.authentication.tokens_file", tokens().toString());

@@ -3,7 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.cli.load.EncodedRequest;
+import io.openwit.cli.load.LoadRequestTemplate;
 import io.openwit.cli.load.RequestFormat;
 import io.openwit.guards.Effort;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ class SourceBodiesTest {
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"))) {
             int serial = 0;
             for (RequestFormat format : RequestFormat.values()) {
-                EncodedRequest body = new EncodedRequest(format, 1, start);
+                LoadRequestTemplate body = new LoadRequestTemplate(format, 1, start);
                 for (int copy = 0; copy < 2; copy++) {
                     var answer = Otlp.post(node.url("http", format.path), format.contentType, body.copy(serial++),
                             "Content-Encoding", format.needsSnappy() ? "snappy" : "identity");

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.opentelemetry.proto.trace.v1.Span;
-import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,7 +104,7 @@ class TracingTest {
     @Test
     void aNodeThatReceivesItsOwnSpansDoesNotTraceThem(@TempDir Path directory) throws Exception {
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
-        int port = BrokerProcess.freePort();
+        int port = KafkaBrokerProcess.freePort();
         settings.put("ingestion.http.port", Integer.toString(port));
         settings.put("observability.tracing.endpoint", "http://127.0.0.1:" + port);
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {

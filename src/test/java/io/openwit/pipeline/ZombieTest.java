@@ -8,7 +8,7 @@ import io.openwit.follower.handoff.CutProxy;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StorageSetup;
-import io.openwit.wal.ingest.Fencing;
+import io.openwit.wal.ingest.ReplacedProcessGuard;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ class ZombieTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     /// A process that was paused for this long accepts nothing before it has asked for a successor.
-    private static final Duration PAUSE = Fencing.MAX_SILENCE.plusSeconds(1);
+    private static final Duration PAUSE = ReplacedProcessGuard.MAX_SILENCE.plusSeconds(1);
 
     @TempDir
     Path directory;

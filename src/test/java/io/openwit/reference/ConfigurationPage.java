@@ -6,7 +6,7 @@ import static io.openwit.reference.PageText.plain;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.config.ConfigKeys;
-import io.openwit.follower.output.OutputKeys;
+import io.openwit.follower.output.OutputEntryKeys;
 import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -33,7 +33,7 @@ final class ConfigurationPage implements Page {
 
     @Override
     public String text() {
-        PageText page = new PageText("Configuration keys", "ConfigKeys.java and OutputKeys.java")
+        PageText page = new PageText("Configuration keys", "ConfigKeys.java and OutputEntryKeys.java")
                 .paragraph(
                         """
                                 A node reads these keys from the YAML file of `--config`, and from `--set KEY=VALUE`, which overrides the file.
@@ -52,7 +52,7 @@ final class ConfigurationPage implements Page {
                 .forEach((section, keys) -> {
                     table(page.heading(2, section), keys);
                     if (keys.contains(OutputSettings.OUTPUTS)) {
-                        table(page.paragraph(ENTRIES), OutputKeys.all());
+                        table(page.paragraph(ENTRIES), OutputEntryKeys.all());
                     }
                 });
         return page.toString();

@@ -2,7 +2,7 @@ package io.openwit.reference;
 
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.config.ConfigKeys;
-import io.openwit.follower.output.OutputKeys;
+import io.openwit.follower.output.OutputEntryKeys;
 import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -27,7 +27,7 @@ final class ExampleConfiguration implements Page {
                     # Sizes are written as 4096, 64KiB, 64MiB or 1GiB, and times as 200ms, 30s, 5m, 1h or 7d. ${VAR} and ${VAR:-default}
                     # insert environment variables. "" means that the key is not set.
                     #
-                    # In the repository, this file is generated from ConfigKeys.java and OutputKeys.java.
+                    # In the repository, this file is generated from ConfigKeys.java and OutputEntryKeys.java.
                     """;
 
     @Override
@@ -66,7 +66,7 @@ final class ExampleConfiguration implements Page {
             if (first.equals(OutputSettings.OUTPUTS)) {
                 yaml.append(
                         "# The keys of an entry. It has either otlp or flight, and omits the keys that are \"\":\n");
-                section(yaml, OutputKeys.all(), "#   ", 0);
+                section(yaml, OutputEntryKeys.all(), "#   ", 0);
             }
         });
     }

@@ -9,19 +9,19 @@ import io.openwit.base.model.HttpPathDescription;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigKeys;
 import io.openwit.source.SourceKeys;
-import io.openwit.source.http.HttpProtocol;
+import io.openwit.source.http.HttpIngestProtocol;
 import io.openwit.source.http.HttpSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// The HTTP paths and the gRPC methods, from [HttpProtocol], [AdminPath] and [GrpcMethod].
+/// The HTTP paths and the gRPC methods, from [HttpIngestProtocol], [AdminPath] and [GrpcMethod].
 final class HttpPage implements Page {
     private static final int MAX_REPEATED = 120;
 
     private final List<HttpPathDescription> otlp =
-            HttpProtocol.all(SourceKeys.of()).stream().flatMap(protocol -> protocol.paths().stream()).toList();
+            HttpIngestProtocol.all(SourceKeys.of()).stream().flatMap(protocol -> protocol.paths().stream()).toList();
     private final List<HttpPathDescription> admin = Stream.of(AdminPath.values()).map(AdminPath::definition).toList();
 
     @Override

@@ -3,14 +3,14 @@ package io.openwit.reference;
 import static io.openwit.reference.PageText.code;
 
 import io.openwit.base.telemetry.RequestTrace;
-import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The spans, from [Stage] and [SpanAttribute].
+/// The spans, from [Stage] and [StageSpanAttribute].
 final class SpansPage implements Page {
     private static final List<String> REQUEST = List.of(
             code(RequestTrace.SPAN),
@@ -30,7 +30,7 @@ final class SpansPage implements Page {
 
     @Override
     public String text() {
-        return new PageText("Spans", "Stage.java and SpanAttribute.java")
+        return new PageText("Spans", "Stage.java and StageSpanAttribute.java")
                 .paragraph("""
                         A node sends spans about its own work to `observability.tracing.endpoint`, if that is set.
                         [resources.md](resources.md#tracing) says which requests and batches are traced.
@@ -49,7 +49,7 @@ final class SpansPage implements Page {
                 .heading(2, "Attributes")
                 .table(
                         List.of("attribute", "meaning"),
-                        Stream.of(SpanAttribute.values())
+                        Stream.of(StageSpanAttribute.values())
                                 .map(attribute -> List.of(code(attribute.key()), attribute.meaning())))
                 .toString();
     }

@@ -8,12 +8,12 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
+import io.openwit.follower.archive.ArchiveWriter;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk.Operation;
@@ -70,7 +70,7 @@ class ArchivePowerCutTest {
 
     private void run() throws IOException {
         try (Wal wal = wal(disk, clocks, new Telemetry(clocks, OpenTelemetry.noop()));
-                Archive archive = archive(disk, clocks, wal, new Telemetry(clocks, OpenTelemetry.noop()))) {
+                ArchiveWriter archive = archive(disk, clocks, wal, new Telemetry(clocks, OpenTelemetry.noop()))) {
             disk.watch(new SimulatedDisk.Watcher() {
                 @Override
                 public void after(Operation operation, Path path) {
@@ -113,7 +113,7 @@ class ArchivePowerCutTest {
         SimulatedClocks later = clocks.copy();
         Telemetry telemetry = new Telemetry(later, OpenTelemetry.noop());
         try (Wal wal = wal(image, later, telemetry);
-                Archive archive = archive(image, later, wal, telemetry)) {
+                ArchiveWriter archive = archive(image, later, wal, telemetry)) {
             List<BatchId> accepted = new ArrayList<>();
             FollowerCursor observer = wal.follower("observer", false);
             for (Frame frame = observer.next(); frame != null; frame = observer.next()) {
@@ -147,8 +147,9 @@ class ArchivePowerCutTest {
     }
 
     /// Uses files of only a few batches, so that some end in the middle of the day.
-    private Archive archive(SimulatedDisk on, SimulatedClocks by, Wal wal, Telemetry telemetry) throws IOException {
+    private ArchiveWriter archive(SimulatedDisk on, SimulatedClocks by, Wal wal, Telemetry telemetry)
+            throws IOException {
         ArchiveConfig config = ArchiveConfig.at(ARCHIVE, 1 << 30).withFiles(30_000, 2, 8);
-        return new Archive(config, wal.follower("archive", true), on, by, new Random(images), telemetry);
+        return new ArchiveWriter(config, wal.follower("archive", true), on, by, new Random(images), telemetry);
     }
 }

@@ -51,7 +51,7 @@ class EarlyCommitTest {
             @Override
             public InputStream getResourceAsStream(String name) {
                 InputStream original = super.getResourceAsStream(name);
-                return name.endsWith("/source/kafka/PartitionReader.class") ? withoutCheck(original) : original;
+                return name.endsWith("/source/kafka/PartitionReadState.class") ? withoutCheck(original) : original;
             }
         };
 
@@ -69,10 +69,10 @@ class EarlyCommitTest {
     }
 
     private static ClassLoader committingEarly(ClassLoader parent) {
-        ClassDesc offsets = ClassDesc.of("io.openwit.source.kafka.PartitionOffsets");
-        ClassDesc progress = ClassDesc.of("io.openwit.source.kafka.CommittedProgress");
+        ClassDesc offsets = ClassDesc.of("io.openwit.source.kafka.SettledOffsetTracker");
+        ClassDesc progress = ClassDesc.of("io.openwit.source.kafka.CommittedPartitionProgress");
         ClassDesc bits = ClassDesc.of("java.util.BitSet");
-        return new MutantLoader(parent, "io.openwit.source.kafka.PartitionOffsets",
+        return new MutantLoader(parent, "io.openwit.source.kafka.SettledOffsetTracker",
                 replacing("progress", code -> code.aload(0).getfield(offsets, "end", ConstantDescs.CD_long)
                         .new_(bits).dup().invokespecial(bits, ConstantDescs.INIT_NAME, ConstantDescs.MTD_void)
                         .invokestatic(progress, "of", MethodTypeDesc.of(progress, ConstantDescs.CD_long, bits))

@@ -8,13 +8,13 @@ import io.openwit.admin.erase.InputDeadLetterEraser;
 import io.openwit.admin.erase.WalEraser;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.base.deadletter.DeadLetterQueue;
 import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.deadletter.InputDeadLetterStore;
+import io.openwit.base.deadletter.InputDeadLetterWriteQueue;
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.erase.ErasureRunner;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
@@ -22,12 +22,12 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
+import io.openwit.follower.archive.ArchiveWriter;
 import io.openwit.follower.archive.run.ArchiveEraser;
 import io.openwit.follower.deadletter.BatchDeadLetterEraser;
 import io.openwit.follower.handoff.TestBatches;
@@ -37,7 +37,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageErasure;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.receive.StagingWriter;
@@ -242,7 +242,7 @@ class ErasureCrashTest {
             wal.obey(erasures);
             ingest = new SteppedNode(
                     IngestNode.over(wal, Setup.config(64), disk, clocks, random, telemetry, () -> {}), clocks);
-            Archive archive = new Archive(ArchiveConfig.at(ARCHIVE, 1 << 30).withFiles(12_000, 2, 8),
+            ArchiveWriter archive = new ArchiveWriter(ArchiveConfig.at(ARCHIVE, 1 << 30).withFiles(12_000, 2, 8),
                     wal.follower("archive", true), disk, clocks, random, telemetry);
             input = new InputDeadLetterStore(disk, LETTERS, InputDeadLetterStore.Kind.ROWS, 1 << 20, telemetry);
             batches = new BatchDeadLetterStore(disk, LETTERS, 1 << 20, telemetry);
@@ -256,7 +256,7 @@ class ErasureCrashTest {
             erasures.add(walEraser);
             erasures.add(new ArchiveEraser(disk, ARCHIVE, archive::erase, Optional.of(archiving), Optional.empty()));
             erasures.add(new BatchDeadLetterEraser(disk, List.of(batches), List.of(), erasures, () -> {}));
-            erasures.add(new InputDeadLetterEraser(List.of(new DeadLetterQueue(input, clocks, telemetry))));
+            erasures.add(new InputDeadLetterEraser(List.of(new InputDeadLetterWriteQueue(input, clocks, telemetry))));
             erasures.add(new OfStore(storage.store, stagingWriter, keeper));
             steppers =
                     List.of(writer, wal.housekeeper(), archiving, stagingWriter, storage.converter, keeper, erasures);
@@ -296,7 +296,7 @@ class ErasureCrashTest {
     }
 
     /// Stands in for the eraser of a storage that has threads.
-    private record OfStore(StorageState store, TaskMailbox stagingWriter, TaskMailbox keeper) implements Eraser {
+    private record OfStore(StorageOnDisk store, TaskMailbox stagingWriter, TaskMailbox keeper) implements Eraser {
         @Override
         public ErasurePlace place() {
             return ErasurePlace.STORAGE;
@@ -308,7 +308,7 @@ class ErasureCrashTest {
         }
 
         @Override
-        public Work begin(Erasure erasure) {
+        public Work begin(TenantErasureRecord erasure) {
             return new StorageErasure(new TenantStorageFiles(store, erasure.tenant()), stagingWriter, keeper)::advance;
         }
     }

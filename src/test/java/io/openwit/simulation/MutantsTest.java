@@ -92,7 +92,7 @@ class MutantsTest {
         mustBeSeen(
                 "early delete", 1,
                 inClass("wal.WalCapacity", "rowsPassed", instead(code -> code.loadConstant(Long.MAX_VALUE).lreturn())));
-        mustBeSeen("no CRC", 1, inClass("wal.Checksum", "value", instead(code -> code.iconst_0().ireturn())));
+        mustBeSeen("no CRC", 1, inClass("wal.WalChecksum", "value", instead(code -> code.iconst_0().ireturn())));
         mustBeSeen("no copy of the last group", 51,
                 inClass("wal.WalRecovery", "findDoubtful", instead(CodeBuilder::return_)));
         mustBeSeen("early position", 8, inClass("follower.handoff.flight.FlightDelivery", "isDone", instead(code -> code

@@ -8,7 +8,7 @@ import io.grpc.Status;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.TestBatches;
-import io.openwit.wire.columnar.read.BatchOpener;
+import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -199,7 +199,7 @@ final class SimulatedStorage {
     private List<Long> rows(Signal signal, ByteBuffer sealed) {
         List<Long> rows = new ArrayList<>();
         try (BufferAllocator allocator = new RootAllocator();
-                ArrowReader reader = BatchOpener.open(signal, sealed, allocator)) {
+                ArrowReader reader = SealedBatchArrowOpener.open(signal, sealed, allocator)) {
             reader.loadNextBatch();
             for (String text : TestBatches.texts(reader.getVectorSchemaRoot(), reader)) {
                 long row = Long.parseLong(text.substring(0, text.indexOf(' ')));

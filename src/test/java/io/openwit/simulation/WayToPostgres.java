@@ -4,13 +4,13 @@ import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.ReportedPosition;
-import io.openwit.follower.handoff.BatchDestinations;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.ReportedFollowerPosition;
+import io.openwit.follower.handoff.BatchEndpointRouter;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.flight.SteppedHandoff;
-import io.openwit.follower.metastore.FailedBatch;
-import io.openwit.follower.metastore.Metastore;
-import io.openwit.follower.metastore.NodeStart;
+import io.openwit.follower.metastore.DeadLetteredBatch;
+import io.openwit.follower.metastore.MetastoreWriter;
+import io.openwit.follower.metastore.NodeStartRecord;
 import io.openwit.follower.metastore.SimulatedPostgres;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Wal;
@@ -41,7 +41,7 @@ final class WayToPostgres {
     private final Set<String> named = new HashSet<>();
 
     // --- state of the current process
-    private Optional<Metastore> metastore = Optional.empty();
+    private Optional<MetastoreWriter> metastore = Optional.empty();
     private Optional<FollowerCursor> follower = Optional.empty();
     private Optional<Telemetry> telemetry = Optional.empty();
 
@@ -52,24 +52,25 @@ final class WayToPostgres {
 
     void open(
             Wal wal,
-            BatchDestinations destinations,
-            Map<Destination, SteppedHandoff> handoffs,
+            BatchEndpointRouter destinations,
+            Map<NamedStorageEndpoint, SteppedHandoff> handoffs,
             BatchDeadLetterStore letters,
             SimulatedClocks clocks,
             Telemetry newTelemetry)
             throws IOException {
-        List<ReportedPosition> watched = new ArrayList<>();
+        List<ReportedFollowerPosition> watched = new ArrayList<>();
         handoffs.forEach((to, handoff) -> {
-            watched.add(new ReportedPosition(to.follower(), handoff::storedBytes));
-            watched.add(new ReportedPosition(ReportedPosition.sent(to.follower()), handoff::sentBytes));
+            watched.add(new ReportedFollowerPosition(to.follower(), handoff::storedBytes));
+            watched.add(new ReportedFollowerPosition(ReportedFollowerPosition.sent(to.follower()), handoff::sentBytes));
         });
         FollowerCursor opened = wal.follower("metastore", false);
         follower = Optional.of(opened);
         telemetry = Optional.of(newTelemetry);
-        metastore = Optional.of(new Metastore(
+        metastore = Optional.of(new MetastoreWriter(
                 postgres,
                 opened,
-                new NodeStart(Setup.NODE, wal.epoch(), wal.incarnation(), wal.epoch() == 1, wal.durable().bytes()),
+                new NodeStartRecord(Setup.NODE, wal.epoch(), wal.incarnation(), wal.epoch() == 1,
+                        wal.durable().bytes()),
                 watched,
                 frame -> destinations.of(frame).follower(),
                 () -> letters.all().stream().map(WayToPostgres::failed).toList(),
@@ -79,8 +80,8 @@ final class WayToPostgres {
                 newTelemetry));
     }
 
-    private static FailedBatch failed(BatchDeadLetter letter) {
-        return new FailedBatch(letter.batch(), Optional.empty(), letter.stage(), letter.reason(), letter.at());
+    private static DeadLetteredBatch failed(BatchDeadLetter letter) {
+        return new DeadLetteredBatch(letter.batch(), Optional.empty(), letter.stage(), letter.reason(), letter.at());
     }
 
     boolean step() {

@@ -6,10 +6,10 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.BatchDestinations;
+import io.openwit.follower.handoff.BatchEndpointRouter;
 import io.openwit.follower.handoff.DeadLetterCodec;
-import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.flight.SteppedHandoff;
 import io.openwit.wal.Wal;
 import java.io.IOException;
@@ -46,20 +46,20 @@ final class WayToStorage {
 
     private final Random random;
     private final List<Violation> violations;
-    private final Map<Destination, SimulatedStorage> storages = new LinkedHashMap<>();
+    private final Map<NamedStorageEndpoint, SimulatedStorage> storages = new LinkedHashMap<>();
     private final WayToPostgres postgres;
-    private List<Destination> present;
+    private List<NamedStorageEndpoint> present;
 
     // --- state of the current process
     private Optional<BatchDeadLetterStore> letters = Optional.empty();
-    private final Map<Destination, SteppedHandoff> handoffs = new LinkedHashMap<>();
+    private final Map<NamedStorageEndpoint, SteppedHandoff> handoffs = new LinkedHashMap<>();
 
     WayToStorage(long seed, List<Violation> violations) {
         random = new Random(seed);
         this.violations = violations;
-        for (String name : List.of(Destination.ONLY, "b", "c")) {
+        for (String name : List.of(NamedStorageEndpoint.ONLY, "b", "c")) {
             storages.put(
-                    new Destination(name, new FlightEndpoint(name, 9401)),
+                    new NamedStorageEndpoint(name, new FlightEndpoint(name, 9401)),
                     new SimulatedStorage(random.nextLong(), violations));
         }
         postgres = new WayToPostgres(random.nextLong());
@@ -68,14 +68,14 @@ final class WayToStorage {
 
     void open(Wal wal, Disk disk, SimulatedClocks clocks, Telemetry telemetry) throws IOException {
         if (random.nextInt(3) == 0) {
-            List<Destination> drawn = new ArrayList<>(storages.keySet());
+            List<NamedStorageEndpoint> drawn = new ArrayList<>(storages.keySet());
             Collections.shuffle(drawn, random);
             present = List.copyOf(drawn.subList(0, 1 + random.nextInt(drawn.size())));
         }
-        BatchDestinations destinations = BatchDestinations.open(disk, Setup.WAL, wal, present);
+        BatchEndpointRouter destinations = BatchEndpointRouter.open(disk, Setup.WAL, wal, present);
         BatchDeadLetterStore found = new BatchDeadLetterStore(disk, LETTERS, MAX_LETTER_BYTES, telemetry);
         letters = Optional.of(found);
-        for (Destination to : destinations.endpoints()) {
+        for (NamedStorageEndpoint to : destinations.endpoints()) {
             handoffs.put(to, SteppedHandoff.open(
                     storages.get(to).channel(), ANSWER_TIMEOUT, wal, destinations, to, Setup.NODE, found, clocks,
                     random, telemetry));
@@ -87,8 +87,8 @@ final class WayToStorage {
     ///
     /// @return whether the step did anything
     boolean step() {
-        List<Destination> all = List.copyOf(handoffs.keySet());
-        Destination to = all.get(random.nextInt(all.size()));
+        List<NamedStorageEndpoint> all = List.copyOf(handoffs.keySet());
+        NamedStorageEndpoint to = all.get(random.nextInt(all.size()));
         return switch (random.nextInt(5)) {
             case 0 -> handoffs.get(to).step();
             case 1 -> postgres.step();

@@ -41,7 +41,7 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Signal;
 import io.openwit.source.grpc.OtlpGrpcServer;
 import io.openwit.source.http.OtlpHttpServer;
-import io.openwit.source.kafka.PayloadFormat;
+import io.openwit.source.kafka.KafkaPayloadFormat;
 import io.openwit.source.kafka.PlayedTopic;
 import io.openwit.source.kafka.TopicMapping;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
@@ -164,7 +164,7 @@ public class EachSourceTest {
             assertThat(result(() -> isRefusedByBulkService(signal, arrow))).as("bulk").isEqualTo(each.expected);
         }
         assertThat(result(() -> isRefusedByHttp(each))).as("HTTP").isEqualTo(each.expected);
-        PayloadFormat format = each.isJson ? PayloadFormat.OTLP_JSON : PayloadFormat.OTLP_PROTO;
+        KafkaPayloadFormat format = each.isJson ? KafkaPayloadFormat.OTLP_JSON : KafkaPayloadFormat.OTLP_PROTO;
         assertThat(result(() -> PlayedTopic.refuses(behind, letters.resolve("" + letterDirectories++), signal, format,
                 each.body)))
                 .as("Kafka")
@@ -218,7 +218,8 @@ public class EachSourceTest {
                     .isEqualTo(Status.Code.INVALID_ARGUMENT);
         }
         assertThatThrownBy(
-                () -> new TopicMapping("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false, false)
+                () -> new TopicMapping("otlp_{signal}_{tenant}", KafkaPayloadFormat.OTLP_PROTO, null, null, false,
+                        false)
                         .streamOf("otlp_logs_.x", List.of()))
                 .isInstanceOf(IllegalArgumentException.class);
     }

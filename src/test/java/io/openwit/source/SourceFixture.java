@@ -32,22 +32,22 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.ServerTls;
-import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.GatewayKeys;
+import io.openwit.gateway.IngestNodeRoutes;
 import io.openwit.gateway.RejectedRowSink;
-import io.openwit.gateway.Routes;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.access.Token;
-import io.openwit.gateway.access.Tokens;
+import io.openwit.gateway.access.TokenLookup;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.http.OtlpHttpServer;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import java.io.IOException;
 import java.time.Duration;
@@ -175,15 +175,15 @@ public final class SourceFixture implements AutoCloseable {
                         .with(AccessSettings.TOKEN_HEADER, "X-Auth-Token", "test")
                         .with(AccessSettings.TENANT_HEADER, tenantHeader, "test"),
                 MAX_REQUEST_BYTES,
-                ReaderLimits.DEFAULT,
+                RowContentLimits.DEFAULT,
                 new GatewayConfig.Limits(1, 100, 64 << 20, 1, Duration.ofMillis(1)));
-        Tokens tokens = presented -> revoked ? Optional.empty() : switch (presented) {
+        TokenLookup tokens = presented -> revoked ? Optional.empty() : switch (presented) {
             case TOKEN -> token(presented, EnumSet.allOf(Signal.class));
             case LOGS_TOKEN -> token(presented, Set.of(Signal.LOGS));
             case BROKEN_TOKEN -> throw new IllegalStateException("broken on purpose");
             default -> Optional.empty();
         };
-        Routes routes = Routes.lone("n1", this::consume);
+        IngestNodeRoutes routes = IngestNodeRoutes.lone("n1", this::consume);
         gateway = new Gateway(
                 config,
                 tokens,
@@ -216,7 +216,7 @@ public final class SourceFixture implements AutoCloseable {
     }
 
     /// Submits a request as the HTTP source does, and waits for its outcome.
-    public Outcome export(TenantId tenant, Signal signal, Encoding encoding, byte[] bytes)
+    public Outcome export(TenantId tenant, Signal signal, RequestEncoding encoding, byte[] bytes)
             throws BodyRejectedException {
         try (RequestBody body = gateway.newBody(tenant, "http")) {
             body.write(bytes, 0, bytes.length);

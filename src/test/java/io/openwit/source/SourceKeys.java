@@ -3,7 +3,7 @@ package io.openwit.source;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.SettingsReader;
+import io.openwit.base.keys.YamlConfigValuesReader;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
 import java.time.Duration;
@@ -29,7 +29,7 @@ public final class SourceKeys {
 
     /// Sets a value that is out of the range for operators.
     public static <T> Config with(Config config, ConfigKey<T> key, T value) {
-        SettingsReader reader = new SettingsReader(List.of(key), _ -> {});
+        YamlConfigValuesReader reader = new YamlConfigValuesReader(List.of(key), _ -> {});
         reader.put(key, value, "test");
         return config.withValuesOf(reader.settings(), key::equals);
     }

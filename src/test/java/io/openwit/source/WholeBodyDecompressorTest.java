@@ -105,11 +105,12 @@ class WholeBodyDecompressorTest {
                 boolean statesSize = options < 2;
                 byte[] packed = zstd(content, statesSize, options % 2 == 0);
 
-                int needed = ZstdFrame.neededBytes(packed, packed.length);
+                int needed = ZstdFrameDecompressor.neededBytes(packed, packed.length);
 
                 if (statesSize || size >= 20_000) {
                     assertThat(needed).isBetween(size, statesSize ? size : size + (1 << 17));
-                    assertThat(ZstdFrame.decompress(packed, packed.length, room, 0, needed)).isEqualTo(size);
+                    assertThat(ZstdFrameDecompressor.decompress(packed, packed.length, room, 0, needed))
+                            .isEqualTo(size);
                 } else {
                     assertThat(needed).isBetween(0, 32 * packed.length);
                 }

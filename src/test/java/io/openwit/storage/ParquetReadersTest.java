@@ -3,7 +3,7 @@ package io.openwit.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
@@ -11,7 +11,7 @@ import io.openwit.storage.ParquetProgram.Between;
 import io.openwit.storage.ParquetProgram.Result;
 import io.openwit.storage.parquet.ParquetMerge;
 import io.openwit.storage.parquet.ParquetSchema;
-import io.openwit.wire.columnar.read.BatchOpener;
+import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -93,13 +93,13 @@ class ParquetReadersTest {
 
     private static Path merged(Signal signal, List<Path> files) throws IOException {
         Path target = Files.createTempFile(dir, "merged", ".parquet");
-        ParquetMerge.merge(new FileDisk(), target, ParquetSchema.of(signal), files, Map.of(), () -> false);
+        ParquetMerge.merge(new FileSystemDisk(), target, ParquetSchema.of(signal), files, Map.of(), () -> false);
         return target;
     }
 
     private static List<String> lines(Signal signal, ByteBuffer sealed, String batchId) throws IOException {
         try (BufferAllocator allocator = new RootAllocator();
-                ArrowReader reader = BatchOpener.open(signal, sealed, allocator)) {
+                ArrowReader reader = SealedBatchArrowOpener.open(signal, sealed, allocator)) {
             return RowLines.read(reader).stream()
                     .peek(row -> row.put("batch_id", batchId))
                     .map(RowLines::line)

@@ -11,7 +11,7 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.CanonicalOtlp;
 import io.openwit.wire.otlp.DrawnOtlp;
 import io.openwit.wire.otlp.Reading;
-import io.openwit.wire.otlp.write.ArrowTranscoder;
+import io.openwit.wire.otlp.write.ArrowToOtlpTranscoder;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -107,7 +107,8 @@ class ParquetRoundTripTest {
             }
         }
         ByteSink out = new ByteSink(1 << 26);
-        ArrowTranscoder.toProtobuf(signal, new TenantId("acme"), stream.toByteArray(), stream.size(), out, _ -> {});
+        ArrowToOtlpTranscoder.toProtobuf(signal, new TenantId("acme"), stream.toByteArray(), stream.size(), out,
+                _ -> {});
         return CanonicalOtlp.split(
                 signal, DrawnOtlp.request(signal).mergeFrom(out.array(), 0, out.length()).build());
     }

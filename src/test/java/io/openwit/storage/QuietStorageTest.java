@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.files.StagedRowReader;
@@ -27,7 +27,7 @@ class QuietStorageTest {
 
     @BeforeEach
     void open(@TempDir Path dir) throws IOException {
-        storage = new SteppedStore(new FileDisk(), RunningStorage.config(dir), clocks, 1);
+        storage = new SteppedStore(new FileSystemDisk(), RunningStorage.config(dir), clocks, 1);
     }
 
     @AfterEach
@@ -71,7 +71,7 @@ class QuietStorageTest {
         storage.stage(ROWS);
         storage.stagingWriter.close();
         StagingFileSnapshot staging = storage.store.catalogue.oldestClosed().orElseThrow();
-        try (DiskFile in = new FileDisk().openForReading(staging.file())) {
+        try (DiskFile in = new FileSystemDisk().openForReading(staging.file())) {
             StagedRowReader staged = new StagedRowReader(staging.file(), in);
             ByteBuffer rows = staged.read(staging.batches().getFirst());
 

@@ -13,7 +13,7 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.source.PlainBytes;
 import io.openwit.wire.columnar.ArrowSchemas;
-import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.columnar.read.SealedArrowMessages;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -71,8 +71,8 @@ public final class RawPut implements AutoCloseable {
 
     public RawPut batch(String json, ByteBuffer sealed) {
         try {
-            for (SealedMessages.Message message : SealedMessages.of(sealed)) {
-                boolean record = message.kind() == SealedMessages.Kind.RECORD;
+            for (SealedArrowMessages.Message message : SealedArrowMessages.of(sealed)) {
+                boolean record = message.kind() == SealedArrowMessages.Kind.RECORD;
                 send(
                         new byte[0],
                         bytes(message.metadata()),

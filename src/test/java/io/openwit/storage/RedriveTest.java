@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -43,7 +43,8 @@ class RedriveTest {
             try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir.resolve("storage")))) {
                 HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port()));
                 BatchDeadLetterStore letters =
-                        new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 1 << 20, storage.telemetry);
+                        new BatchDeadLetterStore(new FileSystemDisk(), dir.resolve("deadletter"), 1 << 20,
+                                storage.telemetry);
                 for (int time = 1; time <= 2; time++) {
                     // Simulates a crash after the answer and before the letter was deleted.
                     assertThat(letters.keep(letter, stream)).isTrue();

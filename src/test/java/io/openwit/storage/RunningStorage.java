@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.TenantId;
@@ -17,12 +17,12 @@ import io.openwit.follower.handoff.LocalStorageConnection;
 import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.flight.MissingBatchLookup;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.sql.JsonResultWriter;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.QueryJson;
 import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.columnar.Column;
-import io.openwit.wire.flight.BatchLookup;
+import io.openwit.wire.flight.FindMissingBatchesRpc;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -84,7 +84,7 @@ public final class RunningStorage implements AutoCloseable {
     }
 
     public RunningStorage(StorageSetup config, Optional<Predicate<String>> tokens, Clocks clocks) throws IOException {
-        this(new FileDisk(), config, tokens, clocks);
+        this(new FileSystemDisk(), config, tokens, clocks);
     }
 
     public RunningStorage(Disk disk, StorageSetup config, Optional<Predicate<String>> tokens, Clocks clocks)
@@ -185,7 +185,9 @@ public final class RunningStorage implements AutoCloseable {
         HandoffConfig sender = UsualWays.flight(new FlightEndpoint("127.0.0.1", node.port(), false));
         try (MissingBatchLookup lookup = new MissingBatchLookup(sender)) {
             TenantId tenant = new TenantId("acme");
-            return lookup.ask(Stream.of(ids).map(id -> new BatchLookup.Wanted(BatchId.parse(id), day, tenant)).toList())
+            return lookup
+                    .ask(Stream.of(ids).map(id -> new FindMissingBatchesRpc.Wanted(BatchId.parse(id), day, tenant))
+                            .toList())
                     .orElseThrow()
                     .missing()
                     .stream()
@@ -205,7 +207,7 @@ public final class RunningStorage implements AutoCloseable {
 
     public String json(String sql, VisibleTenants visible) throws QueryFailedException {
         StringBuilder out = new StringBuilder();
-        QueryJson json = new QueryJson(out);
+        JsonResultWriter json = new JsonResultWriter(out);
         try {
             node.sql().query(sql, visible, json);
             json.finish();

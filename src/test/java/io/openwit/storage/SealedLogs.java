@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.LogColumns;
 import io.openwit.wire.columnar.OneMap;
 import io.openwit.wire.columnar.OneRow;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.ResourceScopeColumns;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -35,7 +35,7 @@ public final class SealedLogs {
     }
 
     private static ByteBuffer of(String tenant, int rows, String prefix, long time, BatchSealer sealer) {
-        LogColumns logs = (LogColumns) BatchColumns.of(Signal.LOGS);
+        LogColumns logs = (LogColumns) OpenBatchColumns.of(Signal.LOGS);
         logs.reset(new TenantId(tenant));
         logs.beginPart();
         for (int i = 0; i < rows; i++) {

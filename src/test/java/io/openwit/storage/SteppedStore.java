@@ -12,17 +12,17 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.storage.files.StagingFile.Arrival;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.maintenance.LocalParquetConversion;
 import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.maintenance.ParquetHousekeeper;
 import io.openwit.storage.maintenance.ParquetScrubber;
 import io.openwit.storage.parquet.StoredBodies;
 import io.openwit.storage.receive.StagingWriter;
+import io.openwit.storage.sql.LocalQueryInputFiles;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryScope;
-import io.openwit.storage.sql.QuerySnapshot;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.StagedRowCopies;
 import io.openwit.storage.sql.VisibleTenants;
@@ -41,7 +41,7 @@ public final class SteppedStore {
     public static final Path ROOT = Path.of("/simulated/storage");
 
     public final Telemetry telemetry;
-    public final StorageState store;
+    public final StorageOnDisk store;
     final StagedRowCopies copies;
     public final StagingWriter stagingWriter;
     public final ParquetConverter converter;
@@ -90,7 +90,7 @@ public final class SteppedStore {
 
     public SteppedStore(Disk disk, StorageSetup config, Clocks clocks, long seed) throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        store = StorageState.open(disk, config.read(), clocks, telemetry);
+        store = StorageOnDisk.open(disk, config.read(), clocks, telemetry);
         copies = new StagedRowCopies(store);
         stagingWriter = new StagingWriter(store, new Random(seed));
         converter = new ParquetConverter(store, new LocalParquetConversion(store), copies::converted);
@@ -127,17 +127,17 @@ public final class SteppedStore {
         }
     }
 
-    public QuerySnapshot snapshot(QueryTimeRange times, VisibleTenants visible) throws QueryFailedException {
+    public LocalQueryInputFiles snapshot(QueryTimeRange times, VisibleTenants visible) throws QueryFailedException {
         return snapshot(Signal.LOGS, times, visible);
     }
 
-    public QuerySnapshot snapshot(Signal signal, QueryTimeRange times, VisibleTenants visible)
+    public LocalQueryInputFiles snapshot(Signal signal, QueryTimeRange times, VisibleTenants visible)
             throws QueryFailedException {
-        return QuerySnapshot.take(store, copies,
+        return LocalQueryInputFiles.take(store, copies,
                 new QueryScope(Map.of(signal, times), visible, store.clocks.monotonicNanos() + (1L << 50)));
     }
 
-    public List<String> bodies(QuerySnapshot snapshot) throws IOException {
+    public List<String> bodies(LocalQueryInputFiles snapshot) throws IOException {
         List<String> bodies = new ArrayList<>();
         for (Path file : snapshot.files(Signal.LOGS).keySet()) {
             bodies.addAll(StoredBodies.read(store.layout.disk(), file));
@@ -146,7 +146,7 @@ public final class SteppedStore {
     }
 
     public List<String> bodies() throws IOException, QueryFailedException {
-        try (QuerySnapshot snapshot = snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
+        try (LocalQueryInputFiles snapshot = snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
             return bodies(snapshot);
         }
     }

@@ -10,13 +10,13 @@ import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagedBatchLocation;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.receive.StagingWriter;
+import io.openwit.storage.sql.LocalQueryInputFiles;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.QuerySnapshot;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
@@ -52,7 +52,7 @@ class StorageErasureTest {
     void aRunningQueryKeepsItsRowsAndTheErasureWaitsForIt() throws Exception {
         store(ACME, OTHER);
 
-        try (QuerySnapshot running = process.snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
+        try (LocalQueryInputFiles running = process.snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
             assertThat(erase()).get().asString().contains("no query reads them");
             assertThat(process.bodies(running)).containsExactlyInAnyOrder("1-0", "3-0");
             assertThat(process.bodies()).containsExactly("3-0");
@@ -66,7 +66,7 @@ class StorageErasureTest {
     void theErasureWaitsForAQueryThatReadsACopyOfStagedRows() throws Exception {
         process.stage(ACME);
 
-        try (QuerySnapshot _ = process.snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
+        try (LocalQueryInputFiles _ = process.snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
             assertThat(erase()).isPresent();
         }
 
@@ -83,7 +83,7 @@ class StorageErasureTest {
         assertThatThrownBy(process::bodies).isInstanceOf(QueryFailedException.class);
         process.scrubAll(clocks);
         process.stage(MORE);
-        StagedBatch poison = process.store.catalogue.oldestClosed().orElseThrow().batches().getFirst();
+        StagedBatchLocation poison = process.store.catalogue.oldestClosed().orElseThrow().batches().getFirst();
         process.store.quarantine.keep(poison, ByteBuffer.allocate(8), "it cannot be converted");
         assertThat(process.telemetry.metrics().storageGaps.get()).isEqualTo(2);
 
@@ -100,7 +100,7 @@ class StorageErasureTest {
         process.stagingWriter.offer(ACME.from("n1"), _ -> {});
         process.stage(OTHER);
         StagingFileSnapshot staging = process.store.catalogue.oldestClosed().orElseThrow();
-        for (StagedBatch batch : staging.batches()) {
+        for (StagedBatchLocation batch : staging.batches()) {
             disk.flip(staging.file(), batch.offset() + batch.metadataBytes() + batch.sealedBytes(), 1);
         }
 

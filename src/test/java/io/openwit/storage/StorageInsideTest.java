@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
@@ -199,7 +199,7 @@ class StorageInsideTest {
                 throws Exception {
             this.wal = wal;
             this.ownsLog = ownsLog;
-            letters = new BatchDeadLetterStore(new FileDisk(), home.resolve("deadletter"), 1 << 20, telemetry);
+            letters = new BatchDeadLetterStore(new FileSystemDisk(), home.resolve("deadletter"), 1 << 20, telemetry);
             handoff = FlightHandoff.handoff(
                     config,
                     wal.follower("handoff", true),

@@ -73,7 +73,7 @@ class StorageInvariantsTest {
 
     @Test
     void noBatchIsAcknowledgedWithoutAForce() throws Exception {
-        assertThat(runWith("files.StagingFile", "force", NOTHING))
+        assertThat(runWith("files.StagingFileAppender", "force", NOTHING))
                 .endsWith("bytes are staged, but 32 are synced; answers=0 staging=1 parquet=0");
     }
 

@@ -7,7 +7,7 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.storage.config.PeerConfig;
+import io.openwit.storage.config.QueryPeerConfig;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageConfig.Limits;
@@ -27,14 +27,14 @@ import java.util.concurrent.ConcurrentHashMap;
 /// @param retention apart from the keys, which allow no size limit of a few files
 public record StorageSetup(
         Path dir, Map<String, Object> sets, RetentionConfig retention, Optional<Limits> limits, Optional<ServerTls> tls,
-        PeerConfig peers) {
+        QueryPeerConfig peers) {
     /// A simulation starts its storage thousands of times.
     private static final Map<List<String>, Config> READ = new ConcurrentHashMap<>();
 
     public static StorageSetup of(Path dir, String host, int port) {
         return new StorageSetup(
                 dir, Map.of("storage_node.flight.bind_addr", host + ":" + port), days(0), Optional.empty(),
-                Optional.empty(), new PeerConfig(host, 0, Optional.empty(), PeerConfig.SILENCE));
+                Optional.empty(), new QueryPeerConfig(host, 0, Optional.empty(), QueryPeerConfig.SILENCE));
     }
 
     /// The same days for all tenants, without a size limit.
@@ -85,7 +85,7 @@ public record StorageSetup(
         return new StorageSetup(dir, sets, retention, limits, server, peers);
     }
 
-    public StorageSetup withPeers(PeerConfig reach) {
+    public StorageSetup withPeers(QueryPeerConfig reach) {
         return new StorageSetup(dir, sets, retention, limits, tls, reach);
     }
 

@@ -13,14 +13,14 @@ import io.openwit.simulation.SimulatedDisk.Failure;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.files.MissingRowGaps;
-import io.openwit.storage.files.StagedBatch;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.MissingRowsTracker;
+import io.openwit.storage.files.StagedBatchLocation;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.parquet.StoredBodies;
 import io.openwit.storage.receive.StagingWriter;
+import io.openwit.storage.sql.LocalQueryInputFiles;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.QuerySnapshot;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
@@ -85,7 +85,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     private SimulatedDisk left;
 
     /// A query that has its files, and reads them later.
-    private record Reader(QuerySnapshot snapshot, List<String> bodies) {}
+    private record Reader(LocalQueryInputFiles snapshot, List<String> bodies) {}
 
     /// @param counts receives how often each thing has happened
     StorageSimulation(long seed, Map<String, Integer> counts) {
@@ -198,7 +198,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     }
 
     private boolean holdsLockOfQueries() {
-        StorageState store = process.store;
+        StorageOnDisk store = process.store;
         return Stream.of(store.gaps, store.quarantine, store.checks, process.copies).anyMatch(Thread::holdsLock);
     }
 
@@ -274,7 +274,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
                 random.nextBoolean() ? VisibleTenants.ALL : VisibleTenants.only(new TenantId(TENANTS.getLast()));
         hasFailed = false;
         try {
-            QuerySnapshot snapshot = process.snapshot(QueryTimeRange.ALL, visible);
+            LocalQueryInputFiles snapshot = process.snapshot(QueryTimeRange.ALL, visible);
             readers.add(new Reader(snapshot, List.of()));
             List<String> bodies = process.bodies(snapshot);
             readers.set(readers.size() - 1, new Reader(snapshot, bodies));
@@ -310,7 +310,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     }
 
     private boolean isDropped(Rows rows) {
-        LocalDate day = StagedBatch.dayOf(rows.time());
+        LocalDate day = StagedBatchLocation.dayOf(rows.time());
         return day.isBefore(firstKept.getOrDefault(rows.tenant(), LocalDate.MIN))
                 || day.isBefore(firstKeptOf(rows.tenant()));
     }
@@ -328,7 +328,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     private void endQueries() {
         for (Reader reader : readers) {
             hasFailed = false;
-            try (QuerySnapshot snapshot = reader.snapshot) {
+            try (LocalQueryInputFiles snapshot = reader.snapshot) {
                 assertThat(new HashSet<>(process.bodies(snapshot)).containsAll(reader.bodies)).isTrue();
             } catch (IOException e) {
                 if (left == null && !hasFailed && !hasDamageAlarm()) {
@@ -354,7 +354,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
         SteppedStore.drain(process.stagingWriter);
         process.store.closeSettledGaps(partition -> true);
         for (Path note : SteppedStore.files(disk, process.store.layout.quarantine())) {
-            if (note.toString().endsWith(MissingRowGaps.SUFFIX)) {
+            if (note.toString().endsWith(MissingRowsTracker.SUFFIX)) {
                 // A batch that comes back from another node has another id, so storage cannot tell that it is back.
                 if (!hasSecondNode) {
                     assertThat(process.alarms().toString()).containsAnyOf("and then delete " + note, " more, each");
@@ -377,7 +377,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
         assertThat(onDisk).containsExactlyInAnyOrderElementsOf(bodies);
         // A size limit need not drop a day again after a full disk or damage has lost the record of its cut.
         Predicate<Rows> isGone = config.retention().limitsSize()
-                ? rows -> StagedBatch.dayOf(rows.time()).isBefore(firstKeptOf(rows.tenant()))
+                ? rows -> StagedBatchLocation.dayOf(rows.time()).isBefore(firstKeptOf(rows.tenant()))
                 : this::isDropped;
         assertThat(sent).filteredOn(isGone).noneMatch(rows -> bodies.contains(rows.bodies().getFirst()));
         assertThat(process.store.catalogue.usage().bytesOfTenants().values().stream().mapToLong(each -> each).sum())

@@ -1,8 +1,8 @@
 package io.openwit.storage;
 
-import io.openwit.base.disk.FileDisk;
-import io.openwit.storage.parquet.FileTimes;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.storage.parquet.ParquetFooter;
+import io.openwit.storage.parquet.ParquetTimeRanges;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,10 +31,10 @@ public final class StoredFiles {
     }
 
     /// The times of each file, as a view needs them.
-    public static Map<Path, FileTimes> times(List<Path> files) throws IOException {
-        Map<Path, FileTimes> times = new LinkedHashMap<>();
+    public static Map<Path, ParquetTimeRanges> times(List<Path> files) throws IOException {
+        Map<Path, ParquetTimeRanges> times = new LinkedHashMap<>();
         for (Path file : files) {
-            times.put(file, FileTimes.of(file, ParquetFooter.read(new FileDisk(), file)));
+            times.put(file, ParquetTimeRanges.of(file, ParquetFooter.read(new FileSystemDisk(), file)));
         }
         return times;
     }

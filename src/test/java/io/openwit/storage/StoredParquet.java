@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.GivenRows;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ public final class StoredParquet {
     static Path ofLogs(Path home, int rows, int from) throws Exception {
         List<Batch> batches = new ArrayList<>();
         for (int first = 0; first < rows; first += BATCH_ROWS) {
-            BatchColumns columns = BatchColumns.of(Signal.LOGS);
+            OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
             columns.reset(new TenantId("acme"));
             columns.beginPart();
             for (int row = first; row < Math.min(rows, first + BATCH_ROWS); row++) {

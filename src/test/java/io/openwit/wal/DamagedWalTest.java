@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.disk.UnreadableSectorException;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.NodeId;
@@ -100,7 +100,7 @@ class DamagedWalTest {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         WalConfig config = new WalConfig(
                 dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300), 0);
-        wal = open(config, new BadSectorDisk(disk, dir, clocks), seed);
+        wal = open(config, new BadSectorTolerantDisk(disk, dir, clocks), seed);
     }
 
     /// Tries again while the disk cannot be read, as a node does.
@@ -357,7 +357,7 @@ class DamagedWalTest {
         FollowerCursor fresh = wal.follower("fresh", true);
         List<String> given = new ArrayList<>();
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
-        clocks.pass(BadSectorDisk.PATIENCE_NANOS - 1);
+        clocks.pass(BadSectorTolerantDisk.PATIENCE_NANOS - 1);
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
         assertThat(telemetry.alarms().standing()).doesNotContainKey("wal-damaged");
         clocks.pass(1);
@@ -380,7 +380,7 @@ class DamagedWalTest {
 
         // If the volume does not accept bytes either, the whole volume is away, and no sector is lost.
         disk.failWrites("probe.tmp"::equals);
-        clocks.pass(100 * BadSectorDisk.PATIENCE_NANOS);
+        clocks.pass(100 * BadSectorTolerantDisk.PATIENCE_NANOS);
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
         disk.failWrites(_ -> false);
         disk.findSectors();
@@ -398,7 +398,7 @@ class DamagedWalTest {
         List<String> given = new ArrayList<>();
         disk.loseSectors(Segment.fileName(1), 2 * BLOCK, 3 * BLOCK, () -> {});
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
-        clocks.pass(BadSectorDisk.PATIENCE_NANOS);
+        clocks.pass(BadSectorTolerantDisk.PATIENCE_NANOS);
         assertThat(fresh.next()).isNotNull();
 
         // The cable is loose for a moment, so no sector can be read.
@@ -669,10 +669,10 @@ class DamagedWalTest {
             }
             handoff.commit();
             disk.crash();
-            assertThat(new WalVerifier(new FileDisk(), folder).verify().whole()).isTrue();
+            assertThat(new WalVerifier(new FileSystemDisk(), folder).verify().whole()).isTrue();
             Files.delete(folder.resolve("000003.wal"));
             Files.delete(folder.resolve("000004.wal"));
-            assertThat(new WalVerifier(new FileDisk(), folder).verify().damages())
+            assertThat(new WalVerifier(new FileSystemDisk(), folder).verify().damages())
                     .singleElement().asString().contains("000003.wal", "the end of the WAL is missing");
         });
         for (int start = 1; start <= 2; start++) {

@@ -2,7 +2,7 @@ package io.openwit.wal;
 
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,7 +30,7 @@ public final class FaultDisk extends DelegatingDisk {
     private record Lost(String name, long from, long to, Runnable whenRead) {}
 
     public FaultDisk() {
-        super(new FileDisk());
+        super(new FileSystemDisk());
     }
 
     /// Lets forces of the selected files throw EIO.

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
@@ -26,7 +26,7 @@ class SpareSegmentsTest {
     private final List<String> made = new ArrayList<>();
 
     /// The real disk, which also records how files were created.
-    private final Disk disk = new DelegatingDisk(new FileDisk()) {
+    private final Disk disk = new DelegatingDisk(new FileSystemDisk()) {
         @Override
         public void createZeros(Path path, long bytes) throws IOException {
             made.add("written");

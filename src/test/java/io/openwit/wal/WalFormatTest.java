@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
@@ -71,7 +71,8 @@ class WalFormatTest {
         WalConfig config =
                 new WalConfig(dir, new NodeId("n1"), 64 << 10, 128 << 10, 0, true, Duration.ofSeconds(300), 0);
         Wal wal = Wal.open(
-                config, new FileDisk(), clocks, new Random(1), new Telemetry(clocks, OpenTelemetry.noop()), () -> 0);
+                config, new FileSystemDisk(), clocks, new Random(1), new Telemetry(clocks, OpenTelemetry.noop()),
+                () -> 0);
         FollowerCursor handoff = wal.follower("handoff", true);
         clocks.pass(1_000_000);
         wal.append(wal.stamp(), List.of(new Wal.Entry(batch(1, 2), new long[0], 0, rows("rows 1, 2")),

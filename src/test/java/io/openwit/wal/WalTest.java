@@ -1316,7 +1316,7 @@ class WalTest {
         byte[] bytes = Files.readAllBytes(file(1));
         ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         header.putInt(8, 9);
-        header.putInt(4092, new Checksum().begin(0).add(header, 0, 4092).value());
+        header.putInt(4092, new WalChecksum().begin(0).add(header, 0, 4092).value());
         Files.write(file(1), bytes);
 
         assertThatThrownBy(this::open)

@@ -10,8 +10,8 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.metastore.BatchInfo;
-import io.openwit.follower.metastore.BatchSearch;
+import io.openwit.follower.metastore.BatchSearchCriteria;
+import io.openwit.follower.metastore.BatchStatus;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -37,8 +37,8 @@ public final class BatchLookupPages {
 
     private static final int MAX_FOUND = 1_000;
 
-    private final Lookup<BatchId, Optional<BatchInfo>> one;
-    private final Lookup<BatchSearch, List<BatchSearch.Found>> many;
+    private final Lookup<BatchId, Optional<BatchStatus>> one;
+    private final Lookup<BatchSearchCriteria, List<BatchSearchCriteria.Found>> many;
 
     /// Allows one search at a time, because searches share a few connections with the metastore's follower.
     private final Semaphore searching = new Semaphore(1);
@@ -53,19 +53,19 @@ public final class BatchLookupPages {
 
     private record Listed(
             String batchId, TenantId tenant, Signal signal, int rows, int duplicates, Instant arrival,
-            BatchInfo.State state) {}
+            BatchStatus.State state) {}
 
     private record Page(
             BatchId batchId, TenantId tenant, Signal signal, int rows, int duplicates, long sourceBytes,
-            BatchInfo.State state, Map<BatchInfo.State, Instant> times, @Nullable Instant archivedAt, NodeId node,
+            BatchStatus.State state, Map<BatchStatus.State, Instant> times, @Nullable Instant archivedAt, NodeId node,
             long segment, long offset, long position, long endPosition, @Nullable String minTime,
-            @Nullable String maxTime, List<SourceRange> sources, Optional<BatchInfo.Failure> failure,
+            @Nullable String maxTime, List<SourceRange> sources, Optional<BatchStatus.Failure> failure,
             Optional<Map<String, AtOutput>> outputs) {}
 
-    private record AtOutput(BatchInfo.OutputState state, Optional<BatchInfo.Failure> failure) {}
+    private record AtOutput(BatchStatus.OutputState state, Optional<BatchStatus.Failure> failure) {}
 
-    public BatchLookupPages(Lookup<BatchId, Optional<BatchInfo>> one,
-            Lookup<BatchSearch, List<BatchSearch.Found>> many) {
+    public BatchLookupPages(Lookup<BatchId, Optional<BatchStatus>> one,
+            Lookup<BatchSearchCriteria, List<BatchSearchCriteria.Found>> many) {
         this.one = one;
         this.many = many;
     }
@@ -88,11 +88,11 @@ public final class BatchLookupPages {
         if (!unknown.isEmpty()) {
             throw new IllegalArgumentException("batches can be searched by " + SEARCHED + ", not by " + unknown);
         }
-        BatchSearch search = new BatchSearch(
+        BatchSearchCriteria search = new BatchSearchCriteria(
                 wanted.caller().tenant().or(() -> value(wanted, "tenant", TenantId::new)),
                 value(wanted, "from", Instant::parse),
                 value(wanted, "to", Instant::parse),
-                value(wanted, "state", BatchInfo.State::valueOf),
+                value(wanted, "state", BatchStatus.State::valueOf),
                 Math.clamp(value(wanted, "limit", Integer::valueOf).orElse(DEFAULT_FOUND), 1, MAX_FOUND));
         if (!searching.tryAcquire()) {
             throw new IOException("another search is running; try again when it has finished");
@@ -114,12 +114,12 @@ public final class BatchLookupPages {
         } catch (IllegalArgumentException | DateTimeException e) {
             throw new IllegalArgumentException(name + " is not valid: " + text
                     + " (times look like 2026-11-24T14:00:00Z; states are "
-                    + List.of(BatchInfo.State.values()) + ")", e);
+                    + List.of(BatchStatus.State.values()) + ")", e);
         }
     }
 
-    private static Page page(BatchInfo batch) {
-        Map<BatchInfo.State, Instant> times = new TreeMap<>(batch.times());
+    private static Page page(BatchStatus batch) {
+        Map<BatchStatus.State, Instant> times = new TreeMap<>(batch.times());
         times.replaceAll((_, at) -> seconds(at));
         Map<String, AtOutput> outputs = new LinkedHashMap<>();
         batch.outputs().forEach(at -> outputs.put(at.output(), new AtOutput(at.state(), shown(at.failure()))));
@@ -132,8 +132,8 @@ public final class BatchLookupPages {
                 batch.sources(), shown(batch.failure()), outputs.isEmpty() ? Optional.empty() : Optional.of(outputs));
     }
 
-    private static Optional<BatchInfo.Failure> shown(Optional<BatchInfo.Failure> failure) {
-        return failure.map(its -> new BatchInfo.Failure(its.stage(), its.message(), seconds(its.at())));
+    private static Optional<BatchStatus.Failure> shown(Optional<BatchStatus.Failure> failure) {
+        return failure.map(its -> new BatchStatus.Failure(its.stage(), its.message(), seconds(its.at())));
     }
 
     private static Instant seconds(Instant instant) {

@@ -6,15 +6,15 @@ import io.openwit.admin.AdminServer;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.DrainCommandRecord;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.telemetry.Audit;
 import io.openwit.cluster.DrainState;
-import io.openwit.cluster.control.ControlStore;
+import io.openwit.cluster.control.ControlPlaneStore;
 import io.openwit.cluster.control.RoutingPlanner;
 import java.io.IOException;
 import java.time.Instant;
@@ -41,7 +41,7 @@ public record ClusterPage(
         Supplier<ClusterView> view,
         Predicate<NodeId> outOfReach,
         DrainState drain,
-        Optional<ControlStore> store,
+        Optional<ControlPlaneStore> store,
         Runnable wake,
         Audit audit) {
     /// @param node the one that answers
@@ -62,7 +62,7 @@ public record ClusterPage(
 
     private Members members() {
         ClusterView seen = view.get();
-        RoutingPlan plan = RoutingPlanner.plan(seen);
+        IngestRoutingExclusions plan = RoutingPlanner.plan(seen);
         Optional<String> leader = seen.alive().stream()
                 .filter(member -> plan.term() > 0 && member.plan().equals(plan))
                 .map(member -> member.node().value())
@@ -75,7 +75,7 @@ public record ClusterPage(
                 seen.members().stream().map(member -> shown(member, plan, working)).toList());
     }
 
-    private static String state(SeenMember seen, RoutingPlan plan) {
+    private static String state(SeenMember seen, IngestRoutingExclusions plan) {
         Member member = seen.member();
         if (!seen.alive()) {
             return member.state() == MemberState.LEAVING ? "stopped" : "lost";
@@ -92,7 +92,7 @@ public record ClusterPage(
         return plan.overloaded().contains(member.node()) ? "overloaded" : "ready";
     }
 
-    private Shown shown(SeenMember seen, RoutingPlan plan, List<String> working) {
+    private Shown shown(SeenMember seen, IngestRoutingExclusions plan, List<String> working) {
         Member member = seen.member();
         double sharePercent = working.contains(member.node().value()) ? 100.0 / working.size() : 0;
         List<String> awaited = member.node().equals(node) ? drain.waitsFor() : List.of();

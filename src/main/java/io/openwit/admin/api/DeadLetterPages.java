@@ -17,7 +17,7 @@ import java.util.Optional;
 
 /// Serves `/api/deadletters` and the paths below it, for all kinds of dead letters on this node. A caller reaches only
 /// its own dead letters. Thread-safe.
-public record DeadLetterPages(List<DeadLetterCollection> all) {
+public record DeadLetterPages(List<DeadLettersOfKind> all) {
     /// Limits the dead letters of each kind in one answer.
     private static final int MAX_LETTERS = 1000;
 
@@ -37,14 +37,14 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
     }
 
     private Listing list(AdminRequest request) throws IOException, AdminRouteException {
-        List<DeadLetterCollection> kinds = kinds(request);
+        List<DeadLettersOfKind> kinds = kinds(request);
         String text = request.given("limit").orElse(DEFAULT_LETTERS);
         int limit = text.matches("\\d{1,4}") ? Integer.parseInt(text) : 0;
         if (limit < 1 || limit > MAX_LETTERS) {
             throw new IllegalArgumentException("limit must be 1 to " + MAX_LETTERS);
         }
         List<Object> found = new ArrayList<>();
-        for (DeadLetterCollection kind : kinds) {
+        for (DeadLettersOfKind kind : kinds) {
             found.addAll(kind.newest(request.caller(), limit));
         }
         return new Listing(found);
@@ -52,7 +52,7 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
 
     private AdminRoute.Streamed show(AdminRequest request) {
         return new AdminRoute.Streamed("application/x-ndjson", (out, _) -> {
-            for (DeadLetterCollection kind : kindsOf(request.id(), request)) {
+            for (DeadLettersOfKind kind : kindsOf(request.id(), request)) {
                 kind.show(request.id(), out);
             }
         });
@@ -64,7 +64,7 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
         String batch = id.split("@", -1)[0];
         List<String> moved = new ArrayList<>();
         List<String> failures = new ArrayList<>();
-        for (DeadLetterCollection kind : kinds(request)) {
+        for (DeadLettersOfKind kind : kinds(request)) {
             try {
                 if (kind.has(id, request.caller()) || kind.setAside(id, request.caller())) {
                     moved.add(batch + kind.output().map(name -> "@" + name).orElse(""));
@@ -86,7 +86,7 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
 
     /// Sends dead letters again. Sends none if one of the ids does not exist.
     private RedriveResult redrive(AdminRequest request) throws IOException, InterruptedException, AdminRouteException {
-        Map<DeadLetterCollection, List<String>> chosen = new LinkedHashMap<>();
+        Map<DeadLettersOfKind, List<String>> chosen = new LinkedHashMap<>();
         if (request.body().isBlank()) {
             kinds(request).forEach(kind -> chosen.put(kind, List.of()));
         } else {
@@ -95,7 +95,7 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
             }
         }
         RedriveResult sum = RedriveResult.NONE;
-        for (Map.Entry<DeadLetterCollection, List<String>> kind : chosen.entrySet()) {
+        for (Map.Entry<DeadLettersOfKind, List<String>> kind : chosen.entrySet()) {
             List<String> ids = kind.getValue();
             try {
                 sum = sum.plus(kind.getKey().redrive(ids, request.caller()));
@@ -108,9 +108,9 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
     }
 
     /// All kinds, or that of the output which the request names.
-    private List<DeadLetterCollection> kinds(AdminRequest request) throws AdminRouteException {
+    private List<DeadLettersOfKind> kinds(AdminRequest request) throws AdminRouteException {
         Optional<String> output = request.given("output");
-        List<DeadLetterCollection> kinds =
+        List<DeadLettersOfKind> kinds =
                 all.stream().filter(kind -> output.isEmpty() || kind.output().equals(output)).toList();
         if (kinds.isEmpty()) {
             throw AdminRouteException.unknown("this node has no output " + output.orElseThrow());
@@ -119,10 +119,10 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
     }
 
     /// A batch can have a dead letter for storage, and one for each output.
-    private List<DeadLetterCollection> kindsOf(String id, AdminRequest request)
+    private List<DeadLettersOfKind> kindsOf(String id, AdminRequest request)
             throws IOException, AdminRouteException {
-        List<DeadLetterCollection> found = new ArrayList<>();
-        for (DeadLetterCollection kind : kinds(request)) {
+        List<DeadLettersOfKind> found = new ArrayList<>();
+        for (DeadLettersOfKind kind : kinds(request)) {
             if (kind.has(id, request.caller())) {
                 found.add(kind);
             }

@@ -18,8 +18,8 @@ import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 /// Serves the dead letters of one kind of rejected input at the admin address. Thread-safe.
 ///
 /// One caller at a time lists or shows dead letters, because a dead letter may be as large as a request.
-final class InputDeadLetterService implements DeadLetterCollection {
+final class InputDeadLetterService implements DeadLettersOfKind {
     /// Dead letters that are sent again at the same time.
     private static final int MAX_IN_FLIGHT = 64;
 
@@ -55,8 +55,8 @@ final class InputDeadLetterService implements DeadLetterCollection {
     private static final JsonFactory JSON = new JsonFactory();
 
     private final InputDeadLetterStore deadLetters;
-    private final InputRedrive redrive;
-    private final DeadLetterCounter counter;
+    private final InputDeadLetterRedriver redrive;
+    private final InputDeadLetterCounter counter;
 
     /// Held while dead letters are sent again. Only one redrive runs at a time, because it reads whole files.
     private final Semaphore sending = new Semaphore(1);
@@ -66,10 +66,10 @@ final class InputDeadLetterService implements DeadLetterCollection {
             @Nullable Long rows, Optional<String> topic, Optional<Integer> partition, Optional<Long> offset,
             String reason) {}
 
-    InputDeadLetterService(InputDeadLetterStore deadLetters, InputRedrive redrive) {
+    InputDeadLetterService(InputDeadLetterStore deadLetters, InputDeadLetterRedriver redrive) {
         this.deadLetters = deadLetters;
         this.redrive = redrive;
-        counter = new DeadLetterCounter(deadLetters);
+        counter = new InputDeadLetterCounter(deadLetters);
     }
 
     @Override
@@ -109,15 +109,15 @@ final class InputDeadLetterService implements DeadLetterCollection {
         if (value == null) {
             return DeadLetterContent.without(deadLetter.reason(), deadLetter.tenant());
         }
-        Optional<Encoding> encoding = encodingOf(deadLetter.payload().encoding());
-        boolean hasRows = deadLetter.rows() > 0 && encoding.filter(Encoding::isProtobuf).isPresent();
+        Optional<RequestEncoding> encoding = encodingOf(deadLetter.payload().encoding());
+        boolean hasRows = deadLetter.rows() > 0 && encoding.filter(RequestEncoding::isProtobuf).isPresent();
         return new DeadLetterContent(
                 deadLetter.reason(),
                 deadLetter.tenant(),
                 null,
                 hasRows ? Optional.ofNullable(deadLetter.signal()) : Optional.empty(),
                 value,
-                encoding.filter(Encoding::isRedacted).isPresent(),
+                encoding.filter(RequestEncoding::isRedacted).isPresent(),
                 request(kept));
     }
 
@@ -150,7 +150,8 @@ final class InputDeadLetterService implements DeadLetterCollection {
                 }
                 json.writeEndArray();
             }
-            if (encodingOf(payload.encoding()).filter(Encoding::isProtobuf).isPresent() && payload.value() != null) {
+            if (encodingOf(payload.encoding()).filter(RequestEncoding::isProtobuf).isPresent()
+                    && payload.value() != null) {
                 writeRows(json, kept.letter().signal(), payload.value());
             } else {
                 writeBytes(json, "value", payload.value());
@@ -160,8 +161,8 @@ final class InputDeadLetterService implements DeadLetterCollection {
         }
     }
 
-    private static Optional<Encoding> encodingOf(@Nullable String label) {
-        return Arrays.stream(Encoding.values())
+    private static Optional<RequestEncoding> encodingOf(@Nullable String label) {
+        return Arrays.stream(RequestEncoding.values())
                 .filter(each -> each.name().toLowerCase(Locale.ROOT).equals(label))
                 .findFirst();
     }

@@ -6,8 +6,8 @@ import io.openwit.admin.AdminServer;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.files.TenantDiskUsage;
-import io.openwit.storage.publish.move.ImportProgress;
 import io.openwit.storage.publish.move.LakeImport;
+import io.openwit.storage.publish.move.LakeImportProgress;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ public record LakeImportPages(Optional<LakeImport> importer, Telemetry telemetry
     }
 
     private State state() throws AdminRouteException {
-        ImportProgress progress = found().progress();
+        LakeImportProgress progress = found().progress();
         TenantDiskUsage.Held left = found().left();
         return new State(
                 progress.isRunning(), progress.hasEnded(), progress.files(), progress.bytes(), progress.rows(),

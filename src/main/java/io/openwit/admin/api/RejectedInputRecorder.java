@@ -1,11 +1,11 @@
 package io.openwit.admin.api;
 
-import io.openwit.base.deadletter.DeadLetterQueue;
 import io.openwit.base.deadletter.DeadLetterSettings;
 import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.deadletter.InputDeadLetterWriteQueue;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.disk.ScrubPacer;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
@@ -39,9 +39,9 @@ public final class RejectedInputRecorder implements RejectedRowSink {
 
     private final Clocks clocks;
     private final StepperThreads.Group loops;
-    private final DeadLetterQueue recordsQueue;
-    private final DeadLetterQueue rowsQueue;
-    private final InputRedrive redrive;
+    private final InputDeadLetterWriteQueue recordsQueue;
+    private final InputDeadLetterWriteQueue rowsQueue;
+    private final InputDeadLetterRedriver redrive;
 
     /// @param directory of all dead letters
     public RejectedInputRecorder(Config config, Path directory, Clocks clocks, Telemetry telemetry,
@@ -51,11 +51,12 @@ public final class RejectedInputRecorder implements RejectedRowSink {
         this.loops = loops;
         long maxBytes = config.get(DeadLetterSettings.DEADLETTER_MAX_BYTES) / SHARE;
         InputDeadLetterStore records =
-                new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, maxBytes, telemetry);
-        InputDeadLetterStore rows = new InputDeadLetterStore(new FileDisk(), directory, Kind.ROWS, maxBytes, telemetry);
-        recordsQueue = new DeadLetterQueue(records, clocks, telemetry);
-        rowsQueue = new DeadLetterQueue(rows, clocks, telemetry);
-        redrive = new InputRedrive(
+                new InputDeadLetterStore(new FileSystemDisk(), directory, Kind.RECORDS, maxBytes, telemetry);
+        InputDeadLetterStore rows =
+                new InputDeadLetterStore(new FileSystemDisk(), directory, Kind.ROWS, maxBytes, telemetry);
+        recordsQueue = new InputDeadLetterWriteQueue(records, clocks, telemetry);
+        rowsQueue = new InputDeadLetterWriteQueue(rows, clocks, telemetry);
+        redrive = new InputDeadLetterRedriver(
                 config.get(SourceSettings.KAFKA_ENABLED) ? KafkaConfigCheck.topics(config) : List.of());
         loops.start("dead-records", recordsQueue);
         loops.start("dead-rows", rowsQueue);
@@ -69,7 +70,7 @@ public final class RejectedInputRecorder implements RejectedRowSink {
         return recordsQueue.letters();
     }
 
-    public List<DeadLetterQueue> queues() {
+    public List<InputDeadLetterWriteQueue> queues() {
         return List.of(recordsQueue, rowsQueue);
     }
 
@@ -78,15 +79,15 @@ public final class RejectedInputRecorder implements RejectedRowSink {
         redrive.through(gateway);
     }
 
-    public List<DeadLetterCollection> letters() {
+    public List<DeadLettersOfKind> letters() {
         return queues().stream()
-                .<DeadLetterCollection>map(queue -> new InputDeadLetterService(queue.letters(), redrive)).toList();
+                .<DeadLettersOfKind>map(queue -> new InputDeadLetterService(queue.letters(), redrive)).toList();
     }
 
     /// Whether the request is answered only after its rejected rows are kept. That answer settles the offset of a
     /// record, or removes a dead letter that is sent again.
     private static boolean isAwaited(ExportRequest request) {
-        return request.record() != null || InputRedrive.isRedriven(request);
+        return request.record() != null || InputDeadLetterRedriver.isRedriven(request);
     }
 
     @Override
@@ -105,10 +106,10 @@ public final class RejectedInputRecorder implements RejectedRowSink {
     public CompletableFuture<Boolean> keep(ExportRequest request, List<Rows> rejected) {
         CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
         for (Rows of : rejected) {
-            if (of.isWholeRequest() && InputRedrive.isRedriven(request)) {
+            if (of.isWholeRequest() && InputDeadLetterRedriver.isRedriven(request)) {
                 return CompletableFuture.completedFuture(false); // its dead letter stays
             }
-            DeadLetterQueue queue = request.record() == null ? rowsQueue : recordsQueue;
+            InputDeadLetterWriteQueue queue = request.record() == null ? rowsQueue : recordsQueue;
             boolean isAwaited = of.isWholeRequest() || isAwaited(request);
             all = all.thenCombine(queue.add(letter(request, of), isAwaited), Boolean::logicalAnd);
         }

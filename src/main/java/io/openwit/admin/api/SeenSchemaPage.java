@@ -4,13 +4,13 @@ import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.gateway.rules.SeenSchemas;
+import io.openwit.gateway.rules.SeenAttributeTypes;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 
 /// Shows the attributes that rows have had, for `/api/schemas`.
-public record SeenSchemaPage(BiFunction<TenantId, Signal, SeenSchemas.Schema> schemas) implements AdminRoute {
+public record SeenSchemaPage(BiFunction<TenantId, Signal, SeenAttributeTypes.Schema> schemas) implements AdminRoute {
     private record Page(TenantId tenant, Signal signal, boolean complete, List<Key> keys) {}
 
     private record Key(String key, String type, Map<String, Long> types, long conflicts) {}
@@ -22,7 +22,7 @@ public record SeenSchemaPage(BiFunction<TenantId, Signal, SeenSchemas.Schema> sc
                     .or(() -> request.given("tenant").map(TenantId::new))
                     .orElse(TenantId.DEFAULT);
             Signal signal = Signal.ofLabel(request.given("signal").orElse(""));
-            SeenSchemas.Schema schema = schemas.apply(tenant, signal);
+            SeenAttributeTypes.Schema schema = schemas.apply(tenant, signal);
             return new Page(tenant, signal, schema.isComplete(), schema.keys().stream()
                     .map(key -> new Key(key.name(), key.firstType(), key.types(), key.conflicts()))
                     .toList());

@@ -8,14 +8,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
 import io.openwit.admin.AdminRouteException;
-import io.openwit.storage.sql.QueryCsv;
+import io.openwit.storage.sql.CsvResultWriter;
+import io.openwit.storage.sql.JsonResultWriter;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.QueryJson;
 import io.openwit.storage.sql.QueryResultSink;
-import io.openwit.storage.sql.QuerySpreadsheet;
-import io.openwit.storage.sql.QueryTable;
-import io.openwit.storage.sql.QueryVertical;
-import io.openwit.storage.sql.SqlQuery;
+import io.openwit.storage.sql.SpreadsheetCsvResultWriter;
+import io.openwit.storage.sql.SqlQueryRunner;
+import io.openwit.storage.sql.TextTableResultWriter;
+import io.openwit.storage.sql.VerticalResultWriter;
 import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.columnar.Column;
 import java.io.IOException;
@@ -33,16 +33,16 @@ import org.jspecify.annotations.Nullable;
 /// Runs SQL for the admin port, and writes the answer in the format that the caller wants. Thread-safe.
 ///
 /// @param otherStorage a warning for every answer, if other storage nodes have rows too
-public record SqlQueryPage(SqlQuery store, Supplier<Optional<String>> otherStorage) implements AdminRoute {
+public record SqlQueryPage(SqlQueryRunner store, Supplier<Optional<String>> otherStorage) implements AdminRoute {
     @Override
     public Streamed answer(AdminRequest request) {
         boolean cuts = !request.given("cut").equals(Optional.of("false"));
         return switch (request.given("format").orElse("json")) {
-            case "json" -> streamed(request, "application/json", QueryJson::new);
-            case "csv" -> streamed(request, "text/csv; charset=utf-8", QueryCsv::new);
-            case "spreadsheet" -> streamed(request, "text/csv; charset=utf-8", QuerySpreadsheet::new);
-            case "table" -> streamed(request, "text/plain; charset=utf-8", out -> new QueryTable(out, cuts));
-            case "vertical" -> streamed(request, "text/plain; charset=utf-8", QueryVertical::new);
+            case "json" -> streamed(request, "application/json", JsonResultWriter::new);
+            case "csv" -> streamed(request, "text/csv; charset=utf-8", CsvResultWriter::new);
+            case "spreadsheet" -> streamed(request, "text/csv; charset=utf-8", SpreadsheetCsvResultWriter::new);
+            case "table" -> streamed(request, "text/plain; charset=utf-8", out -> new TextTableResultWriter(out, cuts));
+            case "vertical" -> streamed(request, "text/plain; charset=utf-8", VerticalResultWriter::new);
             default -> throw new IllegalArgumentException("format must be json, csv, spreadsheet, table or vertical");
         };
     }

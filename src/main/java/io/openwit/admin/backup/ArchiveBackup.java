@@ -1,7 +1,7 @@
 package io.openwit.admin.backup;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.follower.archive.ArchiveSnapshot;
+import io.openwit.follower.archive.ArchiveBackupLister;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.LocalDate;
@@ -22,7 +22,7 @@ record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
         }
         int mismatches = 0;
         for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
-            ArchiveSnapshot snapshot = new ArchiveSnapshot(disk, directory);
+            ArchiveBackupLister snapshot = new ArchiveBackupLister(disk, directory);
             if (!snapshot.isDayUnchanged()) {
                 continue;
             }
@@ -40,7 +40,7 @@ record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
         throw BackupFileCollector.restless(directory);
     }
 
-    private void takeRest(ArchiveSnapshot snapshot) throws IOException {
+    private void takeRest(ArchiveBackupLister snapshot) throws IOException {
         for (LocalDate day : snapshot.closedDays()) {
             if (!takeDay(snapshot, day)) {
                 takeDamaged(snapshot.folder(day));
@@ -49,11 +49,11 @@ record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
         if (snapshot.state().isPresent()) {
             collector.writePosition(snapshot.stateFile(), snapshot.state().get());
         }
-        collector.takeTree(directory, path -> ArchiveSnapshot.isPlain(String.valueOf(path.getFileName())));
+        collector.takeTree(directory, path -> ArchiveBackupLister.isPlain(String.valueOf(path.getFileName())));
     }
 
     /// @return false if the files of the day do not match its catalogue; none of them is taken then
-    private boolean takeDay(ArchiveSnapshot snapshot, LocalDate day) throws IOException {
+    private boolean takeDay(ArchiveBackupLister snapshot, LocalDate day) throws IOException {
         Map<Path, Long> taken = new HashMap<>();
         Optional<Map<Path, Long>> listed = takeListed(snapshot, day, taken);
         if (listed.isPresent() && listed.get().equals(taken)) {
@@ -74,16 +74,16 @@ record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
     /// Takes what the catalogue lists, until no merge has changed the catalogue meanwhile.
     ///
     /// @param taken receives the files that exist, with their lengths
-    /// @return as [ArchiveSnapshot#files]
-    private Optional<Map<Path, Long>> takeListed(ArchiveSnapshot snapshot, LocalDate day, Map<Path, Long> taken)
+    /// @return as [ArchiveBackupLister#files]
+    private Optional<Map<Path, Long>> takeListed(ArchiveBackupLister snapshot, LocalDate day, Map<Path, Long> taken)
             throws IOException {
         Optional<Map<Path, Long>> listed = snapshot.files(day);
         for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
             keepOnly(listed.orElse(Map.of()), taken);
             for (Map.Entry<Path, Long> file : listed.orElse(Map.of()).entrySet()) {
                 Path path = file.getKey();
-                boolean isStream = ArchiveSnapshot.isStream(path);
-                BackupChecksumCheck check = isStream ? snapshot::verifyStream : BackupChecksumCheck.NONE;
+                boolean isStream = ArchiveBackupLister.isStream(path);
+                CopiedFileVerifier check = isStream ? snapshot::verifyStream : CopiedFileVerifier.NONE;
                 if (!taken.containsKey(path) && collector.takePrefix(path, file.getValue(), isStream, check)) {
                     taken.put(path, file.getValue());
                 }

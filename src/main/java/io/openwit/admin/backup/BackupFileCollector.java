@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Collects the files of the next backup. All paths are those of the node.
 ///
-/// To *take* a file is quick: either the present backup has it, or it is pinned ([OpenBackupSource]). The pinned files
+/// To *take* a file is quick: either the present backup has it, or it is pinned ([PinnedSourceFile]). The pinned files
 /// are copied by [#flush], and earlier if too many are open. Used by one thread.
 final class BackupFileCollector implements Closeable {
     /// Limits how often the backup looks again at something that the node has just changed. Then the backup fails.
@@ -49,13 +49,13 @@ final class BackupFileCollector implements Closeable {
     private final SequencedMap<String, Waiting> pinned = new LinkedHashMap<>();
     private final Set<String> damages = new LinkedHashSet<>();
 
-    /// What [BackupChecksumCheck]s have found, by the name of the file.
+    /// What [CopiedFileVerifier]s have found, by the name of the file.
     private final Map<String, String> damagedCopies = new LinkedHashMap<>();
 
     private long bytesKept;
 
-    private record Waiting(OpenBackupSource file, String stamp, int mode, boolean isAppendOnly,
-            BackupChecksumCheck check) {}
+    private record Waiting(PinnedSourceFile file, String stamp, int mode, boolean isAppendOnly,
+            CopiedFileVerifier check) {}
 
     /// Creates and forces a file.
     interface Writer {
@@ -96,11 +96,11 @@ final class BackupFileCollector implements Closeable {
     ///
     /// @return false if there is no such file
     boolean take(Path file) throws IOException {
-        return take(file, BackupChecksumCheck.NONE);
+        return take(file, CopiedFileVerifier.NONE);
     }
 
     /// As [#take(Path)], and has the copy checked.
-    boolean take(Path file, BackupChecksumCheck check) throws IOException {
+    boolean take(Path file, CopiedFileVerifier check) throws IOException {
         return has(file) || take(file, Long.MAX_VALUE, false, check);
     }
 
@@ -108,17 +108,17 @@ final class BackupFileCollector implements Closeable {
     ///
     /// @param isAppendOnly whether the node never changes these bytes, so that the next backup can continue the copy
     /// @return false if there is no such file, or if it is shorter
-    boolean takePrefix(Path file, long length, boolean isAppendOnly, BackupChecksumCheck check) throws IOException {
+    boolean takePrefix(Path file, long length, boolean isAppendOnly, CopiedFileVerifier check) throws IOException {
         forget(file);
-        return BackupFileStatus.of(file).filter(status -> status.size() >= length).isPresent()
+        return SourceFileAttributes.of(file).filter(status -> status.size() >= length).isPresent()
                 && take(file, length, isAppendOnly, check);
     }
 
-    private boolean take(Path file, long maxLength, boolean isAppendOnly, BackupChecksumCheck check)
+    private boolean take(Path file, long maxLength, boolean isAppendOnly, CopiedFileVerifier check)
             throws IOException {
         // The stamp is read before the bytes. If the file changes in between, the next backup finds another stamp.
         long now = clocks.wallNanos();
-        BackupFileStatus status = BackupFileStatus.of(file).filter(BackupFileStatus::isFile).orElse(null);
+        SourceFileAttributes status = SourceFileAttributes.of(file).filter(SourceFileAttributes::isFile).orElse(null);
         if (status == null) {
             return false;
         }
@@ -131,7 +131,7 @@ final class BackupFileCollector implements Closeable {
         }
         String stamp = now - status.changedNanos() < STAMP_TICK_NANOS ? Entry.NO_STAMP : status.stamp();
         try {
-            OpenBackupSource open = OpenBackupSource.open(disk, file, maxLength);
+            PinnedSourceFile open = PinnedSourceFile.open(disk, file, maxLength);
             pinned.put(name, new Waiting(open, stamp, status.mode(), isAppendOnly, check));
         } catch (NoSuchFileException _) {
             return false;
@@ -161,14 +161,14 @@ final class BackupFileCollector implements Closeable {
 
     /// Whether the path is a directory, or a link to one.
     static boolean isDirectory(Path path) throws IOException {
-        return BackupFileStatus.of(path).filter(BackupFileStatus::isDirectory).isPresent();
+        return SourceFileAttributes.of(path).filter(SourceFileAttributes::isDirectory).isPresent();
     }
 
     /// Takes a directory, which the backup then has even if it is empty.
     void takeDirectory(Path directory) throws IOException {
         String name = nameOf(directory);
         if (!directory.equals(data) && !next.directories().containsKey(name)) {
-            next.directories().put(name, BackupFileStatus.of(directory).map(BackupFileStatus::mode).orElse(0));
+            next.directories().put(name, SourceFileAttributes.of(directory).map(SourceFileAttributes::mode).orElse(0));
             takeDirectory(requireNonNull(directory.getParent()));
         }
     }
@@ -222,7 +222,7 @@ final class BackupFileCollector implements Closeable {
     void flush() throws IOException {
         while (!pinned.isEmpty()) {
             Map.Entry<String, Waiting> first = pinned.pollFirstEntry();
-            try (OpenBackupSource _ = first.getValue().file) {
+            try (PinnedSourceFile _ = first.getValue().file) {
                 copy(first.getKey(), first.getValue());
             }
         }
@@ -240,20 +240,20 @@ final class BackupFileCollector implements Closeable {
         } else {
             Path staged = backup.staged(name);
             next.files().put(name, bytes.copy(source.file, staged, source.stamp));
-            BackupFileStatus.setMode(staged, source.mode | OWNER_WRITES);
+            SourceFileAttributes.setMode(staged, source.mode | OWNER_WRITES);
             verify(name, source.check, staged, 0);
         }
     }
 
     /// A copy with a second name is not continued, because that name may belong to an older backup.
-    private boolean canContinue(OpenBackupSource source, Path copy, long length) throws IOException {
+    private boolean canContinue(PinnedSourceFile source, Path copy, long length) throws IOException {
         return length <= source.length()
-                && BackupFileStatus.of(copy).filter(status -> status.links() == 1).isPresent()
+                && SourceFileAttributes.of(copy).filter(status -> status.links() == 1).isPresent()
                 && bytes.isEqual(source, copy, 0, Math.min(length, COMPARED_BYTES))
                 && bytes.isEqual(source, copy, Math.max(0, length - COMPARED_BYTES), length);
     }
 
-    private void verify(String name, BackupChecksumCheck check, Path copy, long from) throws IOException {
+    private void verify(String name, CopiedFileVerifier check, Path copy, long from) throws IOException {
         try {
             check.verify(data.resolve(name), copy, from);
         } catch (DamagedFileException e) {
@@ -264,8 +264,8 @@ final class BackupFileCollector implements Closeable {
     /// Null if the present backup does not have the file, or has lost it.
     private @Nullable Entry presentCopy(String name) throws IOException {
         Entry entry = present.files().get(name);
-        Optional<BackupFileStatus> copy =
-                entry == null ? Optional.empty() : BackupFileStatus.of(backup.root().resolve(name));
+        Optional<SourceFileAttributes> copy =
+                entry == null ? Optional.empty() : SourceFileAttributes.of(backup.root().resolve(name));
         return entry != null && copy.isPresent() && copy.get().size() >= entry.length() ? entry : null;
     }
 

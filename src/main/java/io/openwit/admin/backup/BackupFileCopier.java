@@ -1,11 +1,11 @@
 package io.openwit.admin.backup;
 
 import io.openwit.admin.backup.BackupManifest.Entry;
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.system.FileSystemVolume;
-import io.openwit.storage.parquet.FileChecksums;
+import io.openwit.storage.parquet.ParquetFileChecksums;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,27 +43,27 @@ final class BackupFileCopier implements Closeable {
     }
 
     /// Creates `to` with the bytes of the source.
-    Entry copy(OpenBackupSource source, Path to, String stamp) throws IOException {
+    Entry copy(PinnedSourceFile source, Path to, String stamp) throws IOException {
         try (DiskFile out = disk.create(to)) {
             return transfer(source, out, new Entry(0, 0, stamp), stamp);
         }
     }
 
     /// Adds the rest of the source to `to`, which has its first bytes.
-    Entry append(OpenBackupSource source, Path to, Entry present, String stamp) throws IOException {
+    Entry append(PinnedSourceFile source, Path to, Entry present, String stamp) throws IOException {
         try (DiskFile out = disk.open(to)) {
             out.truncate(present.length());
             return transfer(source, out, present, stamp);
         }
     }
 
-    private Entry transfer(OpenBackupSource source, DiskFile out, Entry present, String stamp) throws IOException {
+    private Entry transfer(PinnedSourceFile source, DiskFile out, Entry present, String stamp) throws IOException {
         long at = present.length();
         long forced = at;
         int crc = present.crc();
         while (source.read(chunk, at, source.length()).hasRemaining()) {
             int bytes = chunk.limit();
-            crc = Crc32cMath.join(crc, Crc32cMath.of(chunk), bytes);
+            crc = Crc32cCombiner.join(crc, Crc32cCombiner.of(chunk), bytes);
             // Zeros become a hole. Each backup has a segment of Postgres with nearly 16 MiB of them.
             if (!chunk.equals(zeros.slice(0, bytes))) {
                 out.write(new ByteBuffer[] {chunk}, 1, at);
@@ -86,7 +86,7 @@ final class BackupFileCopier implements Closeable {
     }
 
     /// Whether both files have the same bytes in a range.
-    boolean isEqual(OpenBackupSource source, Path copy, long from, long end) throws IOException {
+    boolean isEqual(PinnedSourceFile source, Path copy, long from, long end) throws IOException {
         try (DiskFile in = disk.openForReading(copy)) {
             for (long at = from; at < end; at += CHUNK_BYTES) {
                 in.read(other.clear().limit((int) Math.min(CHUNK_BYTES, end - at)), at);
@@ -102,7 +102,7 @@ final class BackupFileCopier implements Closeable {
     Entry describe(Path file) throws IOException {
         try (DiskFile in = disk.openForReading(file)) {
             bytesWritten += in.size();
-            return new Entry(in.size(), FileChecksums.checksum(in, in.size(), chunk), Entry.NO_STAMP);
+            return new Entry(in.size(), ParquetFileChecksums.checksum(in, in.size(), chunk), Entry.NO_STAMP);
         }
     }
 

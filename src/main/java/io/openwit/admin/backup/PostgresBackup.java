@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.postgres.PostgresBaseBackup;
+import io.openwit.base.postgres.PostgresBackupSession;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,15 +13,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Copies the embedded Postgres: as a [PostgresBaseBackup] while its server runs, and otherwise as it is. The copy has
-/// what Postgres knows at [#end].
+/// Copies the embedded Postgres: as a [PostgresBackupSession] while its server runs, and otherwise as it is. The copy
+/// has what Postgres knows at [#end].
 ///
 /// Source: PostgreSQL documentation, "Making a Base Backup Using the Low Level API".
 ///
 /// @param cluster `DATA_DIR/postgres/data`
 /// @param session empty if no server answers
 record PostgresBackup(Disk disk, BackupFileCollector collector, Path cluster,
-        Optional<PostgresBaseBackup> session) implements Closeable {
+        Optional<PostgresBackupSession> session) implements Closeable {
     /// Belong to the running server.
     private static final Set<String> LEFT_OUT = Set.of("postmaster.pid", "postmaster.opts", "pg_internal.init");
 
@@ -43,7 +43,8 @@ record PostgresBackup(Disk disk, BackupFileCollector collector, Path cluster,
         long began = clocks.monotonicNanos();
         while (clocks.monotonicNanos() - began < PATIENCE_NANOS) {
             PostgresBackup copy =
-                    new PostgresBackup(disk, collector, directory.resolve("data"), PostgresBaseBackup.begin(directory));
+                    new PostgresBackup(disk, collector, directory.resolve("data"),
+                            PostgresBackupSession.begin(directory));
             try {
                 if (copy.copyTables()) {
                     return copy;
@@ -89,7 +90,8 @@ record PostgresBackup(Disk disk, BackupFileCollector collector, Path cluster,
     private void addStamps(Path parent, Map<Path, String> stamps) throws IOException {
         for (String name : collector.list(parent)) {
             Path path = parent.resolve(name);
-            Optional<BackupFileStatus> status = LEFT_OUT.contains(name) ? Optional.empty() : BackupFileStatus.of(path);
+            Optional<SourceFileAttributes> status =
+                    LEFT_OUT.contains(name) ? Optional.empty() : SourceFileAttributes.of(path);
             if (status.isPresent()) {
                 stamps.put(path, status.get().stamp());
                 if (status.get().isDirectory() && (session.isEmpty() || !EMPTY_IN_BASE_BACKUP.contains(name))) {
@@ -102,7 +104,7 @@ record PostgresBackup(Disk disk, BackupFileCollector collector, Path cluster,
     /// Ends the base backup, and copies the changes since its beginning.
     void end() throws IOException {
         if (session.isPresent()) {
-            PostgresBaseBackup.Ended ended = session.get().end();
+            PostgresBackupSession.Ended ended = session.get().end();
             collector.write(cluster.resolve("backup_label"), label -> disk.replace(label, UTF_8.encode(ended.label())));
             for (String name : ended.segments()) {
                 Path segment = cluster.resolve("pg_wal").resolve(name);

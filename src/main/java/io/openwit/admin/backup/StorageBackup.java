@@ -2,14 +2,14 @@ package io.openwit.admin.backup;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.storage.files.ConvertedBatchFilter;
+import io.openwit.storage.files.ConvertedBatchBitmap;
 import io.openwit.storage.files.ExpectedFileMarkers;
-import io.openwit.storage.files.MissingRowGaps;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.StagingFile;
+import io.openwit.storage.files.MissingRowsTracker;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.files.StagingFileAppender;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StorageLayout;
-import io.openwit.storage.parquet.FileChecksums;
+import io.openwit.storage.parquet.ParquetFileChecksums;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ final class StorageBackup {
         Path root = layout.root();
         // Only these bits tell that storage has taken the batches that retention or an erasure has deleted. They are
         // taken first, so that the backup finds every other batch that has a bit.
-        collector.takeTree(layout.known(), path -> !path.equals(ConvertedBatchFilter.completeMark(layout)));
+        collector.takeTree(layout.known(), path -> !path.equals(ConvertedBatchBitmap.completeMark(layout)));
         takeStagingFiles();
         takePartitions(layout.parquet());
         takeMarksOfLost(layout.staging());
@@ -47,7 +47,7 @@ final class StorageBackup {
                 layout.expected().mirror(root).normalize(), root.resolve("lock"), root.resolve("attempts"));
         collector.takeTree(root, path -> !notPlain.contains(path));
         for (String name : collector.list(layout.quarantine())) {
-            if (name.endsWith(MissingRowGaps.SUFFIX)) {
+            if (name.endsWith(MissingRowsTracker.SUFFIX)) {
                 collector.damaged("storage lacks the rows that " + layout.quarantine().resolve(name) + " describes");
             }
         }
@@ -56,7 +56,8 @@ final class StorageBackup {
     private void takeStagingFiles() throws IOException {
         for (String name : collector.list(layout.staging())) {
             if (StagingFileSnapshot.isFileName(name)) {
-                collector.take(layout.staging().resolve(name), (file, copy, _) -> StagingFile.verify(disk, file, copy));
+                collector.take(layout.staging().resolve(name),
+                        (file, copy, _) -> StagingFileAppender.verify(disk, file, copy));
             }
         }
     }
@@ -80,7 +81,8 @@ final class StorageBackup {
         List<String> names = collector.list(directory);
         for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
             for (String name : names) {
-                if (name.endsWith(ParquetFile.SUFFIX) && collector.take(directory.resolve(name), this::verifyParquet)) {
+                if (name.endsWith(ParquetFileSummary.SUFFIX)
+                        && collector.take(directory.resolve(name), this::verifyParquet)) {
                     taken.add(name);
                 }
             }
@@ -99,7 +101,7 @@ final class StorageBackup {
 
     private void verifyParquet(Path original, Path copy, long from) throws IOException {
         try (DiskFile in = disk.openForReading(copy)) {
-            FileChecksums checksums = FileChecksums.read(in, original);
+            ParquetFileChecksums checksums = ParquetFileChecksums.read(in, original);
             if (checksums.areThere()) {
                 checksums.verifyBody(in, chunk);
             }

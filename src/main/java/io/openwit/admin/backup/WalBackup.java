@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.wal.FollowerPositionFile;
-import io.openwit.wal.WalSnapshot;
+import io.openwit.wal.WalBackupFileFinder;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ final class WalBackup {
     private final Disk disk;
     private final BackupFileCollector collector;
     private final Path directory;
-    private final WalSnapshot wal;
+    private final WalBackupFileFinder wal;
 
     /// The numbers of all heads files that have been taken.
     private final NavigableSet<Long> heads = new TreeSet<>();
@@ -31,7 +31,7 @@ final class WalBackup {
         this.disk = disk;
         this.collector = collector;
         this.directory = directory;
-        wal = new WalSnapshot(disk, directory);
+        wal = new WalBackupFileFinder(disk, directory);
     }
 
     /// Takes the heads files that exist. The copy of Postgres needs those of the batches that it lacks, and the node
@@ -52,11 +52,11 @@ final class WalBackup {
         long end = takeSegments();
         for (String name : collector.list(directory)) {
             Path file = directory.resolve(name);
-            if (WalSnapshot.isPosition(name)) {
+            if (WalBackupFileFinder.isPosition(name)) {
                 takePosition(file, end);
             }
         }
-        collector.takeTree(directory, file -> WalSnapshot.isPlain(String.valueOf(file.getFileName())));
+        collector.takeTree(directory, file -> WalBackupFileFinder.isPlain(String.valueOf(file.getFileName())));
         if (disk.exists(directory)) {
             collector.write(wal.restoredMark(), mark -> disk.replace(mark, UTF_8.encode("this WAL is a backup\n")));
         }
@@ -74,7 +74,7 @@ final class WalBackup {
             OptionalLong end = takeLast(numbers.last());
             if (end.isPresent()) {
                 // A damaged last group looks unfinished, but no follower reads an unfinished group.
-                if (WalSnapshot.isBehind(read, end.getAsLong())) {
+                if (WalBackupFileFinder.isBehind(read, end.getAsLong())) {
                     collector.damaged(wal.segment(numbers.last()) + " is damaged: its groups end at position "
                             + end.getAsLong() + ", but a WAL reader has reached " + read);
                 }
@@ -87,7 +87,7 @@ final class WalBackup {
 
     /// @return where the segment ends; empty if even its heads file is gone
     private OptionalLong takeLast(long number) throws IOException {
-        Optional<WalSnapshot.Extent> rows = takeRows(number);
+        Optional<WalBackupFileFinder.Extent> rows = takeRows(number);
         if (rows.isEmpty()) {
             takeHeads(number);
         }
@@ -116,9 +116,9 @@ final class WalBackup {
     }
 
     /// @return empty if the segment has been recycled
-    private Optional<WalSnapshot.Extent> takeRows(long number) throws IOException {
+    private Optional<WalBackupFileFinder.Extent> takeRows(long number) throws IOException {
         Path file = wal.segment(number);
-        Optional<WalSnapshot.Extent> extent = wal.extent(number);
+        Optional<WalBackupFileFinder.Extent> extent = wal.extent(number);
         if (extent.isPresent() && collector.takePrefix(file, extent.get().bytes(), true, wal::verify)) {
             collector.flush();
             if (disk.exists(file)) {

@@ -4,9 +4,9 @@ import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminServer;
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasureBucket;
 import io.openwit.base.erase.ErasureRunner;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
@@ -121,7 +121,7 @@ public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers pee
     }
 
     private State state(TenantId tenant) {
-        Optional<Erasure> last = erasures.find(tenant);
+        Optional<TenantErasureRecord> last = erasures.find(tenant);
         Map<String, String> waits = erasures.waits(tenant);
         Map<String, String> unfinished = new LinkedHashMap<>();
         List<String> done = new ArrayList<>();
@@ -132,7 +132,7 @@ public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers pee
                 unfinished.put(eraser.place().label(), waits.getOrDefault(eraser.place().label(), ERASING));
             }
         }
-        Set<String> pendingBuckets = last.map(Erasure::pendingBuckets).orElse(Set.of());
+        Set<String> pendingBuckets = last.map(TenantErasureRecord::pendingBuckets).orElse(Set.of());
         for (String name : new TreeSet<>(pendingBuckets)) {
             if (erasures.buckets().whyOutOfReach(name).isEmpty()) {
                 unfinished.put(erasures.buckets().findTurnedOn(name).map(ErasureBucket::toString).orElse(name),
@@ -142,9 +142,9 @@ public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers pee
         return new State(
                 node.value(),
                 last.map(erasure -> erasure.ordered().toString()).orElse(null),
-                last.map(Erasure::orderId).orElse(null),
+                last.map(TenantErasureRecord::orderId).orElse(null),
                 last.map(erasure -> erasure.cuts().get(node)).map(BatchId::toString).orElse(null),
-                last.filter(Erasure::isFinished).isPresent(),
+                last.filter(TenantErasureRecord::isFinished).isPresent(),
                 erasures.isPaused(tenant),
                 done,
                 unfinished,

@@ -1,9 +1,9 @@
 package io.openwit.admin.erase;
 
-import io.openwit.base.deadletter.DeadLetterQueue;
+import io.openwit.base.deadletter.InputDeadLetterWriteQueue;
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasurePlace;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.model.TenantId;
 import java.io.IOException;
 import java.util.List;
@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /// Erases the Kafka records, requests and rows of a tenant that were rejected before the order.
-public record InputDeadLetterEraser(List<DeadLetterQueue> queues) implements Eraser {
+public record InputDeadLetterEraser(List<InputDeadLetterWriteQueue> queues) implements Eraser {
     @Override
     public ErasurePlace place() {
         return ErasurePlace.INPUT_LETTERS;
@@ -20,7 +20,7 @@ public record InputDeadLetterEraser(List<DeadLetterQueue> queues) implements Era
     @Override
     public Optional<String> describe(TenantId tenant) throws IOException {
         long own = 0;
-        for (DeadLetterQueue queue : queues) {
+        for (InputDeadLetterWriteQueue queue : queues) {
             for (long file : queue.letters().files()) {
                 own += queue.letters().read(file, false).stream()
                         .filter(kept -> tenant.equals(kept.letter().tenant()))
@@ -31,13 +31,13 @@ public record InputDeadLetterEraser(List<DeadLetterQueue> queues) implements Era
     }
 
     @Override
-    public Work begin(Erasure erasure) {
-        List<BooleanSupplier> flushes = queues.stream().map(DeadLetterQueue::flush).toList();
+    public Work begin(TenantErasureRecord erasure) {
+        List<BooleanSupplier> flushes = queues.stream().map(InputDeadLetterWriteQueue::flush).toList();
         return () -> {
             if (!flushes.stream().allMatch(BooleanSupplier::getAsBoolean)) {
                 return Optional.of("earlier dead letters are being written");
             }
-            for (DeadLetterQueue queue : queues) {
+            for (InputDeadLetterWriteQueue queue : queues) {
                 for (long file : queue.letters().files()) {
                     queue.letters().erase(file, erasure.tenant(), erasure.ordered());
                 }

@@ -1,14 +1,14 @@
 package io.openwit.admin.erase;
 
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasurePlace;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.StorageErasure;
 import io.openwit.storage.StorageNode;
-import io.openwit.storage.lake.erase.ErasedRows;
 import io.openwit.storage.lake.erase.LakeErasure;
+import io.openwit.storage.lake.erase.LakeErasureRowSelector;
 import io.openwit.storage.lake.scan.LakeCache;
 import java.io.IOException;
 import java.util.Optional;
@@ -31,19 +31,19 @@ public record LakeEraser(StorageNode storage, LakeErasure.Parts lake, ErasedTena
     }
 
     @Override
-    public Work begin(Erasure erasure) {
+    public Work begin(TenantErasureRecord erasure) {
         return begin(erasure, false);
     }
 
     @Override
-    public Work beginInBucket(Erasure erasure) {
+    public Work beginInBucket(TenantErasureRecord erasure) {
         return begin(erasure, true);
     }
 
-    private Work begin(Erasure erasure, boolean onlyInLake) {
-        ErasedRows.Cuts cuts = new ErasedRows.Cuts(erasure.tenant(), erasure.ordered(),
+    private Work begin(TenantErasureRecord erasure, boolean onlyInLake) {
+        LakeErasureRowSelector.Cuts cuts = new LakeErasureRowSelector.Cuts(erasure.tenant(), erasure.ordered(),
                 erasure.cuts().values().stream().filter(cut -> erasure.takingPart().contains(cut.node())).toList());
-        boolean isLate = onlyInLake || erasure.client().equals(Erasure.RESTORE);
+        boolean isLate = onlyInLake || erasure.client().equals(TenantErasureRecord.RESTORE);
         StorageErasure local = storage.erasureOf(erasure.tenant());
         return new Work() {
             private @Nullable LakeErasure tables;
@@ -55,7 +55,7 @@ public record LakeEraser(StorageNode storage, LakeErasure.Parts lake, ErasedTena
                 isOffTheDisk = wait.isEmpty();
                 if (tables == null) {
                     tables = isLate
-                            ? new LakeErasure(lake, ErasedRows.late(cuts, erased, erasure.absent()))
+                            ? new LakeErasure(lake, LakeErasureRowSelector.late(cuts, erased, erasure.absent()))
                             : new LakeErasure(lake, cuts, erased);
                 }
                 if (wait.isEmpty()) {

@@ -1,8 +1,8 @@
 package io.openwit.admin.erase;
 
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasurePlace;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.StorageNode;
 import java.io.IOException;
@@ -28,7 +28,7 @@ public record QuarantineErasureCheck(StorageNode storage) implements Eraser {
     }
 
     @Override
-    public Work begin(Erasure erasure) {
+    public Work begin(TenantErasureRecord erasure) {
         return () -> describe(erasure.tenant());
     }
 }

@@ -1,8 +1,8 @@
 package io.openwit.admin.erase;
 
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasurePlace;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.files.TenantStorageFiles;
@@ -26,7 +26,7 @@ public record StorageEraser(StorageNode storage) implements Eraser {
     }
 
     @Override
-    public Work begin(Erasure erasure) {
+    public Work begin(TenantErasureRecord erasure) {
         return storage.erasureOf(erasure.tenant())::advance;
     }
 }

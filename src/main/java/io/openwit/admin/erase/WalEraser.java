@@ -1,9 +1,9 @@
 package io.openwit.admin.erase;
 
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.erase.ErasureRunner;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.TaskMailbox;
@@ -45,12 +45,12 @@ public record WalEraser(IngestNode node, TaskMailbox writer, Optional<WalCopySwe
     }
 
     @Override
-    public Work beginInBucket(Erasure erasure) {
+    public Work beginInBucket(TenantErasureRecord erasure) {
         return copy.orElseThrow().dropStored()::get;
     }
 
     @Override
-    public Work begin(Erasure erasure) {
+    public Work begin(TenantErasureRecord erasure) {
         Wal wal = node.wal();
         return new Work() {
             // The number of the first segment without earlier rows; 0 before the roll.

@@ -2,7 +2,7 @@ package io.openwit.base.deadletter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
@@ -62,7 +62,7 @@ public record BatchDeadLetter(
     BatchDeadLetter describing(int count, ByteBuffer... pieces) {
         long length = Arrays.stream(pieces).mapToLong(ByteBuffer::remaining).sum();
         return new BatchDeadLetter(
-                batch, origin, tenant, signal, count, at, stage, endpoint, reason, length, Crc32cMath.of(pieces));
+                batch, origin, tenant, signal, count, at, stage, endpoint, reason, length, Crc32cCombiner.of(pieces));
     }
 
     /// The text of the note: one line per field, and a checksum over them at the end. Operators read it, and so does
@@ -76,7 +76,7 @@ public record BatchDeadLetter(
     }
 
     private static String checksumOf(String fields) {
-        return Integer.toHexString(Crc32cMath.of(UTF_8.encode(fields)));
+        return Integer.toHexString(Crc32cCombiner.of(UTF_8.encode(fields)));
     }
 
     /// @throws IllegalArgumentException the text is damaged, or is not a note

@@ -2,7 +2,7 @@ package io.openwit.base.deadletter;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -93,7 +93,7 @@ record DeadLetterLine(int from, int to, State state) {
     }
 
     private static String checksum(byte[] text, int from, int to) {
-        return checksumField(Crc32cMath.of(ByteBuffer.wrap(text, from, to - from)));
+        return checksumField(Crc32cCombiner.of(ByteBuffer.wrap(text, from, to - from)));
     }
 
     private static String checksumField(int crc) {

@@ -181,7 +181,7 @@ public final class CrashCounter implements Closeable {
     }
 
     private static int checksum(ByteBuffer bytes) {
-        return Crc32cMath.of(bytes.duplicate().clear().position(Integer.BYTES));
+        return Crc32cCombiner.of(bytes.duplicate().clear().position(Integer.BYTES));
     }
 
     @Override

@@ -2,7 +2,7 @@ package io.openwit.base.disk;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.OnDemandStepper;
 import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.function.LongConsumer;
@@ -11,7 +11,7 @@ import java.util.logging.Logger;
 /// Lets a check go through files again and again, so slowly that it takes little from other users of the disk.
 ///
 /// Owned by the thread that steps it.
-public final class ScrubPacer implements IdleStepper {
+public final class ScrubPacer implements OnDemandStepper {
     private static final Logger LOG = Logger.getLogger(ScrubPacer.class.getName());
     private static final long SECOND_NANOS = 1_000_000_000L;
 

@@ -1,11 +1,11 @@
 package io.openwit.base.erase;
 
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ import java.util.logging.Logger;
 /// them.
 ///
 /// ```
-/// URL/erasures/ID/TENANT/CUT    a copy of the file of the Erasure, named by BucketUsageRecord.id and the node's own
+/// URL/erasures/ID/TENANT/CUT    a copy of the file of the Erasure, named by UsedBucketHistory.id and the node's own
 /// cut ```
 ///
 /// @param directory `URL/erasures/ID`
@@ -27,17 +27,18 @@ public record BucketErasureRecords(ObjectStore store, ObjectUrl directory, NodeI
     private static final Logger LOG = Logger.getLogger(BucketErasureRecords.class.getName());
 
     /// A note, and where it is.
-    public record Note(ObjectUrl url, Erasure erasure) {}
+    public record Note(ObjectUrl url, TenantErasureRecord erasure) {}
 
     private record Name(ObjectUrl url, TenantId tenant, BatchId cut) {}
 
     /// Does nothing on a node without a WAL.
-    void put(Erasure erasure) throws IOException {
+    void put(TenantErasureRecord erasure) throws IOException {
         BatchId cut = erasure.cuts().get(node);
         if (cut != null) {
             store.put(
                     directory.resolve(erasure.tenant() + "/" + cut),
-                    ObjectContent.of(ChecksummedText.encode(Erasure.KIND, erasure.lines()).array()));
+                    ObjectUploadBody
+                            .of(ChecksummedTextFormat.encode(TenantErasureRecord.KIND, erasure.lines()).array()));
         }
     }
 
@@ -46,9 +47,9 @@ public record BucketErasureRecords(ObjectStore store, ObjectUrl directory, NodeI
         List<Note> notes = new ArrayList<>();
         for (Name name : list(store, directory, node)) {
             if (!known.has(name.tenant, name.cut)) {
-                notes.add(new Note(name.url, ChecksummedText.decode(
-                        store.readAll(name.url), name.url.toString(), Erasure.KIND,
-                        lines -> Erasure.parse(name.tenant, lines))));
+                notes.add(new Note(name.url, ChecksummedTextFormat.decode(
+                        store.readAll(name.url), name.url.toString(), TenantErasureRecord.KIND,
+                        lines -> TenantErasureRecord.parse(name.tenant, lines))));
             }
         }
         return notes;
@@ -59,7 +60,7 @@ public record BucketErasureRecords(ObjectStore store, ObjectUrl directory, NodeI
             throws IOException {
         List<Name> names = list(store, url.resolve(DIRECTORY), node);
         return (tenant, batch) -> names.stream()
-                .anyMatch(name -> name.tenant.equals(tenant) && Erasure.isUpTo(name.cut, batch));
+                .anyMatch(name -> name.tenant.equals(tenant) && TenantErasureRecord.isUpTo(name.cut, batch));
     }
 
     private static List<Name> list(ObjectStore store, ObjectUrl below, NodeId node) throws IOException {

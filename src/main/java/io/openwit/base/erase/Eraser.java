@@ -12,11 +12,11 @@ public interface Eraser {
     Optional<String> describe(TenantId tenant) throws IOException;
 
     /// Prepares the work, and changes nothing. The work may have been done before, in part or whole.
-    Work begin(Erasure erasure);
+    Work begin(TenantErasureRecord erasure);
 
     /// As [#begin], for the place's [ErasureBucket] alone, which was turned off when the rest was erased. The tenant is
     /// not paused, and the bucket may have its later rows.
-    default Work beginInBucket(Erasure erasure) {
+    default Work beginInBucket(TenantErasureRecord erasure) {
         throw new IllegalStateException("the place has no bucket: " + place().label());
     }
 

@@ -9,7 +9,7 @@ import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.OnDemandStepper;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -41,10 +41,10 @@ import org.jspecify.annotations.Nullable;
 /// An order pauses the tenant, takes the id of the WAL's last batch as its *cut*, and is forced to a file. From then on
 /// all followers, the dead letters and storage drop the tenant's batches up to the cut ([ErasedTenants]). Each [Eraser]
 /// then deletes what its place already has, and the file notes that. A start repeats the places that the file lacks.
-/// An order is also pending for each of the [BucketUsageRecord], until a start that has it turned on has erased it.
+/// An order is also pending for each of the [UsedBucketHistory], until a start that has it turned on has erased it.
 ///
 /// The pause ends when the file notes all of [ErasurePlace#WITH_PAUSE], and no command holds it for another node.
-public final class ErasureRunner implements ErasedTenants, IdleStepper {
+public final class ErasureRunner implements ErasedTenants, OnDemandStepper {
     /// How long a pause lasts after the last call of [#hold], so that a command that is killed leaves none behind.
     public static final Duration HOLD = Duration.ofSeconds(30);
 
@@ -60,8 +60,8 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     private static final Optional<String> PAUSE_FIRST = Optional.of("storage and the archive come first");
     private static final Logger LOG = Logger.getLogger(ErasureRunner.class.getName());
 
-    private final ErasureFiles files;
-    private final BucketUsageRecord buckets;
+    private final ErasureRecordStore files;
+    private final UsedBucketHistory buckets;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Wakeup wakeup = new Wakeup();
@@ -74,7 +74,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     /// When each held pause ends, by the monotonic clock.
     private final Map<TenantId, Long> heldUntilNanos = new ConcurrentHashMap<>();
 
-    private final Map<TenantId, StagedBatchWatch> watches = new ConcurrentHashMap<>();
+    private final Map<TenantId, ErasureCutGuard> watches = new ConcurrentHashMap<>();
     private final AtomicLong changes = new AtomicLong();
     private volatile Optional<Intake> intake = Optional.empty();
 
@@ -92,7 +92,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
 
     /// What an operator has ordered.
     ///
-    /// @param id as [Erasure#orderId]
+    /// @param id as [TenantErasureRecord#orderId]
     /// @param client the operator's address
     /// @param cuts of the ingest nodes that have got the order before this node
     /// @param takingPart all ingest nodes that get the order
@@ -128,10 +128,10 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     /// Reads the erasures of earlier starts.
     public ErasureRunner(Disk disk, Path directory, Clocks clocks, Telemetry telemetry) throws IOException {
         this.clocks = clocks;
-        buckets = new BucketUsageRecord(disk, directory.resolveSibling("buckets"));
+        buckets = new UsedBucketHistory(disk, directory.resolveSibling("buckets"));
         this.telemetry = telemetry;
-        files = new ErasureFiles(disk, directory, telemetry.alarms());
-        for (Erasure erasure : files.all()) {
+        files = new ErasureRecordStore(disk, directory, telemetry.alarms());
+        for (TenantErasureRecord erasure : files.all()) {
             if (!erasure.isFinished()) {
                 LOG.info("erasure resumed: tenant=" + erasure.tenant() + " ordered=" + erasure.ordered());
                 // The audit file is written in the background, so a crash may have lost the line of the order.
@@ -151,7 +151,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
         intake = Optional.of(own);
     }
 
-    public BucketUsageRecord buckets() {
+    public UsedBucketHistory buckets() {
         return buckets;
     }
 
@@ -170,17 +170,17 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
         }
         return watches
                 .computeIfAbsent(tenant,
-                        _ -> new StagedBatchWatch(clocks.wallNanos() + "." + clocks.monotonicNanos())).id;
+                        _ -> new ErasureCutGuard(clocks.wallNanos() + "." + clocks.monotonicNanos())).id;
     }
 
     /// As [#order(Order)], if storage has no batch of the tenant behind the order's cuts.
     ///
     /// @param watchId from a call of [#watch] before the first cut; empty to skip the check
-    public synchronized Erasure order(Order order, String watchId) throws IOException {
+    public synchronized TenantErasureRecord order(Order order, String watchId) throws IOException {
         if (watchId.isEmpty() || order.cuts.isEmpty()) {
             return order(order);
         }
-        StagedBatchWatch watch = watches.get(order.tenant);
+        ErasureCutGuard watch = watches.get(order.tenant);
         if (watch == null || !watch.id.equals(watchId)) {
             throw new IOException("storage cannot tell whether it has later rows of the tenant, probably because it"
                     + " has restarted since the command began; it has erased nothing");
@@ -194,11 +194,11 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     /// Begins an erasure of all that the node has of the tenant. It replaces an unfinished one.
     ///
     /// @throws IOException the order is not recorded, and nothing is erased
-    public synchronized Erasure order(Order order) throws IOException {
+    public synchronized TenantErasureRecord order(Order order) throws IOException {
         TenantId tenant = order.tenant;
         ordering = tenant;
         try {
-            Erasure erasure = erasureOf(order);
+            TenantErasureRecord erasure = erasureOf(order);
             files.saveOrder(erasure);
             changes.incrementAndGet();
             intake.ifPresent(own -> own.forget(tenant));
@@ -215,8 +215,8 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
         }
     }
 
-    private Erasure erasureOf(Order order) throws IOException {
-        Map<NodeId, BatchId> cuts = new HashMap<>(find(order.tenant).map(Erasure::cuts).orElse(Map.of()));
+    private TenantErasureRecord erasureOf(Order order) throws IOException {
+        Map<NodeId, BatchId> cuts = new HashMap<>(find(order.tenant).map(TenantErasureRecord::cuts).orElse(Map.of()));
         Set<NodeId> takingPart = new HashSet<>(order.takingPart);
         order.cuts.forEach(cut -> cuts.put(cut.node(), cut));
         if (intake.isPresent()) {
@@ -229,7 +229,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
         Set<ErasurePlace> lacking = EnumSet.allOf(ErasurePlace.class);
         lacking.removeAll(erasers.keySet());
         Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
-        return new Erasure(
+        return new TenantErasureRecord(
                 order.tenant, order.id, now, order.client, cuts, takingPart, absent, buckets.names(), lacking);
     }
 
@@ -241,19 +241,20 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     }
 
     /// Whether the tenant was erased here after an erasure in another copy of this directory.
-    public boolean hasOrderAfter(Erasure other) {
+    public boolean hasOrderAfter(TenantErasureRecord other) {
         return find(other.tenant()).filter(own -> own.ordered().isAfter(other.ordered())).isPresent();
     }
 
     /// Repeats an erasure of the original, with its cuts. Call this before a restored backup accepts any row.
-    public synchronized void repeat(Erasure original, NodeId node) throws IOException {
+    public synchronized void repeat(TenantErasureRecord original, NodeId node) throws IOException {
         TenantId tenant = original.tenant();
         if (!has(tenant, requireNonNull(original.cuts().get(node)))) {
-            files.saveOrder(new Erasure(tenant, original.orderId(), original.ordered(), Erasure.RESTORE,
-                    original.cuts(), original.takingPart(), original.absent(), buckets.names(), Set.of()));
+            files.saveOrder(
+                    new TenantErasureRecord(tenant, original.orderId(), original.ordered(), TenantErasureRecord.RESTORE,
+                            original.cuts(), original.takingPart(), original.absent(), buckets.names(), Set.of()));
             changes.incrementAndGet();
             runs.put(tenant, new Run(clocks.monotonicNanos()));
-            telemetry.audit().erasure(false, tenant.value(), Erasure.RESTORE, original.ordered());
+            telemetry.audit().erasure(false, tenant.value(), TenantErasureRecord.RESTORE, original.ordered());
             wakeup.wake();
             LOG.warning("erasure repeated, because the backup is older: tenant=" + tenant + " ordered="
                     + original.ordered());
@@ -270,7 +271,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     }
 
     /// The tenant's last erasure.
-    public Optional<Erasure> find(TenantId tenant) {
+    public Optional<TenantErasureRecord> find(TenantId tenant) {
         return Optional.ofNullable(files.find(tenant));
     }
 
@@ -291,7 +292,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
 
     @Override
     public boolean covers(TenantId tenant, BatchId batch) {
-        Erasure erasure = files.find(tenant);
+        TenantErasureRecord erasure = files.find(tenant);
         return erasure != null && erasure.covers(batch);
     }
 
@@ -315,7 +316,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
         if (tenant.equals(ordering)) {
             return true;
         }
-        Erasure erasure = files.find(tenant);
+        TenantErasureRecord erasure = files.find(tenant);
         if (erasure == null) {
             return false;
         }
@@ -326,13 +327,13 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
 
     @Override
     public boolean isLeavingStorage(TenantId tenant) {
-        Erasure erasure = files.find(tenant);
+        TenantErasureRecord erasure = files.find(tenant);
         return erasure != null && !erasure.done().contains(ErasurePlace.STORAGE);
     }
 
     @Override
     public boolean mayStage(TenantId tenant, BatchId batch) {
-        StagedBatchWatch watch = watches.get(tenant);
+        ErasureCutGuard watch = watches.get(tenant);
         if (watch == null) {
             return !isLeavingStorage(tenant);
         }
@@ -374,7 +375,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
 
     /// @return whether the place has been finished
     private boolean advance(TenantId tenant, Run run, ErasurePlace place) {
-        Erasure erasure = requireNonNull(files.find(tenant));
+        TenantErasureRecord erasure = requireNonNull(files.find(tenant));
         return !erasure.done().contains(place) && attempt(tenant, run, place.label(), own -> own.with(place), () -> {
             if (ErasurePlace.AFTER_PAUSE.contains(place) && !erasure.done().containsAll(ErasurePlace.WITH_PAUSE)) {
                 return PAUSE_FIRST;
@@ -391,7 +392,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     ///
     /// @return what the erasure waits for
     private Optional<String> advanceBucket(TenantId tenant, Run run, String name) throws IOException {
-        Erasure erasure = requireNonNull(files.find(tenant));
+        TenantErasureRecord erasure = requireNonNull(files.find(tenant));
         Optional<ErasureBucket> bucket = buckets.findTurnedOn(name);
         if (bucket.isEmpty()) {
             return buckets.whyOutOfReach(name);
@@ -416,7 +417,8 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     /// @param part the label of a place, or the name of a bucket
     /// @param done records that the part is finished
     /// @return whether the part has been finished
-    private boolean attempt(TenantId tenant, Run run, String part, UnaryOperator<Erasure> done, Eraser.Work work) {
+    private boolean attempt(TenantId tenant, Run run, String part, UnaryOperator<TenantErasureRecord> done,
+            Eraser.Work work) {
         long now = clocks.monotonicNanos();
         if (now - run.retryAtNanos.getOrDefault(part, now) < 0) {
             return false;
@@ -433,7 +435,8 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     }
 
     /// @return false if a later order has replaced the run
-    private synchronized boolean noteDone(TenantId tenant, Run run, String part, UnaryOperator<Erasure> done)
+    private synchronized boolean noteDone(TenantId tenant, Run run, String part,
+            UnaryOperator<TenantErasureRecord> done)
             throws IOException {
         if (!run.equals(runs.get(tenant))) {
             return false;
@@ -444,7 +447,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     }
 
     private synchronized void report(TenantId tenant, Run run) {
-        Erasure erasure = requireNonNull(files.find(tenant));
+        TenantErasureRecord erasure = requireNonNull(files.find(tenant));
         if (erasure.isFinished() && runs.remove(tenant, run)) {
             telemetry.alarms().clear(Alarm.ERASURE_UNFINISHED, tenant.value());
             telemetry.audit().erasure(true, tenant.value(), erasure.client(), erasure.ordered());

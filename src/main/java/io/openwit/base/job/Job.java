@@ -3,7 +3,7 @@ package io.openwit.base.job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.stepper.Backoff;
-import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.OnDemandStepper;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -25,7 +25,7 @@ import java.util.logging.Logger;
 ///
 /// An [IOException] is a failure of the job, and the first of a series is logged. Any other exception is a mistake in
 /// the code, which also leaves [#step]. Owned by the thread that steps it, except for [#runSoon].
-public final class Job implements IdleStepper {
+public final class Job implements OnDemandStepper {
     private static final Logger LOG = Logger.getLogger(Job.class.getName());
 
     private final long periodNanos;

@@ -5,7 +5,7 @@ import io.openwit.base.keys.YamlValue.Fields;
 import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.keys.YamlValue.Text;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.net.HostParser;
+import io.openwit.base.net.UrlHostParser;
 import java.math.BigDecimal;
 import java.net.URI;
 import java.nio.file.Path;
@@ -60,12 +60,12 @@ public record ConfigValueType<T>(String form, Reader<T> reader, Function<T, Stri
     public static final ConfigValueType<URI> HTTP_URL =
             ofText("http://HOST:PORT or https://HOST, without a password", text -> {
                 URI url = URI.create(text);
-                String host = HostParser.of(url);
-                if (!text.matches("https?://.*") || host == null || HostParser.credentialsOf(url).isPresent()) {
+                String host = UrlHostParser.of(url);
+                if (!text.matches("https?://.*") || host == null || UrlHostParser.credentialsOf(url).isPresent()) {
                     throw new IllegalArgumentException();
                 }
                 if (text.startsWith("https") && host.contains("_")) {
-                    throw new WrongValueException(HostParser.NOT_FOR_TLS);
+                    throw new WrongValueException(UrlHostParser.NOT_FOR_TLS);
                 }
                 return url;
             }, URI::toString);

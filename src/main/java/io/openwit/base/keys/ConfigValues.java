@@ -43,7 +43,7 @@ public class ConfigValues {
     }
 
     /// The setting of a key without a wildcard.
-    @SuppressWarnings("unchecked") // SettingsReader reads each value with the key that it is filed under.
+    @SuppressWarnings("unchecked") // YamlConfigValuesReader reads each value with the key that it is filed under.
     private <T> Setting<T> of(ConfigKey<T> key) {
         if (key.isPattern()) {
             throw new IllegalArgumentException("stands for several keys: " + key.name());
@@ -53,7 +53,7 @@ public class ConfigValues {
     }
 
     /// The values of a key with a wildcard, by the text in place of the wildcard.
-    @SuppressWarnings("unchecked") // SettingsReader reads each value with the key that it is filed under.
+    @SuppressWarnings("unchecked") // YamlConfigValuesReader reads each value with the key that it is filed under.
     public <T> Map<String, T> all(ConfigKey<T> key) {
         Map<String, T> values = new TreeMap<>();
         writtenFor(key).forEach(setting -> values.put(key.wildcardOf(setting.name()), (T) setting.value()));

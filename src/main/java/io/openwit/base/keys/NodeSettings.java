@@ -16,8 +16,8 @@ public final class NodeSettings {
     public static final ConfigKey<Optional<Mode>> DEPLOYMENT_MODE = SECTION.key(
             "deployment.mode", optional(choice(Mode.class)), Optional.empty(),
             "standalone or distributed; by default it follows from deployment.role, which it must not contradict");
-    public static final ConfigKey<Role> DEPLOYMENT_ROLE = SECTION.key(
-            "deployment.role", choice(Role.class), Role.STANDALONE,
+    public static final ConfigKey<ProcessRole> DEPLOYMENT_ROLE = SECTION.key(
+            "deployment.role", choice(ProcessRole.class), ProcessRole.STANDALONE,
             "the part that this process runs: standalone, gateway, ingest, storage or control; the option --role"
                     + " overrides it");
 

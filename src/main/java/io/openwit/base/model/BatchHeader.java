@@ -83,7 +83,7 @@ public final class BatchHeader {
 
     /// Reads a header from the start of `buffer` (position to limit). Its bytes are shared, not copied.
     ///
-    /// @throws UnknownVersionException this program does not know the version of the header or of the rows' schema
+    /// @throws UnknownBatchVersionException this program does not know the version of the header or of the rows' schema
     /// @throws MalformedBatchException the bytes are not a header, or contradict each other
     public static BatchHeader decode(ByteBuffer buffer) throws MalformedBatchException {
         ByteBuffer in = buffer.slice().order(LITTLE_ENDIAN);
@@ -91,7 +91,7 @@ public final class BatchHeader {
             throw new MalformedBatchException("batch header is truncated: it has " + in.remaining() + " bytes");
         }
         if (in.get(0) != VERSION) {
-            throw new UnknownVersionException(
+            throw new UnknownBatchVersionException(
                     "batch header has version " + in.get(0) + ", but only version " + VERSION + " is supported");
         }
         long length = Integer.toUnsignedLong(in.getInt(4));
@@ -129,7 +129,7 @@ public final class BatchHeader {
         try {
             signal = Signal.ofCode(in.get(1));
             if (in.get(2) != SCHEMA_VERSION) {
-                throw new UnknownVersionException("the " + signal.label() + " of the batch have schema version "
+                throw new UnknownBatchVersionException("the " + signal.label() + " of the batch have schema version "
                         + in.get(2) + ", but only version " + SCHEMA_VERSION + " is supported");
             }
             byte[] name = new byte[(int) tenantBytes];

@@ -1,7 +1,7 @@
 package io.openwit.base.model;
 
 /// The bytes are not a valid batch: they have an unknown version, are truncated or contradict each other.
-public sealed class MalformedBatchException extends Exception permits UnknownVersionException {
+public sealed class MalformedBatchException extends Exception permits UnknownBatchVersionException {
     public MalformedBatchException(String message) {
         super(message);
     }

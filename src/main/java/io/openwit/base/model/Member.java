@@ -9,7 +9,7 @@ import java.util.Set;
 /// @param ports maps the name of each open port, such as `bulk`, to the HOST:PORT at which other nodes reach it
 /// @param capacity free share of the node's fullest buffer, such as its WAL, from 0 (full) to [#IDLE]
 /// @param waiting requests that wait in the node. A draining node with 0 has nothing left, and may be stopped
-/// @param plan the newest plan of this member; [RoutingPlan#NONE] unless it leads the control plane
+/// @param plan the newest plan of this member; [IngestRoutingExclusions#NONE] unless it leads the control plane
 /// @param protocol version of the messages between members
 /// @param program version of OpenWit, only for people
 public record Member(
@@ -20,7 +20,7 @@ public record Member(
         MemberState state,
         int capacity,
         int waiting,
-        RoutingPlan plan,
+        IngestRoutingExclusions plan,
         int protocol,
         String program) {
     /// The capacity of a member without work.

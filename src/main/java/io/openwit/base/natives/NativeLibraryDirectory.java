@@ -1,6 +1,6 @@
 package io.openwit.base.natives;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -45,7 +45,7 @@ public record NativeLibraryDirectory(Path path, boolean isOwn) {
     private Optional<String> trial(long neededBytes) {
         try {
             if (isOwn && !Files.isDirectory(path)) {
-                new FileDisk().createDirectories(path);
+                new FileSystemDisk().createDirectories(path);
             }
             if (!Files.isDirectory(path)) {
                 return Optional.of("does not exist");

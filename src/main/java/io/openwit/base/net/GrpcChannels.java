@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Begins gRPC channels to all names that [HostParser] takes, and through proxies.
+/// Begins gRPC channels to all names that [UrlHostParser] takes, and through proxies.
 public final class GrpcChannels {
     private GrpcChannels() {}
 

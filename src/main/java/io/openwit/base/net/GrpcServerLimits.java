@@ -34,7 +34,7 @@ public final class GrpcServerLimits {
     /// A server whose connections have a [RequestHeadDeadline] and an [Http2FloodGuard].
     public static NettyServerBuilder builder(InetSocketAddress address, ServerCredentials credentials) {
         return NettyServerBuilder.forAddress(address, atFirstBytes(credentials, GrpcServerLimits::guard))
-                .maxInboundMetadataSize(HeaderSizeLimiter.ANNOUNCED_BYTES)
+                .maxInboundMetadataSize(Http2HeaderSizeLimiter.ANNOUNCED_BYTES)
                 .handshakeTimeout(RequestHeadDeadline.LIMIT.toNanos(), NANOSECONDS);
     }
 
@@ -96,7 +96,7 @@ public final class GrpcServerLimits {
                 .status("200")
                 .add("content-type", "application/grpc")
                 .addInt("grpc-status", Status.Code.RESOURCE_EXHAUSTED.value())
-                .add("grpc-message", "the metadata is larger than " + HeaderSizeLimiter.MAX_BYTES + " bytes");
+                .add("grpc-message", "the metadata is larger than " + Http2HeaderSizeLimiter.MAX_BYTES + " bytes");
     }
 
     private static Runnable guard(GrpcHttp2ConnectionHandler http2, ChannelHandlerContext first) {

@@ -38,7 +38,7 @@ public final class Http2FloodGuard extends ChannelInboundHandlerAdapter {
 
     private final Http2ConnectionHandler http2;
     private final RequestHeadDeadline deadline;
-    private final HeaderSizeLimiter headerLimiter;
+    private final Http2HeaderSizeLimiter headerLimiter;
     private final boolean countsPings;
 
     /// Bytes until the next frame.
@@ -68,8 +68,8 @@ public final class Http2FloodGuard extends ChannelInboundHandlerAdapter {
         HEADERS
     }
 
-    /// Also puts [HeaderSizeLimiter] before the listener of `http2`. The server has to announce
-    /// [HeaderSizeLimiter#ANNOUNCED_BYTES].
+    /// Also puts [Http2HeaderSizeLimiter] before the listener of `http2`. The server has to announce
+    /// [Http2HeaderSizeLimiter#ANNOUNCED_BYTES].
     ///
     /// @param tooLarge makes the answer to a request whose headers are too large
     /// @param countsPings false for gRPC, whose clients ping after each answer, and whose server limits pings itself
@@ -79,7 +79,7 @@ public final class Http2FloodGuard extends ChannelInboundHandlerAdapter {
         this.http2 = http2;
         this.deadline = deadline;
         this.countsPings = countsPings;
-        headerLimiter = new HeaderSizeLimiter(http2, tooLarge);
+        headerLimiter = new Http2HeaderSizeLimiter(http2, tooLarge);
         http2.decoder().frameListener(headerLimiter);
     }
 

@@ -67,8 +67,8 @@ public final class ProxyChooser {
     public Optional<Via> forUrl(URI url) {
         boolean usesTls = "https".equalsIgnoreCase(url.getScheme());
         int portOfScheme = usesTls ? 443 : 80;
-        int port = HostParser.portOf(url) < 0 ? portOfScheme : HostParser.portOf(url);
-        return forHttp(String.valueOf(HostParser.of(url)), port, usesTls);
+        int port = UrlHostParser.portOf(url) < 0 ? portOfScheme : UrlHostParser.portOf(url);
+        return forHttp(String.valueOf(UrlHostParser.of(url)), port, usesTls);
     }
 
     /// Other gRPC clients follow `HTTPS_PROXY` without TLS too, so that variable stands in for a missing `HTTP_PROXY`.
@@ -84,14 +84,14 @@ public final class ProxyChooser {
     private static Optional<Via> parse(String variable, String text) {
         try {
             URI url = new URI(text.contains("://") ? text : "http://" + text);
-            String host = HostParser.of(url);
-            int port = HostParser.portOf(url) < 0 ? 80 : HostParser.portOf(url);
+            String host = UrlHostParser.of(url);
+            int port = UrlHostParser.portOf(url) < 0 ? 80 : UrlHostParser.portOf(url);
             // With an unencoded slash in the password, its beginning would count as the port, which is shown.
             if (host == null || !"http".equalsIgnoreCase(url.getScheme()) || port > 65_535
                     || text.matches(".*[^/:][/?#].*@.*")) {
                 throw new URISyntaxException(variable, "no HTTP proxy");
             }
-            Optional<String[]> login = HostParser.credentialsOf(url).map(both -> both.split(":", 2));
+            Optional<String[]> login = UrlHostParser.credentialsOf(url).map(both -> both.split(":", 2));
             return Optional.of(new Via(variable, bare(host), port, login.map(parts -> parts[0]),
                     login.filter(parts -> parts.length > 1).map(parts -> parts[1]).orElse("")));
         } catch (URISyntaxException _) { // the exception quotes the password

@@ -2,7 +2,7 @@ package io.openwit.base.objects;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,14 +22,14 @@ import java.util.UUID;
 
 /// Objects as files. Several nodes may share a directory, if its file system renames atomically.
 final class DirectoryObjectStore implements ObjectStore {
-    private final Disk disk = new FileDisk();
+    private final Disk disk = new FileSystemDisk();
 
     private static Path pathOf(ObjectUrl url) {
         return Path.of("/", url.key());
     }
 
     @Override
-    public void put(ObjectUrl url, ObjectContent content) throws IOException {
+    public void put(ObjectUrl url, ObjectUploadBody content) throws IOException {
         Path file = pathOf(url);
         Path directory = Objects.requireNonNull(file.getParent());
         Path draft = directory.resolve("." + UUID.randomUUID() + Disk.DRAFT_SUFFIX);

@@ -27,7 +27,7 @@ public interface ObjectStore extends Closeable {
     }
 
     /// Creates or replaces an object. Readers see all of it or nothing, and it is durable when this returns.
-    void put(ObjectUrl url, ObjectContent content) throws IOException;
+    void put(ObjectUrl url, ObjectUploadBody content) throws IOException;
 
     /// Reads an object from an offset to its end. The caller closes the stream.
     ///
@@ -54,7 +54,7 @@ public interface ObjectStore extends Closeable {
     /// The time by the clock that dates the objects. It is read from a small object, which stays.
     default Instant now(ObjectUrl directory, String name) throws IOException {
         ObjectUrl probe = directory.resolve(name);
-        put(probe, ObjectContent.of(new byte[] {'\n'}));
+        put(probe, ObjectUploadBody.of(new byte[] {'\n'}));
         Map<ObjectUrl, Instant> times = new HashMap<>();
         list(directory, object -> times.put(object.url(), object.modified()));
         return Optional.ofNullable(times.get(probe))
@@ -70,7 +70,7 @@ public interface ObjectStore extends Closeable {
         ObjectUrl probe = probes.resolve(name);
         byte[] content = {'\n'};
         String advice = "; object_store.endpoint must name the store alone, without a bucket in its host or path";
-        put(probe, ObjectContent.of(content));
+        put(probe, ObjectUploadBody.of(content));
         try (InputStream in = read(probe, 0)) {
             if (!Arrays.equals(in.readNBytes(content.length + 1), content)) {
                 throw new ObjectStoreRejectedException(probe + " was written, but is read with other bytes" + advice,

@@ -38,7 +38,7 @@ public final class RoutingObjectStore implements ObjectStore {
     }
 
     @Override
-    public void put(ObjectUrl url, ObjectContent content) throws IOException {
+    public void put(ObjectUrl url, ObjectUploadBody content) throws IOException {
         repeatProbes(url);
         var _ = call("put", url, store -> {
             store.put(url, content);

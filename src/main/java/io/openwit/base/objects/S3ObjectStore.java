@@ -1,7 +1,7 @@
 package io.openwit.base.objects;
 
-import io.openwit.base.disk.BlockInputStream;
-import io.openwit.base.net.HostParser;
+import io.openwit.base.disk.BulkReadInputStream;
+import io.openwit.base.net.UrlHostParser;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -56,14 +56,14 @@ final class S3ObjectStore implements ObjectStore {
     private @Nullable S3Client client;
 
     /// Null until the client is made.
-    private volatile @Nullable BucketKeys keys;
+    private volatile @Nullable S3CredentialsProvider keys;
 
     S3ObjectStore(BucketConfig config) {
         this.config = config;
     }
 
     @Override
-    public void put(ObjectUrl url, ObjectContent content) throws IOException {
+    public void put(ObjectUrl url, ObjectUploadBody content) throws IOException {
         Duration timeout = CALL_TIMEOUT.plusSeconds(content.bytes() / SLOWEST_BYTES_PER_SECOND);
         List<InputStream> opened = new ArrayList<>();
         RequestBody body = RequestBody.fromContentProvider(() -> {
@@ -93,7 +93,7 @@ final class S3ObjectStore implements ObjectStore {
     }
 
     /// The JDK's HTTP client reports a body that was cut off as one that has ended, so this counts the bytes.
-    private static final class Download extends BlockInputStream {
+    private static final class Download extends BulkReadInputStream {
         private final ObjectUrl url;
         private final ResponseInputStream<GetObjectResponse> body;
         private long left;
@@ -191,19 +191,19 @@ final class S3ObjectStore implements ObjectStore {
             if (e instanceof NoSuchKeyException && (done.equals("read") || done.equals("deleted"))) {
                 throw new NoSuchFileException(url.toString());
             }
-            throw BucketErrors.ofAnswer(failure, config, e, Objects.requireNonNull(keys));
+            throw S3ErrorTranslator.ofAnswer(failure, config, e, Objects.requireNonNull(keys));
         } catch (SdkException | UncheckedIOException | IllegalArgumentException | IllegalStateException e) {
-            throw BucketErrors.withoutAnswer(failure, config, e);
+            throw S3ErrorTranslator.withoutAnswer(failure, config, e);
         }
     }
 
     private synchronized S3Client client() {
         if (client == null) {
             AwsSdkConnections.install();
-            keys = new BucketKeys(config.credentialsFile());
+            keys = new S3CredentialsProvider(config.credentialsFile());
             S3ClientBuilder builder = S3Client.builder()
                     .overrideConfiguration(all -> all.apiCallTimeout(CALL_TIMEOUT).retryStrategy(RetryMode.STANDARD)
-                            .addExecutionInterceptor(new BucketErrors.ForeignText()))
+                            .addExecutionInterceptor(new S3ErrorTranslator.ForeignText()))
                     // Several stores with the API of S3 do not understand chunks with signatures.
                     .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
                     .forcePathStyle(config.pathStyle())
@@ -227,10 +227,10 @@ final class S3ObjectStore implements ObjectStore {
             builder.endpointOverride(endpoint);
         } else {
             // The SDK puts no bucket before a host that an interceptor has set, so the path must name the bucket.
-            builder.endpointOverride(HostParser.replaced(endpoint, "stand-in.invalid"))
+            builder.endpointOverride(UrlHostParser.replaced(endpoint, "stand-in.invalid"))
                     .forcePathStyle(true)
                     .overrideConfiguration(builder.overrideConfiguration().toBuilder()
-                            .addExecutionInterceptor(new TrueHost(String.valueOf(HostParser.of(endpoint))))
+                            .addExecutionInterceptor(new TrueHost(String.valueOf(UrlHostParser.of(endpoint))))
                             .build());
         }
     }

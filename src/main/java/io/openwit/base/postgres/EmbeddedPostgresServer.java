@@ -8,8 +8,8 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
-import io.openwit.base.natives.NativeLoadFailure;
+import io.openwit.base.disk.FileSystemDisk;
+import io.openwit.base.natives.NativeLoadFailureExplainer;
 import io.openwit.base.system.OperatingSystem;
 import java.io.Closeable;
 import java.io.IOException;
@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 /// DIR/lock        held while a process uses the directory
 /// DIR/password    mode 0600
 /// DIR/data/       the cluster; created as data.new and renamed, so that an incomplete one is never used
-/// DIR/epoch       see EpochFile
+/// DIR/epoch       see PostgresEpochFile
 /// DIR/server.log  the server's log since its last start
 /// DIR/command.log the output of the last initdb or pg_ctl
 /// ```
@@ -60,7 +60,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
 
     private static final int IMMEDIATE_STOP_SECONDS = 3;
     private static final int KILL_SECONDS = 2;
-    private static final Disk DISK = new FileDisk();
+    private static final Disk DISK = new FileSystemDisk();
     private static final String USER = "openwit";
     private static final String DATA = "data";
     private static final int PORTS_TO_TRY = 5;
@@ -373,7 +373,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         }
         if (process.exitValue() != 0) {
             String words = tail(said);
-            String advice = NativeLoadFailure.missingLibrary(words).map(what -> "; " + what).orElse("");
+            String advice = NativeLoadFailureExplainer.missingLibrary(words).map(what -> "; " + what).orElse("");
             throw new IOException(command.getFirst() + " failed with " + process.exitValue() + ": " + words + advice);
         }
     }

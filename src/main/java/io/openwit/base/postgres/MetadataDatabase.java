@@ -3,8 +3,8 @@ package io.openwit.base.postgres;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.postgres.address.PostgresAddress;
 import io.openwit.base.postgres.address.PostgresAddressException;
+import io.openwit.base.postgres.address.PostgresConnector;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -33,8 +33,8 @@ import org.postgresql.ds.PGSimpleDataSource;
 /// Every call is one transaction that sets its own limits, and leaves nothing in the session. A pooler such as
 /// PgBouncer may therefore give each transaction another session.
 public final class MetadataDatabase implements AutoCloseable {
-    public static final int CONNECT_SECONDS = PostgresAddress.CONNECT_SECONDS;
-    public static final int ANSWER_SECONDS = PostgresAddress.ANSWER_SECONDS;
+    public static final int CONNECT_SECONDS = PostgresConnector.CONNECT_SECONDS;
+    public static final int ANSWER_SECONDS = PostgresConnector.ANSWER_SECONDS;
     private static final int LOCK_SECONDS = 5;
     private static final int STATEMENT_SECONDS = ANSWER_SECONDS - 5;
 
@@ -44,11 +44,11 @@ public final class MetadataDatabase implements AutoCloseable {
     private static final int SILENT_SECONDS = LOCK_SECONDS - 1;
 
     /// Null if there is no Postgres to connect to. Then [#absence] says why.
-    private final @Nullable PostgresAddress address;
+    private final @Nullable PostgresConnector address;
 
     private final String absence;
     private final HikariDataSource pool;
-    private final OpenPostgresCalls calls = new OpenPostgresCalls();
+    private final InFlightPostgresCalls calls = new InFlightPostgresCalls();
 
     /// The database that takes all calls in place of this one; null except after [#later].
     private final @Nullable Future<MetadataDatabase> starting;
@@ -71,7 +71,7 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// @param maxConnections how many connections may be open at once; at least 1
-    public MetadataDatabase(PostgresAddress address, int maxConnections) {
+    public MetadataDatabase(PostgresConnector address, int maxConnections) {
         this.address = address;
         absence = "";
         starting = null;
@@ -86,9 +86,9 @@ public final class MetadataDatabase implements AutoCloseable {
         pool = new HikariDataSource(config);
     }
 
-    private static PostgresAddress parse(String connectionString) throws MetastoreConfigException {
+    private static PostgresConnector parse(String connectionString) throws MetastoreConfigException {
         try {
-            return PostgresAddress.parse(connectionString, Optional.empty());
+            return PostgresConnector.parse(connectionString, Optional.empty());
         } catch (PostgresAddressException e) {
             throw MetastoreConfigException.ofKey(String.valueOf(e.getMessage()));
         }
@@ -96,9 +96,9 @@ public final class MetadataDatabase implements AutoCloseable {
 
     /// Gives the pool its connections.
     private static final class Connections extends PGSimpleDataSource {
-        private final PostgresAddress address;
+        private final PostgresConnector address;
 
-        Connections(PostgresAddress address) {
+        Connections(PostgresConnector address) {
             this.address = address;
         }
 
@@ -138,7 +138,7 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// @throws IOException there is no Postgres to connect to
-    private PostgresAddress requireAddress() throws IOException {
+    private PostgresConnector requireAddress() throws IOException {
         if (address == null) {
             throw new IOException(absence);
         }
@@ -146,7 +146,7 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// The calls that wait for Postgres. There are none while Postgres starts.
-    public OpenPostgresCalls calls() {
+    public InFlightPostgresCalls calls() {
         return starting != null && starting.state() == Future.State.SUCCESS ? starting.resultNow().calls() : calls;
     }
 
@@ -194,15 +194,15 @@ public final class MetadataDatabase implements AutoCloseable {
         }
     }
 
-    private void migrate(PostgresAddress server) throws MetastoreConfigException, IOException {
+    private void migrate(PostgresConnector server) throws MetastoreConfigException, IOException {
         // After a failover, the connections of the pool may lead to a server that has become a standby.
         pool.getHikariPoolMXBean().softEvictConnections();
         // A connection outside the pool. The pool reports a time-out where Postgres has given the reason for a refusal.
-        try (OpenPostgresCalls.Call call = calls.begin(); Connection connection = logIn(server, call)) {
+        try (InFlightPostgresCalls.Call call = calls.begin(); Connection connection = logIn(server, call)) {
             new PostgresMigrations(connection, shown()).run();
             connection.commit();
         } catch (SQLException e) {
-            if (PostgresPrivileges.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
+            if (PostgresPrivilegeChecker.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
                 throw new MetastoreConfigException("Postgres at " + shown() + " rejects the tables: " + oneLine(e));
             }
             IOException failure = unreachable(e);
@@ -212,7 +212,7 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// Opens a connection and begins its transaction.
-    private Connection logIn(PostgresAddress server, OpenPostgresCalls.Call call)
+    private Connection logIn(PostgresConnector server, InFlightPostgresCalls.Call call)
             throws SQLException, MetastoreConfigException {
         try {
             Connection connection = call.connect(server::connect);
@@ -229,7 +229,7 @@ public final class MetadataDatabase implements AutoCloseable {
                 throw e;
             }
         } catch (SQLException e) {
-            Optional<MetastoreConfigException> refusal = LoginFailure.of(e, server);
+            Optional<MetastoreConfigException> refusal = PostgresLoginErrorExplainer.of(e, server);
             if (refusal.isPresent()) {
                 throw refusal.get();
             }
@@ -243,7 +243,7 @@ public final class MetadataDatabase implements AutoCloseable {
     public Optional<MetastoreConfigException> missingRightsForDays() throws IOException {
         return ask(connection -> {
             try {
-                new PostgresPrivileges(connection, shown()).require(PostgresPrivileges.Use.DAYS);
+                new PostgresPrivilegeChecker(connection, shown()).require(PostgresPrivilegeChecker.Use.DAYS);
                 return Optional.empty();
             } catch (MetastoreConfigException e) {
                 return Optional.of(e);
@@ -253,12 +253,12 @@ public final class MetadataDatabase implements AutoCloseable {
 
     /// Statements that return a result.
     public interface Query<T> {
-        T run(Connection connection) throws SQLException, StaleNodeException;
+        T run(Connection connection) throws SQLException, SupersededNodeException;
     }
 
     /// Statements that return nothing.
     public interface Change {
-        void run(Connection connection) throws SQLException, StaleNodeException;
+        void run(Connection connection) throws SQLException, SupersededNodeException;
     }
 
     /// Runs statements that keep no writer waiting, in one transaction.
@@ -287,15 +287,16 @@ public final class MetadataDatabase implements AutoCloseable {
         if (starting != null) {
             return await(starting).transaction(statements, silentSeconds);
         }
-        PostgresAddress server = requireAddress();
-        try (OpenPostgresCalls.Call call = calls.begin(); Connection connection = call.connect(pool::getConnection)) {
+        PostgresConnector server = requireAddress();
+        try (InFlightPostgresCalls.Call call = calls.begin();
+                Connection connection = call.connect(pool::getConnection)) {
             try {
                 begin(connection, server, silentSeconds);
                 T answer = statements.run(connection);
                 connection.commit();
                 call.noteAnswer();
                 return answer;
-            } catch (SQLException | StaleNodeException e) {
+            } catch (SQLException | SupersededNodeException e) {
                 rollback(connection, e);
                 throw e;
             }
@@ -305,7 +306,7 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// Begins a transaction with its limits, and with the settings of the connection string.
-    private static void begin(Connection connection, PostgresAddress server, int silentSeconds) throws SQLException {
+    private static void begin(Connection connection, PostgresConnector server, int silentSeconds) throws SQLException {
         // A statement goes on in Postgres after its client has given up. Without limits it could hold locks for ever.
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("lock_timeout", LOCK_SECONDS + "s");

@@ -29,13 +29,13 @@ final class PostgresMigrations {
 
     private final Connection connection;
     private final String shown;
-    private final PostgresPrivileges privileges;
+    private final PostgresPrivilegeChecker privileges;
 
     /// @param shown the address of Postgres, for messages
     PostgresMigrations(Connection connection, String shown) {
         this.connection = connection;
         this.shown = shown;
-        privileges = new PostgresPrivileges(connection, shown);
+        privileges = new PostgresPrivilegeChecker(connection, shown);
     }
 
     /// Takes no lock and changes nothing if the tables are up to date.
@@ -54,11 +54,11 @@ final class PostgresMigrations {
         }
         int version = version();
         if (version < SCRIPTS.size()) {
-            privileges.require(PostgresPrivileges.Use.MIGRATION);
+            privileges.require(PostgresPrivilegeChecker.Use.MIGRATION);
             migrateFrom(version);
         }
         if (!exists("openwit_drains")) {
-            privileges.require(PostgresPrivileges.Use.NEW_TABLES);
+            privileges.require(PostgresPrivilegeChecker.Use.NEW_TABLES);
             SqlWithParameters.execute(connection, ClasspathText.read("/db/control.sql"));
         }
     }
@@ -68,7 +68,7 @@ final class PostgresMigrations {
         if (!exists(HISTORY)) {
             return 0;
         }
-        privileges.require(PostgresPrivileges.Use.ROWS);
+        privileges.require(PostgresPrivilegeChecker.Use.ROWS);
         String highest = "select max(split_part(version, '.', 1)::int) from " + HISTORY + " where success";
         int version = SqlWithParameters.of(connection, highest).one(row -> row.getInt(1));
         if (version > SCRIPTS.size()) {

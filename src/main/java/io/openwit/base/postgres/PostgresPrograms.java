@@ -7,7 +7,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.natives.NativeLibraryDirectory;
 import io.openwit.base.natives.Platform;
@@ -161,7 +161,7 @@ public final class PostgresPrograms {
             }
             Path unfinished = wanted.resolveSibling(UNPACKING);
             // A killed process may have left it.
-            new FileDisk().deleteTree(unfinished);
+            new FileSystemDisk().deleteTree(unfinished);
             content.writeTo(Files.createDirectory(unfinished, OWNER_ONLY));
             forceTree(unfinished);
             Files.move(unfinished, wanted, ATOMIC_MOVE);

@@ -5,7 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.natives.NativeLibraryCleanup;
 import java.io.IOException;
@@ -41,7 +41,7 @@ public final class DataDirectory implements AutoCloseable {
     public static DataDirectory open(Path directory) throws CommandException {
         Path path = directory.toAbsolutePath().normalize();
         try {
-            new FileDisk().createDirectories(path);
+            new FileSystemDisk().createDirectories(path);
             FileChannel file = FileChannel.open(path.resolve(LOCK), CREATE, READ, WRITE);
             if (!taken(file)) {
                 String holder = holder(file);

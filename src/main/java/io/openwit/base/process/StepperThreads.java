@@ -2,8 +2,8 @@ package io.openwit.base.process;
 
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Invariant;
-import io.openwit.base.stepper.IdleStepper;
-import io.openwit.base.stepper.IdleStepper.Rest;
+import io.openwit.base.stepper.OnDemandStepper;
+import io.openwit.base.stepper.OnDemandStepper.Rest;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -30,8 +30,8 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// The threads that run the steppers of this process. Each [Stepper] has its own thread, named after what it does. A
-/// [IdleStepper] borrows one for its steps. No step is ever interrupted, because an interrupt would close the file that
-/// the step is writing. Thread-safe.
+/// [OnDemandStepper] borrows one for its steps. No step is ever interrupted, because an interrupt would close the file
+/// that the step is writing. Thread-safe.
 ///
 /// If a step throws, that is a bug in OpenWit. It is logged once, the alarm `loop-NAME` is raised, and the loop goes on
 /// after a pause. A broken [Invariant], or any failure of a *critical* loop, ends the process instead.
@@ -80,7 +80,7 @@ public final class StepperThreads {
         if (running.putIfAbsent(name, loop) != null) {
             throw new IllegalArgumentException("a loop with this name exists already: " + name);
         }
-        if (stepper instanceof IdleStepper) {
+        if (stepper instanceof OnDemandStepper) {
             loop.runAfter(0);
         } else {
             Thread.ofPlatform().name(name).daemon(true).start(loop::run);
@@ -233,7 +233,7 @@ public final class StepperThreads {
                 boolean isIdle = !stepper.step();
                 if (isIdle) {
                     times.enter(State.IDLE);
-                    if (stepper instanceof IdleStepper idle) {
+                    if (stepper instanceof OnDemandStepper idle) {
                         rest = idle.rest();
                     } else {
                         stepper.awaitWork(stepper.polls() ? Stepper.POLL_NANOS : IDLE_NANOS);
@@ -243,7 +243,7 @@ public final class StepperThreads {
                     isFailing = false;
                     alarms.clear(Alarm.LOOP, name);
                 }
-                return isIdle && stepper instanceof IdleStepper;
+                return isIdle && stepper instanceof OnDemandStepper;
             } catch (Throwable e) {
                 failed(e);
                 return false;

@@ -3,7 +3,7 @@ package io.openwit.base.process;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.reload.WatchedConfigFiles;
@@ -42,7 +42,7 @@ public record Wiring(
         return config.get(key);
     }
 
-    public Role role() {
+    public ProcessRole role() {
         return config.get(NodeSettings.DEPLOYMENT_ROLE);
     }
 

@@ -3,7 +3,7 @@ package io.openwit.base.reload;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.OnDemandStepper;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// [#current] is thread-safe. One thread calls the methods of [Stepper].
 ///
 /// @param <T> what is made from the files; immutable
-public final class WatchedConfigFiles<T> implements IdleStepper {
+public final class WatchedConfigFiles<T> implements OnDemandStepper {
     /// Interval between two checks of the files.
     public static final long CHECK_NANOS = 1_000_000_000L;
 

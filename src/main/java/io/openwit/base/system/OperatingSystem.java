@@ -8,10 +8,10 @@ import java.util.Optional;
 /// What OpenWit takes from Linux beyond the JDK. [PortableOperatingSystem] does without it, as on macOS. Thread-safe.
 ///
 /// Netty itself chooses between epoll and the JDK's selector.
-public sealed interface OperatingSystem permits Linux, PortableOperatingSystem {
+public sealed interface OperatingSystem permits LinuxOperatingSystem, PortableOperatingSystem {
     /// With the property `openwit.portable`, Linux runs the code of other systems.
     OperatingSystem CURRENT = System.getProperty("os.name").equals("Linux") && !Boolean.getBoolean("openwit.portable")
-            ? new Linux()
+            ? new LinuxOperatingSystem()
             : new PortableOperatingSystem();
 
     /// Something that has to be freed.

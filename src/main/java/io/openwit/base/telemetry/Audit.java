@@ -1,7 +1,7 @@
 package io.openwit.base.telemetry;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.base.stepper.IdleStepper.Rest;
+import io.openwit.base.stepper.OnDemandStepper.Rest;
 import io.openwit.base.stepper.Wakeup;
 import java.time.Instant;
 import java.util.ArrayDeque;

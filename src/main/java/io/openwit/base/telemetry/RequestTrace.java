@@ -55,9 +55,9 @@ public final class RequestTrace {
         if (!isSampled) {
             return;
         }
-        span.setAttribute(SpanAttribute.TENANT.key(), tenant.value())
-                .setAttribute(SpanAttribute.SIGNAL.key(), signal.label())
-                .setAttribute(SpanAttribute.BYTES.key(), length);
+        span.setAttribute(StageSpanAttribute.TENANT.key(), tenant.value())
+                .setAttribute(StageSpanAttribute.SIGNAL.key(), signal.label())
+                .setAttribute(StageSpanAttribute.BYTES.key(), length);
         if (signal == Signal.TRACES && hasOwnScope(body, length)) {
             isSampled = false;
         }

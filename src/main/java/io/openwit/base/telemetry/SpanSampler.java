@@ -29,7 +29,7 @@ public final class SpanSampler {
     /// Most links from a batch to its requests, and from a request to its batches.
     public static final int MAX_LINKS = 32;
 
-    /// The header by which a source knows the requests of [SpanExport] before it has read their bodies.
+    /// The header by which a source knows the requests of [OwnSpanExporter] before it has read their bodies.
     static final String OWN_HEADER = "openwit-own-spans";
 
     /// The instrumentation scope of all spans.
@@ -115,7 +115,7 @@ public final class SpanSampler {
         SpanContext client = Span.fromContext(sent).getSpanContext();
         SpanBuilder builder = builder(RequestTrace.SPAN, clocks.monotonicNanos())
                 .setSpanKind(source.equals("kafka") ? SpanKind.CONSUMER : SpanKind.SERVER)
-                .setAttribute(SpanAttribute.SOURCE.key(), source);
+                .setAttribute(StageSpanAttribute.SOURCE.key(), source);
         if (client.isSampled()) {
             builder.setParent(sent);
         } else if (client.isValid()) {

@@ -10,55 +10,57 @@ public enum Stage {
     AUTHENTICATE(
             MemberRole.GATEWAY,
             "Checks the token or the certificate of a request. Fails if the client is rejected.",
-            SpanAttribute.TENANT),
+            StageSpanAttribute.TENANT),
     DECODE(
             MemberRole.GATEWAY,
             "Decodes and checks the body of a request, and appends its rows to open batches.",
-            SpanAttribute.TENANT, SpanAttribute.BYTES),
+            StageSpanAttribute.TENANT, StageSpanAttribute.BYTES),
     BATCH(
             MemberRole.GATEWAY,
             "From the first row of a batch until the batch is complete.",
-            SpanAttribute.ORIGIN, SpanAttribute.TENANT, SpanAttribute.SIGNAL, SpanAttribute.ROWS,
-            SpanAttribute.REQUESTS),
+            StageSpanAttribute.ORIGIN, StageSpanAttribute.TENANT, StageSpanAttribute.SIGNAL, StageSpanAttribute.ROWS,
+            StageSpanAttribute.REQUESTS),
     APPEND(
             MemberRole.INGEST,
             "From the arrival of a batch at the ingest node until its outcome is known. Fails unless the batch is"
                     + " accepted.",
-            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.TENANT, SpanAttribute.ROWS),
+            StageSpanAttribute.BATCH_ID, StageSpanAttribute.ORIGIN, StageSpanAttribute.TENANT, StageSpanAttribute.ROWS),
     FORCE(
             MemberRole.INGEST,
             "One fsync of the WAL. Each traced batch in it gets this span.",
-            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.BATCHES),
+            StageSpanAttribute.BATCH_ID, StageSpanAttribute.ORIGIN, StageSpanAttribute.BATCHES),
     COPY(
             MemberRole.INGEST,
             "From an fsync until the copy of the WAL has its batches; only with `processing.wal.copy.url`. Each traced"
                     + " batch in it gets this span.",
-            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN),
+            StageSpanAttribute.BATCH_ID, StageSpanAttribute.ORIGIN),
     PLAN(
             MemberRole.INGEST,
             "Turns a batch of the WAL into Flight messages, without its duplicate rows.",
-            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.SIGNAL),
+            StageSpanAttribute.BATCH_ID, StageSpanAttribute.ORIGIN, StageSpanAttribute.SIGNAL),
     TRANSFER(
             MemberRole.INGEST,
             "From sending a batch to storage until storage has answered.",
-            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.SIGNAL, SpanAttribute.BYTES),
+            StageSpanAttribute.BATCH_ID, StageSpanAttribute.ORIGIN, StageSpanAttribute.SIGNAL,
+            StageSpanAttribute.BYTES),
     FORWARD(
             MemberRole.INGEST,
             "From sending a request to an OTLP output until its answer. Each traced batch in it gets this span.",
-            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.SIGNAL, SpanAttribute.BYTES),
+            StageSpanAttribute.BATCH_ID, StageSpanAttribute.ORIGIN, StageSpanAttribute.SIGNAL,
+            StageSpanAttribute.BYTES),
     STORE(
             MemberRole.STORAGE,
             "From the arrival of a batch at storage until it is on the disk.",
-            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.BATCH);
+            StageSpanAttribute.BATCH_ID, StageSpanAttribute.ORIGIN, StageSpanAttribute.BATCH);
 
     private final String label = name().toLowerCase(Locale.ROOT);
     private final MemberRole role;
     private final String meaning;
 
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
-    private final List<SpanAttribute> attributes;
+    private final List<StageSpanAttribute> attributes;
 
-    Stage(MemberRole role, String meaning, SpanAttribute... attributes) {
+    Stage(MemberRole role, String meaning, StageSpanAttribute... attributes) {
         this.role = role;
         this.meaning = meaning;
         this.attributes = List.of(attributes);
@@ -78,7 +80,7 @@ public enum Stage {
     }
 
     /// The attributes that its span may have.
-    public List<SpanAttribute> attributes() {
+    public List<StageSpanAttribute> attributes() {
         return attributes;
     }
 }

@@ -160,10 +160,10 @@ public final class Telemetry {
 
         private void name(BatchTrace trace) {
             if (trace.origin != null) {
-                with(SpanAttribute.ORIGIN, trace.origin);
+                with(StageSpanAttribute.ORIGIN, trace.origin);
             }
             if (trace.id != null) {
-                with(SpanAttribute.BATCH_ID, trace.id);
+                with(StageSpanAttribute.BATCH_ID, trace.id);
             }
         }
 
@@ -173,22 +173,22 @@ public final class Telemetry {
         }
 
         /// Adds an attribute to the span, such as the batch or the tenant. The metric does not have it.
-        public Timing with(SpanAttribute attribute, String value) {
+        public Timing with(StageSpanAttribute attribute, String value) {
             span.setAttribute(keyOf(attribute), value);
             return this;
         }
 
-        public Timing with(SpanAttribute attribute, long value) {
+        public Timing with(StageSpanAttribute attribute, long value) {
             span.setAttribute(keyOf(attribute), value);
             return this;
         }
 
         /// Makes the text of the id only if there is a span.
-        public Timing with(SpanAttribute attribute, BatchId value) {
+        public Timing with(StageSpanAttribute attribute, BatchId value) {
             return span.isRecording() ? with(attribute, value.toString()) : this;
         }
 
-        private String keyOf(SpanAttribute attribute) {
+        private String keyOf(StageSpanAttribute attribute) {
             if (!stage.attributes().contains(attribute)) {
                 throw new IllegalArgumentException("stage " + stage + " does not declare " + attribute);
             }

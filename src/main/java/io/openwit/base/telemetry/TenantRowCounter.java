@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Counts the rows of one tenant in the gateway, in its [RowBalance] and in the metrics. Rows enter with [#received],
-/// and leave with exactly one of [#accepted], [#rejected] and [#refused]. Thread-safe.
+/// Counts the rows of one tenant in the gateway, in its [RowOutcomeCounts] and in the metrics. Rows enter with
+/// [#received], and leave with exactly one of [#accepted], [#rejected] and [#refused]. Thread-safe.
 ///
 /// Design note: the counters of the metrics cannot be read at one moment, so the balance has figures of its own. The
 /// monitor of this object guards them.
@@ -94,8 +94,8 @@ public final class TenantRowCounter {
         series(signal, source).refused.inc(rows);
     }
 
-    synchronized RowBalance balance() {
-        return new RowBalance(received, accepted, duplicate, rejected, refused, inFlight);
+    synchronized RowOutcomeCounts balance() {
+        return new RowOutcomeCounts(received, accepted, duplicate, rejected, refused, inFlight);
     }
 
     private Series series(Signal signal, String source) {

@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// The [TenantRowCounter] of each tenant. Tenants after the first [Metrics#MAX_TENANTS] share one. Thread-safe.
 ///
-/// Each [RowBalance] that this class returns adds up, also under load.
+/// Each [RowOutcomeCounts] that this class returns adds up, also under load.
 public final class TenantRowCounters {
     private final Metrics metrics;
 
@@ -27,13 +27,14 @@ public final class TenantRowCounters {
     }
 
     /// The sum of all tenants.
-    public RowBalance all() {
-        return accounts.values().stream().map(TenantRowCounter::balance).reduce(RowBalance.ZERO, RowBalance::plus);
+    public RowOutcomeCounts all() {
+        return accounts.values().stream().map(TenantRowCounter::balance).reduce(RowOutcomeCounts.ZERO,
+                RowOutcomeCounts::plus);
     }
 
     /// The balances, sorted by the value of the label `tenant`.
-    public Map<String, RowBalance> byTenant() {
-        Map<String, RowBalance> balances = new TreeMap<>();
+    public Map<String, RowOutcomeCounts> byTenant() {
+        Map<String, RowOutcomeCounts> balances = new TreeMap<>();
         accounts.forEach((label, account) -> balances.put(label, account.balance()));
         return balances;
     }

@@ -10,11 +10,11 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /// Receives the result of each TLS handshake at one port. It audits the refused handshakes, and passes connections with
-/// a client certificate to [CertificateConnections]. Thread-safe.
+/// a client certificate to [ClientCertificateRechecker]. Thread-safe.
 final class HandshakeListener {
     private final String port;
     private final Audit audit;
-    private final CertificateConnections certified;
+    private final ClientCertificateRechecker certified;
 
     /// A connection of a Netty server or of a Jetty server.
     interface Link {
@@ -28,7 +28,7 @@ final class HandshakeListener {
     }
 
     /// @param port such as `grpc`
-    HandshakeListener(String port, Audit audit, CertificateConnections certified) {
+    HandshakeListener(String port, Audit audit, ClientCertificateRechecker certified) {
         this.port = port;
         this.audit = audit;
         this.certified = certified;
@@ -36,7 +36,7 @@ final class HandshakeListener {
 
     /// A handshake has failed. Clients that have just gone, such as probes of a load balancer, are ignored.
     void failed(SocketAddress client, Throwable failure) {
-        TlsFailure.wordsOfServer(failure).ifPresent(reason -> refused(client, reason));
+        TlsFailureExplainer.wordsOfServer(failure).ifPresent(reason -> refused(client, reason));
     }
 
     void refused(SocketAddress client, String reason) {
@@ -57,7 +57,7 @@ final class HandshakeListener {
             refused(link.client(), refusal.get());
             return false;
         }
-        CertificateConnections.Client client = new CertificateConnections.Client(chain, reason -> {
+        ClientCertificateRechecker.Client client = new ClientCertificateRechecker.Client(chain, reason -> {
             audit.accessRefused(port, String.valueOf(link.client()), reason + "; its connection was closed");
             link.cut();
         });

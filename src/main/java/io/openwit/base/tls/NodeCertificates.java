@@ -7,7 +7,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.reload.WatchedConfigFiles;
-import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.OnDemandStepper;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -35,7 +35,7 @@ import javax.net.ssl.X509TrustManager;
 /// removed, lose their sessions and their connections.
 ///
 /// Call [#server] and [#client] before the first step. One thread calls the methods of [Stepper].
-public final class NodeCertificates implements IdleStepper {
+public final class NodeCertificates implements OnDemandStepper {
     /// Interval at which ports with CAs forget their sessions, and check the certificates of their open connections.
     private static final Duration RECHECK = Duration.ofSeconds(10);
 
@@ -45,7 +45,7 @@ public final class NodeCertificates implements IdleStepper {
     private final Map<Path, Trusted> trusted = new HashMap<>();
     private final Set<Shown> shownAsClient = new HashSet<>();
     private final List<CheckingPort> checkingPorts = new ArrayList<>();
-    private final List<IdleStepper> reloads = new ArrayList<>();
+    private final List<OnDemandStepper> reloads = new ArrayList<>();
     private final Job recheck;
 
     /// A certificate with its key, and what shows it in handshakes.
@@ -55,7 +55,7 @@ public final class NodeCertificates implements IdleStepper {
     private record Trusted(AdvancedTlsX509TrustManager check, Supplier<List<X509Certificate>> authorities) {}
 
     /// A port that asks its clients for certificates.
-    private record CheckingPort(ResettableSslContext sessions, CertificateConnections clients) {}
+    private record CheckingPort(ResettableSslContext sessions, ClientCertificateRechecker clients) {}
 
     public NodeCertificates(Clocks clocks, Telemetry telemetry) {
         this.clocks = clocks;
@@ -73,10 +73,10 @@ public final class NodeCertificates implements IdleStepper {
         Supplier<SSLContext> contexts = () -> ClientTls.context(keys, trust.map(Trusted::check));
         if (trust.isEmpty()) {
             return new ServerTls(contexts.get(), ClientCertificates.UNUSED,
-                    new CertificateConnections(List::of, clocks));
+                    new ClientCertificateRechecker(List::of, clocks));
         }
         CheckingPort port = new CheckingPort(
-                new ResettableSslContext(contexts), new CertificateConnections(trust.get().authorities(), clocks));
+                new ResettableSslContext(contexts), new ClientCertificateRechecker(trust.get().authorities(), clocks));
         checkingPorts.add(port);
         return new ServerTls(port.sessions().context(), clients, port.clients());
     }

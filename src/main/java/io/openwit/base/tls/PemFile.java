@@ -105,7 +105,7 @@ final class PemFile {
                         + " -out NEW_FILE");
             }
             try {
-                return PrivateKeyFormat.decode(block.label, Base64.getMimeDecoder().decode(block.text));
+                return PrivateKeyDecoder.decode(block.label, Base64.getMimeDecoder().decode(block.text));
             } catch (IllegalArgumentException e) {
                 throw new InvalidConfigFileException(place(block) + e.getMessage());
             }

@@ -72,7 +72,7 @@ public final class ServerTls {
 
     private final SSLContext context;
     private final ClientCertificates clients;
-    private final CertificateConnections certified;
+    private final ClientCertificateRechecker certified;
 
     /// What a port does about certificates of its clients. A certificate of an unknown CA always ends the handshake.
     public enum ClientCertificates {
@@ -87,7 +87,7 @@ public final class ServerTls {
     private record Found(Optional<String> name) {}
 
     /// @param context takes new certificates over by itself
-    ServerTls(SSLContext context, ClientCertificates clients, CertificateConnections certified) {
+    ServerTls(SSLContext context, ClientCertificates clients, ClientCertificateRechecker certified) {
         this.context = context;
         this.clients = clients;
         this.certified = certified;
@@ -121,7 +121,7 @@ public final class ServerTls {
     ///
     /// @param portName the name of the port in the audit file, which gets the refused handshakes
     /// @param computations runs the slow steps of handshakes
-    public NettyTls forNetty(String portName, Audit audit, Executor computations) {
+    public NettyServerTls forNetty(String portName, Audit audit, Executor computations) {
         List<String> ciphers = Arrays.stream(context.getDefaultSSLParameters().getCipherSuites())
                 .filter(WEAK_CIPHERS.asMatchPredicate().negate())
                 .toList();

@@ -6,16 +6,16 @@ import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.load.OtlpGenerator;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.ColumnsProvider;
+import io.openwit.wire.otlp.OpenBatchProvider;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.SeenKeys;
+import io.openwit.wire.rules.SeenAttributeKeys;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -33,14 +33,14 @@ public final class BenchBatches {
     private BenchBatches() {}
 
     /// Puts all rows of all requests into one batch.
-    private record OneBatch(BatchColumns columns) implements ColumnsProvider {
+    private record OneBatch(OpenBatchColumns columns) implements OpenBatchProvider {
         @Override
-        public BatchColumns columnsFor(long resourceHash) {
+        public OpenBatchColumns columnsFor(long resourceHash) {
             return columns;
         }
 
         @Override
-        public BatchColumns nextPiece(BatchColumns full, long resourceHash) {
+        public OpenBatchColumns nextPiece(OpenBatchColumns full, long resourceHash) {
             return full;
         }
 
@@ -54,19 +54,19 @@ public final class BenchBatches {
     /// Decodes requests into one batch after another, on one thread.
     static final class Decoder {
         /// Counts the attributes, as in a gateway.
-        final SeenKeys seen = new SeenKeys(new AtomicInteger(SeenKeys.MAX_KEYS));
+        final SeenAttributeKeys seen = new SeenAttributeKeys(new AtomicInteger(SeenAttributeKeys.MAX_KEYS));
 
         private final Signal signal;
-        private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, KEY);
+        private final OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, KEY);
         private final RequestReadResult result = new RequestReadResult();
         private final BatchSealer sealer = new BatchSealer();
-        private final BatchColumns columns;
-        private final ColumnsProvider target;
+        private final OpenBatchColumns columns;
+        private final OpenBatchProvider target;
 
         Decoder(Signal signal, RowRules rules) {
             this.signal = signal;
             reader.rules(rules, seen);
-            columns = BatchColumns.of(signal);
+            columns = OpenBatchColumns.of(signal);
             target = new OneBatch(columns);
         }
 

@@ -1,6 +1,6 @@
 package io.openwit.cli.bench;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.process.CommandException;
 import java.io.IOException;
@@ -55,7 +55,7 @@ public final class BenchDirectory implements AutoCloseable {
 
     /// Deletes a file or a directory, if it exists.
     public static void remove(Path tree) throws IOException {
-        new FileDisk().deleteBelow(tree);
+        new FileSystemDisk().deleteBelow(tree);
         Files.deleteIfExists(tree);
     }
 

@@ -10,8 +10,8 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
+import io.openwit.follower.archive.ArchiveWriter;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.WalConfig;
 import io.openwit.wal.WalPosition;
@@ -45,7 +45,7 @@ public final class BenchIngestNode implements AutoCloseable {
     private final StepperThreads.Group loops;
     private final IngestNode node;
     private final FollowerCursor follower;
-    private final @Nullable Archive archive;
+    private final @Nullable ArchiveWriter archive;
     private long runs;
 
     /// The follower of the WAL.
@@ -87,7 +87,7 @@ public final class BenchIngestNode implements AutoCloseable {
         loops = new StepperThreads(telemetry, Duration.ofSeconds(1), ExitCode::poisoned).group(() -> STOP_LIMIT);
         follower = node.wal().follower("bench", true);
         archive = behind == Behind.ARCHIVING
-                ? new Archive(
+                ? new ArchiveWriter(
                         ArchiveConfig.at(directory.resolve("archive"), Long.MAX_VALUE),
                         follower,
                         disk,
@@ -124,10 +124,10 @@ public final class BenchIngestNode implements AutoCloseable {
     }
 
     /// Sends copies of a batch that no dedup window knows, until the time is up or all are sent. Tenants take turns.
-    public BatchProducers.Result send(int producers, Batch like, List<TenantId> tenants, Duration time, long maxBatches)
+    public BenchBatchSenders.Result send(int producers, Batch like, List<TenantId> tenants, Duration time, long maxBatches)
             throws InterruptedException {
         long salt = runs++ << 32;
-        return BatchProducers.run(producers, node,
+        return BenchBatchSenders.run(producers, node,
                 number -> BenchBatches.anew(like, salt + number, tenants.get((int) (number % tenants.size()))),
                 time, maxBatches);
     }

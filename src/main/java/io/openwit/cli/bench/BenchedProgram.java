@@ -40,7 +40,7 @@ public sealed interface BenchedProgram {
     /// A standalone node with its defaults and its embedded Postgres.
     ///
     /// @param script the script `openwit`
-    record OpenWit(Path script, PeerBenchPlan plan) implements BenchedProgram {
+    record OpenWit(Path script, ComparisonBenchPlan plan) implements BenchedProgram {
         @Override
         public List<String> prepare(Path directory, Ports ports) {
             List<String> settings = new ArrayList<>(BenchNode.place("bench", directory, ports));

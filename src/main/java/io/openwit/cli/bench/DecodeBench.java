@@ -7,14 +7,14 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.redact.SensitiveKind;
+import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.AttributeTypeCounts;
-import io.openwit.wire.rules.Normalisation;
-import io.openwit.wire.rules.Redaction;
+import io.openwit.wire.rules.DeclaredAttributeSchema;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Type;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
+import io.openwit.wire.rules.RedactionRules;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.RowSchema;
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.RowSchema.Type;
-import io.openwit.wire.rules.RowSchema.Unknown;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.HashMap;
@@ -69,7 +69,8 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
         double rules = nanosOfRules(signal, requests, DecodeBench::rules);
         table.add("  more with 20 declared and 20 renamed attributes", "%.0f ns of CPU time a row", rules)
                 .target("<= 60 ns", rules <= 60);
-        Normalisation all = Normalisation.NONE.with(Optional.empty(), Redaction.of(Set.of(SensitiveKind.values())));
+        AttributeNormalisation all =
+                AttributeNormalisation.NONE.with(Optional.empty(), RedactionRules.of(Set.of(SensitiveKind.values())));
         double redaction = nanosOfRules(signal, requests, _ -> new RowRules(Optional.empty(), false, all));
         table.add("  more with all built-in kinds of redact", "%,.0f ns of CPU time a row", redaction)
                 .target("<= 1,000 ns", redaction <= 1_000);
@@ -135,8 +136,8 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
             rename.put("other." + i, "renamed.other." + i);
         }
         return new RowRules(
-                Optional.of(new RowSchema(declared, Unknown.KEEP)),
+                Optional.of(new DeclaredAttributeSchema(declared, Unknown.KEEP)),
                 false,
-                new Normalisation(List.of(), List.of(), rename, Normalisation.KeyCase.KEEP));
+                new AttributeNormalisation(List.of(), List.of(), rename, AttributeNormalisation.KeyCase.KEEP));
     }
 }

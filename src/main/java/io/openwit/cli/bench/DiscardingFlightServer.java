@@ -18,7 +18,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.flight.FlightMessage;
 import io.openwit.wire.flight.FlightPut;
-import io.openwit.wire.flight.PutMessage;
+import io.openwit.wire.flight.StoragePutMessage;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -78,12 +78,12 @@ public final class DiscardingFlightServer implements AutoCloseable {
         return rows.sum();
     }
 
-    private ServerCall.Listener<PutMessage> answering(ServerCall<PutMessage, byte[]> call) {
+    private ServerCall.Listener<StoragePutMessage> answering(ServerCall<StoragePutMessage, byte[]> call) {
         call.sendHeaders(new Metadata());
         call.request(1);
         return new ServerCall.Listener<>() {
             @Override
-            public void onMessage(PutMessage message) {
+            public void onMessage(StoragePutMessage message) {
                 try (message) {
                     // Only record batches have metadata.
                     if (message instanceof FlightMessage flight && flight.appMetadata().length > 0) {

@@ -1,7 +1,7 @@
 package io.openwit.cli.bench;
 
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.cli.load.LatencyHistogram;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,7 +27,7 @@ final class DiskSpeedBench implements AutoCloseable {
     /// Writes the whole file once, and forces it. [#close] removes it.
     DiskSpeedBench(Path path) throws IOException {
         this.path = path;
-        file = new FileDisk().create(path);
+        file = new FileSystemDisk().create(path);
         byte[] bytes = new byte[MAX_BLOCK_BYTES];
         new SplittableRandom(1).nextBytes(bytes);
         noise.put(bytes).flip();
@@ -39,7 +39,7 @@ final class DiskSpeedBench implements AutoCloseable {
 
     /// @param blockBytes at most [#MAX_BLOCK_BYTES]
     /// @return with the latency of forcing one block
-    Throughput measure(int blockBytes, Duration time) throws IOException {
+    WriteBenchResult measure(int blockBytes, Duration time) throws IOException {
         LatencyHistogram forces = new LatencyHistogram();
         long blocks = 0;
         long began = System.nanoTime();
@@ -53,7 +53,7 @@ final class DiskSpeedBench implements AutoCloseable {
             forces.record(now - forcing);
             blocks++;
         }
-        return new Throughput(blocks, blocks * blockBytes, now - began, forces.snapshot());
+        return new WriteBenchResult(blocks, blocks * blockBytes, now - began, forces.snapshot());
     }
 
     private void write(int bytes, long to) throws IOException {

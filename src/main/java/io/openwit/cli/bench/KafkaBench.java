@@ -9,8 +9,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.telemetry.JvmMetrics;
-import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.cli.demo.DemoLoad;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// Only the node runs in this process while it is measured. The topics are filled before, and the load over HTTP comes
 /// from another process. The endpoint answers every batch and forgets it. Each source has a new node in each round, and
 /// the cheapest round counts, because other processes and the compiler can only add to the cost.
-public final class KafkaBench extends Benchmark {
+public final class KafkaBench extends DiskWritingBench {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     private static final int ROWS_PER_REQUEST = 1_000;
@@ -101,7 +101,7 @@ public final class KafkaBench extends Benchmark {
     public BenchTable run() throws CommandException, ConfigException, IOException, InterruptedException {
         progress("starting a Kafka broker");
         Map<Source, Reading> costs = new EnumMap<>(Source.class);
-        try (BrokerProcess broker = new BrokerProcess(Files.createDirectory(directory.resolve("broker")), "");
+        try (KafkaBrokerProcess broker = new KafkaBrokerProcess(Files.createDirectory(directory.resolve("broker")), "");
                 DiscardingFlightServer storage = new DiscardingFlightServer()) {
             for (int round = 1; round <= ROUNDS; round++) {
                 for (Source source : Source.values()) {
@@ -142,7 +142,7 @@ public final class KafkaBench extends Benchmark {
         return table;
     }
 
-    private Reading measure(Source source, int round, BrokerProcess broker, DiscardingFlightServer storage)
+    private Reading measure(Source source, int round, KafkaBrokerProcess broker, DiscardingFlightServer storage)
             throws CommandException, ConfigException, IOException, InterruptedException {
         String name = source.name().toLowerCase(Locale.ROOT) + "-" + round;
         List<String> settings = new ArrayList<>(List.of(DiscardingFlightServer.asStorage(storage.port())));
@@ -172,7 +172,7 @@ public final class KafkaBench extends Benchmark {
         }
     }
 
-    private static void fill(BrokerProcess broker, TenantId tenant) throws IOException, InterruptedException {
+    private static void fill(KafkaBrokerProcess broker, TenantId tenant) throws IOException, InterruptedException {
         broker.create("otlp_logs_" + tenant, PARTITIONS);
         LoadOptions options = LoadOptions.to(broker.address(), Protocol.KAFKA)
                 .signals(Signal.LOGS)

@@ -5,7 +5,7 @@ import static io.openwit.cli.bench.BenchTable.format;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.BenchedProcess.CpuTime;
 import io.openwit.cli.bench.BenchedProgram.RowCounter;
-import io.openwit.cli.bench.PeerBenchResults.Sample;
+import io.openwit.cli.bench.ComparisonBenchResults.Sample;
 import io.openwit.cli.demo.DemoLoad;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadReport;
@@ -38,7 +38,7 @@ final class LoadCostMeter {
     private static final Duration LOOK = Duration.ofMillis(50);
 
     private final BenchedProcess process;
-    private final PeerBenchPlan plan;
+    private final ComparisonBenchPlan plan;
     private final LongSupplier sinkRows;
     private final Duration stallLimit;
 
@@ -47,7 +47,7 @@ final class LoadCostMeter {
 
     /// @param process has not got any rows yet
     /// @param stallLimit rows count as lost if none arrives for this long
-    LoadCostMeter(BenchedProcess process, PeerBenchPlan plan, LongSupplier sinkRows, Duration stallLimit) {
+    LoadCostMeter(BenchedProcess process, ComparisonBenchPlan plan, LongSupplier sinkRows, Duration stallLimit) {
         this.process = process;
         this.plan = plan;
         this.stallLimit = stallLimit;
@@ -56,7 +56,7 @@ final class LoadCostMeter {
     }
 
     /// @throws CommandException the process has ended, has not acknowledged a request, or has lost rows
-    Sample measure(LoadShape shape, Duration time) throws CommandException, IOException, InterruptedException {
+    Sample measure(BenchClientKind shape, Duration time) throws CommandException, IOException, InterruptedException {
         CpuTime before = process.cpuTime();
         LoadReport report = send(shape, time);
         long rows = report.total().rowsAcknowledged();
@@ -71,7 +71,8 @@ final class LoadCostMeter {
                 process.peakResidentBytes() / (double) (1 << 20));
     }
 
-    private LoadReport send(LoadShape shape, Duration time) throws CommandException, IOException, InterruptedException {
+    private LoadReport send(BenchClientKind shape, Duration time)
+            throws CommandException, IOException, InterruptedException {
         try (LoadRun load = DemoLoad.start(
                 shape.applyTo(process.loadOver(plan.protocolOf(shape))).signals(plan.signal()).duration(time))) {
             while (!load.await(LOOK)) {
@@ -89,7 +90,7 @@ final class LoadCostMeter {
     }
 
     /// Waits until these further rows have arrived, and returns how long that took.
-    Duration awaitArrival(LoadShape shape, long rows) throws CommandException, IOException, InterruptedException {
+    Duration awaitArrival(BenchClientKind shape, long rows) throws CommandException, IOException, InterruptedException {
         rowsDue += rows;
         long began = System.nanoTime();
         long lastProgress = began;

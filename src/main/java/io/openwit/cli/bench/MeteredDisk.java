@@ -2,7 +2,7 @@ package io.openwit.cli.bench;
 
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,7 +33,7 @@ public final class MeteredDisk extends DelegatingDisk {
     private final List<Closeable> locks = new ArrayList<>();
 
     public MeteredDisk() {
-        super(new FileDisk());
+        super(new FileSystemDisk());
     }
 
     /// Releases all locks, as the end of a process does.

@@ -20,7 +20,7 @@ import java.util.concurrent.Executors;
 
 /// The benchmark of `bench pipeline`: a whole node, first with as much load as it takes, and then with a load that it
 /// should sustain.
-public final class PipelineBench extends Benchmark implements AutoCloseable {
+public final class PipelineBench extends DiskWritingBench implements AutoCloseable {
     private static final int ROWS_PER_REQUEST = 1_000;
     private static final int CONNECTIONS = 8;
 
@@ -104,7 +104,7 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
                 LoadRun load = DemoLoad.start(options, threads)) {
             Duration settling = length.dividedBy(SETTLING_PART);
             await(load, steady, settling.compareTo(MAX_SETTLING) < 0 ? settling : MAX_SETTLING);
-            NodeMeasurements readings = new NodeMeasurements();
+            PipelineBenchReadings readings = new PipelineBenchReadings();
             readings.add(System.nanoTime() / 1e9, this::read);
             boolean hasRoom = true;
             while (hasRoom && System.nanoTime() - began < length.toNanos()) {
@@ -112,11 +112,11 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
                 readings.add(System.nanoTime() / 1e9, this::read);
                 hasRoom = directory.room() > 0;
             }
-            return new SustainedLoadTable(steady, readings, load.report(), hasRoom).table();
+            return new SustainedLoadTableBuilder(steady, readings, load.report(), hasRoom).table();
         }
     }
 
-    private double read(NodeMeasurement figure) {
+    private double read(PipelineBenchMetric figure) {
         return figure.of(node.runtime());
     }
 
@@ -127,7 +127,8 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
         while (System.nanoTime() - began < pause.toNanos()) {
             if (steady.hasNoRate()) {
                 load.hold(
-                        read(NodeMeasurement.ACKNOWLEDGED_ROWS) - read(NodeMeasurement.PARQUET_ROWS) > maxBacklogRows);
+                        read(PipelineBenchMetric.ACKNOWLEDGED_ROWS) - read(PipelineBenchMetric.PARQUET_ROWS)
+                                > maxBacklogRows);
             }
             Thread.sleep(LOOK_MILLIS);
         }

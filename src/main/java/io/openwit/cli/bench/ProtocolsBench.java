@@ -3,8 +3,8 @@ package io.openwit.cli.bench;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.load.EncodedRequest;
 import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.cli.load.LoadRequestTemplate;
 import io.openwit.cli.load.RequestFormat;
 import java.io.IOException;
 import java.net.URI;
@@ -22,8 +22,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 
 /// The benchmark of `bench doors`: one node gets each [RequestFormat] in turn. The node and its CPU time are those of
-/// [PeersBench] with [LoadShape#LARGE].
-public final class ProtocolsBench extends Benchmark {
+/// [ComparisonBench] with [BenchClientKind#LARGE].
+public final class ProtocolsBench extends DiskWritingBench {
     private static final int WARM_ROUNDS = 2;
     private static final int ROUNDS = 3;
     private static final int CONNECTIONS = 8;
@@ -36,7 +36,7 @@ public final class ProtocolsBench extends Benchmark {
     private int requests;
 
     /// @param micros the CPU time for a row in each round
-    private record Load(RequestFormat format, List<EncodedRequest> bodies, List<Double> micros) {
+    private record Load(RequestFormat format, List<LoadRequestTemplate> bodies, List<Double> micros) {
         double median() {
             return micros.stream().skip(WARM_ROUNDS).sorted().toList().get(ROUNDS / 2);
         }
@@ -46,29 +46,30 @@ public final class ProtocolsBench extends Benchmark {
         super(setup);
     }
 
-    /// @param script see [PeersBench#findScript]
+    /// @param script see [ComparisonBench#findScript]
     public BenchTable run(Path script) throws CommandException, IOException, InterruptedException {
         List<Load> loads = new ArrayList<>();
         for (RequestFormat format : RequestFormat.values()) {
             loads.add(new Load(format, new ArrayList<>(), new ArrayList<>()));
             for (int number = 0; number < BODIES; number++) {
-                loads.getLast().bodies.add(new EncodedRequest(format, number, start));
+                loads.getLast().bodies.add(new LoadRequestTemplate(format, number, start));
             }
         }
-        directory.require(PeersBench.BYTES_PER_SECOND * loads.size() * (WARM_ROUNDS + ROUNDS) * time.toSeconds());
-        PeerBenchPlan plan = new PeerBenchPlan(
-                Optional.empty(), false, List.of(LoadShape.LARGE), Protocol.HTTP, Signal.LOGS, ROUNDS, time, time);
+        directory.require(ComparisonBench.BYTES_PER_SECOND * loads.size() * (WARM_ROUNDS + ROUNDS) * time.toSeconds());
+        ComparisonBenchPlan plan = new ComparisonBenchPlan(
+                Optional.empty(), false, List.of(BenchClientKind.LARGE), Protocol.HTTP, Signal.LOGS, ROUNDS, time,
+                time);
         BenchedProgram openWit = new BenchedProgram.OpenWit(script, plan);
         try (DiscardingFlightServer sink = new DiscardingFlightServer();
                 HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
                 BenchedProcess node = new BenchedProcess(openWit, directory.resolve("node"), sink.port())) {
             node.awaitPort(Protocol.HTTP);
-            LoadCostMeter meter = new LoadCostMeter(node, plan, sink::rows, PeersBench.STALL_LIMIT);
+            LoadCostMeter meter = new LoadCostMeter(node, plan, sink::rows, ComparisonBench.STALL_LIMIT);
             for (int round = 1; round <= WARM_ROUNDS + ROUNDS; round++) {
                 for (Load load : loads) {
                     long before = node.cpuTime().nanos();
                     long rows = send(client, node, load);
-                    meter.awaitArrival(LoadShape.LARGE, rows);
+                    meter.awaitArrival(BenchClientKind.LARGE, rows);
                     load.micros.add((meter.awaitRest().nanos() - before) / 1e3 / rows);
                     progress(BenchTable.format("round %d of %d, %s: %,d rows, %.2f us each",
                             round, WARM_ROUNDS + ROUNDS, load.format.label, rows, load.micros.getLast()));
@@ -82,7 +83,7 @@ public final class ProtocolsBench extends Benchmark {
     private long send(HttpClient client, BenchedProcess node, Load load)
             throws CommandException, IOException, InterruptedException {
         URI url = URI.create("http://127.0.0.1:" + node.port(Protocol.HTTP) + load.format.path);
-        HttpRequest.Builder request = HttpRequest.newBuilder(url).timeout(PeersBench.STALL_LIMIT);
+        HttpRequest.Builder request = HttpRequest.newBuilder(url).timeout(ComparisonBench.STALL_LIMIT);
         request.header("Content-Type", load.format.contentType);
         if (load.format.needsSnappy()) {
             request.header("Content-Encoding", "snappy");

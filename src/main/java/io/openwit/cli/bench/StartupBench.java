@@ -3,7 +3,7 @@ package io.openwit.cli.bench;
 import static io.openwit.cli.bench.BenchIngestNode.ONE_TENANT;
 import static io.openwit.cli.bench.BenchTable.format;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// Measures how long a node takes to start when its WAL has a backlog that no follower has read.
-final class StartupBench extends Benchmark {
+final class StartupBench extends DiskWritingBench {
     private static final int REQUESTS_PER_BATCH = 8;
     private static final int ROWS_PER_REQUEST = 1_000;
     private static final int PRODUCERS = 4;
@@ -58,7 +58,7 @@ final class StartupBench extends Benchmark {
                 .target(">= 2 GB/s", perSecond >= MIN_SCAN_BYTES_PER_SECOND);
         progress("every checksum of the backlog");
         long began = System.nanoTime();
-        boolean whole = new WalVerifier(new FileDisk(), path).verify().whole();
+        boolean whole = new WalVerifier(new FileSystemDisk(), path).verify().whole();
         double seconds = (System.nanoTime() - began) / 1e9;
         table.add("  wal verify, every byte", "%.1f GB/s%s", logBytes / seconds / 1e9, whole ? "" : ", DAMAGED");
         BenchDirectory.remove(path);

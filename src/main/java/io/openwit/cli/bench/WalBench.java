@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /// The benchmark of `bench wal`: the speed of the WAL in this directory, and the speed of its disk at the same time.
-public final class WalBench extends Benchmark {
+public final class WalBench extends DiskWritingBench {
     private static final long GIB = 1L << 30;
     private static final int PRODUCERS = 512;
     private static final int SMALL_BATCH_BYTES = 1 << 10;
@@ -69,7 +69,8 @@ public final class WalBench extends Benchmark {
             long allocated = LinuxProcessStats.allocatedBy(BenchIngestNode.WRITER);
             long forces = node.disk().appends.sum();
             long cpu = (long) JvmMetrics.cpuNanos();
-            Throughput result = node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(2), Long.MAX_VALUE).checked();
+            WriteBenchResult result =
+                    node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(2), Long.MAX_VALUE).checked();
             long cpuUsed = (long) JvmMetrics.cpuNanos() - cpu;
             noteAllocation("2 rows", allocated, result);
             long groups = node.disk().appends.sum() - forces;
@@ -88,7 +89,7 @@ public final class WalBench extends Benchmark {
         }
         // An answer waits for the rest of the previous group, and for its own group.
         try (DiskSpeedBench limit = new DiskSpeedBench(directory.resolve("limit"))) {
-            Throughput disk = limit.measure(groupBytes, time);
+            WriteBenchResult disk = limit.measure(groupBytes, time);
             table.add("  the disk by itself, with blocks of such a group's bytes",
                     "%,.0f fsyncs/s of %,d KiB, p50 %.2f ms",
                     disk.perSecond(),
@@ -111,7 +112,7 @@ public final class WalBench extends Benchmark {
             long allocated = LinuxProcessStats.allocatedBy(BenchIngestNode.WRITER);
             long batches = 20_000 * Math.max(1, time.toSeconds());
             long began = System.nanoTime();
-            Throughput result = node.send(PRODUCERS, ten, names, FOLLOWER_LIMIT, batches).checked();
+            WriteBenchResult result = node.send(PRODUCERS, ten, names, FOLLOWER_LIMIT, batches).checked();
             noteAllocation(TENANT_ROWS + " rows, " + TENANTS + " tenants", allocated, result);
             boolean archived = node.awaitFollower(FOLLOWER_LIMIT);
             double archivedPerSecond = archived ? batches * 1e9 / (System.nanoTime() - began) : 0;
@@ -137,7 +138,7 @@ public final class WalBench extends Benchmark {
             try (BenchIngestNode node =
                     new BenchIngestNode(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true)) {
                 long allocated = LinuxProcessStats.allocatedBy(BenchIngestNode.WRITER);
-                Throughput result = node.send(2, batch, ONE_TENANT, FOLLOWER_LIMIT, batches).checked();
+                WriteBenchResult result = node.send(2, batch, ONE_TENANT, FOLLOWER_LIMIT, batches).checked();
                 if (signal == Signal.LOGS) {
                     noteAllocation(format("%,d rows", BATCH_ROWS), allocated, result);
                 }
@@ -160,7 +161,7 @@ public final class WalBench extends Benchmark {
         table.add("  first pre-writing, not included", "%.2f", prewritten / sumReceived);
     }
 
-    private void noteAllocation(String what, long before, Throughput result) {
+    private void noteAllocation(String what, long before, WriteBenchResult result) {
         double bytes = LinuxProcessStats.allocatedBy(BenchIngestNode.WRITER) - before;
         allocations.put(what, bytes / result.count());
     }

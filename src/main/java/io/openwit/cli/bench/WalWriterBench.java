@@ -14,7 +14,7 @@ import java.util.function.ToDoubleFunction;
 /// Measures the WAL writer with groups of 1 MiB, with recycled segments and without, beside the speed of the disk.
 ///
 /// Design note: machines are noisy. So the three measurements take turns, and each turn gives its own ratio.
-final class WalWriterBench extends Benchmark {
+final class WalWriterBench extends DiskWritingBench {
     private static final int ROUNDS = 3;
     private static final long GIB = 1L << 30;
     private static final long LOG_BYTES = 3 * GIB;
@@ -58,11 +58,11 @@ final class WalWriterBench extends Benchmark {
             deduplicating.send(PRODUCERS, deduplicated, ONE_TENANT, time, Long.MAX_VALUE);
             for (int round = 1; round <= ROUNDS; round++) {
                 progress("groups of 1 MiB, round " + round + " of " + ROUNDS);
-                Throughput disk = limit.measure(DiskSpeedBench.MAX_BLOCK_BYTES, time);
+                WriteBenchResult disk = limit.measure(DiskSpeedBench.MAX_BLOCK_BYTES, time);
                 long forces = normal.disk().appends.sum();
-                Throughput plain = sendLarge(normal, Long.MAX_VALUE).checked();
+                WriteBenchResult plain = sendLarge(normal, Long.MAX_VALUE).checked();
                 double groupBytes = plain.bytes() / (double) (normal.disk().appends.sum() - forces);
-                Throughput withVerdicts =
+                WriteBenchResult withVerdicts =
                         deduplicating.send(PRODUCERS, deduplicated, ONE_TENANT, time, Long.MAX_VALUE).accepted();
                 rounds.add(new Round(disk.bytesPerSecond(), plain.bytesPerSecond(), withVerdicts.bytesPerSecond(),
                         backlog(), groupBytes));
@@ -72,8 +72,8 @@ final class WalWriterBench extends Benchmark {
         }
     }
 
-    private BatchProducers.Result sendLarge(BenchIngestNode node, long maxBatches) throws InterruptedException {
-        return BatchProducers.run(PRODUCERS, node.node(), _ -> large, time, maxBatches);
+    private BenchBatchSenders.Result sendLarge(BenchIngestNode node, long maxBatches) throws InterruptedException {
+        return BenchBatchSenders.run(PRODUCERS, node.node(), _ -> large, time, maxBatches);
     }
 
     private double backlog() throws IOException, InterruptedException, CommandException {
@@ -84,7 +84,7 @@ final class WalWriterBench extends Benchmark {
         }
     }
 
-    private void addTo(BenchTable table, Throughput pages) {
+    private void addTo(BenchTable table, WriteBenchResult pages) {
         table.add("the disk: 1 MiB blocks over a pre-written file, fdatasync after each", rate(Round::disk));
         table.add("the disk: the same with 4 KiB", "%,.0f fsyncs/s, p50 %.2f ms, p99 %.2f ms",
                 pages.perSecond(), pages.latency().p50Millis(), pages.latency().p99Millis());

@@ -6,10 +6,10 @@ import com.fasterxml.jackson.core.JsonParseException;
 import io.openwit.admin.AdminPageJson;
 import io.openwit.admin.AdminRoute;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.net.HostParser;
+import io.openwit.base.net.UrlHostParser;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.base.tls.TlsFailure;
+import io.openwit.base.tls.TlsFailureExplainer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -57,7 +57,7 @@ public final class AdminClient implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             throw CommandException.usage("--url must look like " + DEFAULT_URL + ", not " + url, e);
         }
-        if (HostParser.of(this.url) == null) {
+        if (UrlHostParser.of(this.url) == null) {
             throw CommandException.usage("--url must look like " + DEFAULT_URL + ", not " + url);
         }
         this.token = token;
@@ -134,9 +134,9 @@ public final class AdminClient implements AutoCloseable {
         token.ifPresent(value -> request.header("Authorization", "Bearer " + value));
         HttpResponse<InputStream> response;
         try {
-            response = exchange(request.uri(HostParser.resolved(target)).build());
+            response = exchange(request.uri(UrlHostParser.resolved(target)).build());
         } catch (IOException e) {
-            Optional<String> certificate = TlsFailure.words(e);
+            Optional<String> certificate = TlsFailureExplainer.words(e);
             if (certificate.isPresent()) {
                 throw CommandException.failed(
                         url + ": " + certificate.get()

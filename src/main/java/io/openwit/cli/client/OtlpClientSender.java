@@ -7,7 +7,7 @@ public interface OtlpClientSender extends AutoCloseable {
     /// @param request borrowed until this returns
     /// @param timeoutNanos after which the attempt is abandoned
     /// @throws InterruptedException the attempt was abandoned; its result is unknown
-    SendResult send(LoadRequest request, long timeoutNanos) throws InterruptedException;
+    SendResult send(ClientExportRequest request, long timeoutNanos) throws InterruptedException;
 
     /// Cuts off the requests in flight, and closes the connection.
     @Override

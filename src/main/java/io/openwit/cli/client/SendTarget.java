@@ -2,7 +2,7 @@ package io.openwit.cli.client;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
-import io.openwit.base.net.HostParser;
+import io.openwit.base.net.UrlHostParser;
 import io.openwit.base.tls.ClientTls;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -31,10 +31,10 @@ public record SendTarget(URI uri, Optional<String> token, Optional<ClientTls> tl
         } catch (URISyntaxException e) {
             throw new IllegalArgumentException(form, e);
         }
-        checkArgument(SCHEMES.contains(uri.getScheme()) && HostParser.of(uri) != null, form);
-        checkArgument(HostParser.portOf(uri) >= 1 && HostParser.portOf(uri) <= 65_535, form);
+        checkArgument(SCHEMES.contains(uri.getScheme()) && UrlHostParser.of(uri) != null, form);
+        checkArgument(UrlHostParser.portOf(uri) >= 1 && UrlHostParser.portOf(uri) <= 65_535, form);
         checkArgument(uri.getQuery() == null && uri.getFragment() == null, form);
-        checkArgument(HostParser.credentialsOf(uri).isEmpty(), form);
+        checkArgument(UrlHostParser.credentialsOf(uri).isEmpty(), form);
         return new SendTarget(uri, Optional.empty(), Optional.empty());
     }
 

@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// @param broker the node reads from it; null to send nothing through Kafka
 /// @param lake the node stores its rows there
 public record Demo(
-        NodeRuntime node, @Nullable BrokerProcess broker, Optional<DemoLake> lake, PrintWriter out, Duration traffic) {
+        NodeRuntime node, @Nullable KafkaBrokerProcess broker, Optional<DemoLake> lake, PrintWriter out,
+        Duration traffic) {
     /// The consumer group of the node.
     public static final String GROUP = "demo";
 

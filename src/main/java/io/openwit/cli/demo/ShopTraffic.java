@@ -5,15 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.ClientExportRequest;
 import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.client.SendResult;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.gateway.access.AccessSettings;
-import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -29,8 +29,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 
-/// Light traffic that gives each view of the console something to show. A few tenants send [ShopRequests] through the
-/// gRPC and HTTP sources, at rates that rise and fall, and repeat some requests. Used by one thread.
+/// Light traffic that gives each view of the console something to show. A few tenants send [ShopRequestGenerator]
+/// through the gRPC and HTTP sources, at rates that rise and fall, and repeat some requests. Used by one thread.
 public final class ShopTraffic implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ShopTraffic.class.getName());
     private static final long TICK_NANOS = 250_000_000L;
@@ -50,8 +50,8 @@ public final class ShopTraffic implements AutoCloseable {
 
     private final Clocks clocks;
     private final RandomGenerator random = new SplittableRandom();
-    private final ShopRequests requests = new ShopRequests(random);
-    private final JsonTranscoder transcoder = new JsonTranscoder();
+    private final ShopRequestGenerator requests = new ShopRequestGenerator(random);
+    private final OtlpJsonTranscoder transcoder = new OtlpJsonTranscoder();
     private final ByteSink protobuf = new ByteSink(ByteSink.MAX_BYTES);
     private final OtlpClientSender grpc;
     private final OtlpClientSender http;
@@ -79,7 +79,7 @@ public final class ShopTraffic implements AutoCloseable {
         Path quotas = Files.writeString(directory.resolve("quotas.yaml"), QUOTAS);
         return List.of(
                 AccessSettings.TOKENS_FILE.name() + "=" + quotas,
-                RuleSettings.SCHEMAS.name() + "=" + ShopRequests.SCHEMAS);
+                RowRuleSettings.SCHEMAS.name() + "=" + ShopRequestGenerator.SCHEMAS);
     }
 
     /// Sends until the thread is interrupted. A slow node slows the traffic down.
@@ -118,7 +118,7 @@ public final class ShopTraffic implements AutoCloseable {
         }
         // The sender may still read the body after a time-out, so the body is a copy.
         ByteBuffer body = ByteBuffer.wrap(Arrays.copyOf(protobuf.array(), protobuf.length()));
-        LoadRequest export = new LoadRequest(signal, Optional.of(client.tenant), body, false);
+        ClientExportRequest export = new ClientExportRequest(signal, Optional.of(client.tenant), body, false);
         for (int copies = random.nextDouble() < REPEATED ? 2 : 1; copies > 0; copies--) {
             // A visitor may drain the node in the console, which then shows the throttling.
             if (!(client.sender.send(export, TIMEOUT_NANOS) instanceof SendResult.Acknowledged)) {

@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.base.process.CommandException;
 import io.openwit.wire.loglines.ImportLineDefaults;
+import io.openwit.wire.loglines.ImportTimeWarning;
 import io.openwit.wire.loglines.LinePrefixParser;
-import io.openwit.wire.loglines.TimeWarning;
 import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
@@ -30,7 +30,7 @@ final class ContainerLogReader {
     private final LinePrefixParser prefixes;
     private final ImportLineDefaults defaults;
     private final ImportRequestPacker packer;
-    private final FileImport.Target target;
+    private final ImportFileReader.Target target;
     private final Map<String, Stream> streams = new TreeMap<>();
 
     private final class Stream {
@@ -50,7 +50,7 @@ final class ContainerLogReader {
     }
 
     ContainerLogReader(LinePrefixParser prefixes, ImportLineDefaults defaults, ImportRequestPacker packer,
-            FileImport.Target target) {
+            ImportFileReader.Target target) {
         this.prefixes = prefixes;
         this.defaults = defaults;
         this.packer = packer;
@@ -86,7 +86,8 @@ final class ContainerLogReader {
         ImportLineDefaults.Line object = isWhole && content.startsWith("{") ? defaults.addTo(content) : null;
         if (object != null && object.isValid()) {
             stream.text.finishRow();
-            target.doubt(stream.line, object.doubt().equals(TimeWarning.NO_TIME) ? TimeWarning.NONE : object.doubt());
+            target.doubt(stream.line,
+                    object.doubt().equals(ImportTimeWarning.NO_TIME) ? ImportTimeWarning.NONE : object.doubt());
             packer.addLine(stream.start + "F " + object.json(), stream.line);
         } else if (isWhole) {
             stream.text.add(content, stream.line, stream.nanos);

@@ -7,7 +7,7 @@ import com.google.common.base.Utf8;
 import com.google.common.hash.Hashing;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.ClientExportRequest;
 import io.openwit.wire.encoding.ByteSink;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -30,7 +30,7 @@ final class ImportRequestPacker {
     private String name;
 
     private final Optional<Signal> expected;
-    private final FileImport.Target target;
+    private final ImportFileReader.Target target;
     private final Map<Kind, Chunk> open = new LinkedHashMap<>();
 
     private record Kind(Signal signal, boolean isLines) {}
@@ -43,7 +43,7 @@ final class ImportRequestPacker {
         NavigableMap<Integer, Long> lines = new TreeMap<>();
     }
 
-    ImportRequestPacker(String name, Optional<Signal> expected, FileImport.Target target) {
+    ImportRequestPacker(String name, Optional<Signal> expected, ImportFileReader.Target target) {
         this.name = name;
         this.expected = expected;
         this.target = target;
@@ -89,11 +89,13 @@ final class ImportRequestPacker {
         chunk.body.reset();
         chunk.lines = new TreeMap<>();
         if (body.length > 0) {
-            name = name.isEmpty() ? PipeImportName.of(kind.signal, kind.isLines, body, target) : name;
+            name = name.isEmpty() ? PipeImportNamer.of(kind.signal, kind.isLines, body, target) : name;
             String before = name + '\0' + chunk.key;
             chunk.key = Hashing.sha256().newHasher().putString(before, UTF_8).putBytes(body).hash().toString();
             Optional<String> key = Optional.of("import-" + chunk.key);
-            target.send(new LoadRequest(kind.signal, Optional.empty(), ByteBuffer.wrap(body), false, kind.isLines, key),
+            target.send(
+                    new ClientExportRequest(kind.signal, Optional.empty(), ByteBuffer.wrap(body), false, kind.isLines,
+                            key),
                     lines);
         }
     }

@@ -4,10 +4,10 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.stepper.Backoff;
-import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.ClientExportRequest;
 import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.client.SendResult;
-import io.openwit.wire.loglines.TimeWarning;
+import io.openwit.wire.loglines.ImportTimeWarning;
 import io.openwit.wire.otlp.answer.FirstRejectedRows;
 import java.time.Duration;
 import java.util.HashSet;
@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 
 /// Sends the requests of an import one after the other, each until it is acknowledged, and counts their rows. One
 /// thread uses it; any thread may ask for the [#summary].
-public final class ImportUploader implements FileImport.Target {
+public final class ImportUploader implements ImportFileReader.Target {
     /// A cluster recognises a retry at another ingest node for this long.
     private static final Duration RETRY_TIME = Duration.ofMinutes(5);
 
@@ -44,7 +44,7 @@ public final class ImportUploader implements FileImport.Target {
     private final AtomicLong duplicate = new AtomicLong();
     private final AtomicLong rejected = new AtomicLong();
     private final Set<String> warnings = new HashSet<>();
-    private final Set<TimeWarning> doubts = new HashSet<>();
+    private final Set<ImportTimeWarning> doubts = new HashSet<>();
     private volatile boolean isCounted = true;
     private boolean hasAnswered;
     private String file = "";
@@ -68,7 +68,7 @@ public final class ImportUploader implements FileImport.Target {
     }
 
     @Override
-    public void send(LoadRequest request, NavigableMap<Integer, Long> lines) throws CommandException {
+    public void send(ClientExportRequest request, NavigableMap<Integer, Long> lines) throws CommandException {
         long line = lines.firstEntry().getValue();
         long start = clocks.monotonicNanos();
         for (int failures = 0;; failures++) {
@@ -99,10 +99,11 @@ public final class ImportUploader implements FileImport.Target {
         }
     }
 
-    private SendResult attempt(LoadRequest request, long line) throws CommandException {
+    private SendResult attempt(ClientExportRequest request, long line) throws CommandException {
         try {
-            LoadRequest own =
-                    new LoadRequest(request.signal(), tenant, request.body(), false, request.isLines(), request.key());
+            ClientExportRequest own =
+                    new ClientExportRequest(request.signal(), tenant, request.body(), false, request.isLines(),
+                            request.key());
             return sender.send(own, REQUEST_TIMEOUT.toNanos());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -155,9 +156,9 @@ public final class ImportUploader implements FileImport.Target {
     }
 
     @Override
-    public void doubt(long line, TimeWarning doubt) {
-        boolean hasRoom = doubts.size() < MAX_MESSAGES || doubt.kind() != TimeWarning.Kind.UNKNOWN_ZONE;
-        if (doubt.kind() != TimeWarning.Kind.NONE && hasRoom && doubts.add(doubt)) {
+    public void doubt(long line, ImportTimeWarning doubt) {
+        boolean hasRoom = doubts.size() < MAX_MESSAGES || doubt.kind() != ImportTimeWarning.Kind.UNKNOWN_ZONE;
+        if (doubt.kind() != ImportTimeWarning.Kind.NONE && hasRoom && doubts.add(doubt)) {
             messages.accept(file + ':' + line + ": " + doubt.warning());
         }
     }

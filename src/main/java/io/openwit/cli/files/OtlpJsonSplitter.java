@@ -2,13 +2,13 @@ package io.openwit.cli.files;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.base.disk.BlockInputStream;
+import io.openwit.base.disk.BulkReadInputStream;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -46,17 +46,17 @@ final class OtlpJsonSplitter {
 
     private static final int LEVEL_OF_LOGS_AND_SPANS = 3;
 
-    private final JsonTranscoder transcoder = new JsonTranscoder();
+    private final OtlpJsonTranscoder transcoder = new OtlpJsonTranscoder();
     private final ByteSink protobuf = new ByteSink(2 * LookaheadReader.MAX_ROW_BYTES);
     private final ImportRequestPacker packer;
-    private final FileImport.Target target;
+    private final ImportFileReader.Target target;
     private Signal signal = Signal.LOGS;
     private long line;
 
     /// A place in a request, with the text that makes a whole request of the values there.
     private record Place(FileChannel file, int level, String before, String after) {}
 
-    OtlpJsonSplitter(ImportRequestPacker packer, FileImport.Target target) {
+    OtlpJsonSplitter(ImportRequestPacker packer, ImportFileReader.Target target) {
         this.packer = packer;
         this.target = target;
     }
@@ -186,7 +186,7 @@ final class OtlpJsonSplitter {
     }
 
     private static LookaheadReader window(FileChannel file, long from) {
-        return new LookaheadReader(new BlockInputStream() {
+        return new LookaheadReader(new BulkReadInputStream() {
             private long at = from;
 
             @Override

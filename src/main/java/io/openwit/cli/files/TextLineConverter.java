@@ -1,9 +1,9 @@
 package io.openwit.cli.files;
 
 import io.openwit.base.process.CommandException;
+import io.openwit.wire.loglines.ImportTimeWarning;
 import io.openwit.wire.loglines.LinePrefixParser;
 import io.openwit.wire.loglines.LinePrefixParser.Head;
-import io.openwit.wire.loglines.TimeWarning;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +37,7 @@ final class TextLineConverter {
     private final String bodyName;
     private final boolean isRaw;
     private final ImportRequestPacker packer;
-    private final FileImport.Target target;
+    private final ImportFileReader.Target target;
     private final StringBuilder body = new StringBuilder();
 
     /// The level of the open row, and the last time that a line has named.
@@ -55,7 +55,7 @@ final class TextLineConverter {
     /// @param bodyName the member that gets the text
     TextLineConverter(LinePrefixParser prefixes, String members, String bodyName, boolean isRaw,
             ImportRequestPacker packer,
-            FileImport.Target target) {
+            ImportFileReader.Target target) {
         this.prefixes = prefixes;
         this.members = members;
         this.bodyName = bodyName;
@@ -88,7 +88,7 @@ final class TextLineConverter {
                 rowNanos = runtimeNanos == 0 ? head.nanos() : runtimeNanos;
                 looseLines = 0;
                 if (runtimeNanos == 0 && !isRaw) {
-                    target.doubt(line, rowNanos == 0 ? TimeWarning.NO_TIME : own.doubt());
+                    target.doubt(line, rowNanos == 0 ? ImportTimeWarning.NO_TIME : own.doubt());
                 }
             }
             firstLine = line;
@@ -100,7 +100,7 @@ final class TextLineConverter {
 
     /// A time of an unknown form begins a row too, except in a line that has the form of a trace.
     private static boolean beginsRow(Head own, String text) {
-        return own.nanos() != 0 || !own.level().isEmpty() || (own.doubt().equals(TimeWarning.UNKNOWN_FORM)
+        return own.nanos() != 0 || !own.level().isEmpty() || (own.doubt().equals(ImportTimeWarning.UNKNOWN_FORM)
                 && (!TRACE.matcher(text).lookingAt() || PADDED_DATE.matcher(text).lookingAt()));
     }
 

@@ -1,4 +1,4 @@
-/// The files of `import`. [FileImport] reads one, [ImportRequestPacker] packs its rows into requests, and
+/// The files of `import`. [ImportFileReader] reads one, [ImportRequestPacker] packs its rows into requests, and
 /// [ImportUploader] sends them.
 @NullMarked
 package io.openwit.cli.files;

@@ -16,9 +16,9 @@ final class GeneratedTexts {
     static final byte[] URL_PATH = utf8("url.path");
 
     static final byte[][] METHOD =
-            GeneratedAttributes.prepared("http.request.method", "GET", "GET", "GET", "GET", "POST", "POST", "PUT",
+            GeneratedAttributeWriter.prepared("http.request.method", "GET", "GET", "GET", "GET", "POST", "POST", "PUT",
                     "DELETE");
-    static final byte[][] ROUTE = GeneratedAttributes.prepared(
+    static final byte[][] ROUTE = GeneratedAttributeWriter.prepared(
             "http.route", "/", "/login", "/logout", "/cart", "/cart/{item}", "/checkout", "/orders", "/orders/{order}",
             "/orders/{order}/items", "/products", "/products/{product}", "/products/{product}/reviews", "/search",
             "/users/{user}", "/users/{user}/addresses", "/users/{user}/orders", "/payments", "/payments/{payment}",
@@ -26,18 +26,18 @@ final class GeneratedTexts {
             "/quotes", "/currencies", "/inventory", "/inventory/{warehouse}", "/coupons/{coupon}", "/health", "/ready",
             "/metrics", "/assets/{file}");
     static final byte[][] STATUS_CODE = IntStream.of(200, 201, 204, 304, 404, 429, 500, 503)
-            .mapToObj(code -> GeneratedAttributes.prepared("http.status_code", code))
+            .mapToObj(code -> GeneratedAttributeWriter.prepared("http.status_code", code))
             .toArray(byte[][]::new);
-    static final byte[][] SERVER_ADDRESS = GeneratedAttributes.prepared(
+    static final byte[][] SERVER_ADDRESS = GeneratedAttributeWriter.prepared(
             "server.address", "api.eu-west-1.shop.example", "api.us-east-1.shop.example",
             "db-0.orders.svc.cluster.local", "db-1.orders.svc.cluster.local", "cache.sessions.svc.cluster.local",
             "kafka-2.events.svc.cluster.local");
-    static final byte[][] USER_AGENT = GeneratedAttributes.prepared(
+    static final byte[][] USER_AGENT = GeneratedAttributeWriter.prepared(
             "user_agent.original", "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Firefox/140.0",
             "Mozilla/5.0 (iPhone; CPU iPhone OS 26_0 like Mac OS X)", "okhttp/5.5.0", "curl/8.14.1",
             "Mozilla/5.0 (Windows NT 10.0; Win64; x64) Chrome/150.0.0.0", "Go-http-client/2.0");
     static final byte[][] PROTOCOL_VERSION =
-            GeneratedAttributes.prepared("network.protocol.version", "1.1", "2", "2", "3");
+            GeneratedAttributeWriter.prepared("network.protocol.version", "1.1", "2", "2", "3");
 
     /// The fixed parts of a log line: before the request's id, between the id and a number, and after the number.
     record Line(byte[] opening, byte[] middle, byte[] ending) {}
@@ -53,7 +53,7 @@ final class GeneratedTexts {
     static final byte[][] RESOURCES = resources();
 
     /// The pod of each resource.
-    static final byte[][] POD = GeneratedAttributes.prepared("k8s.pod.name", pods());
+    static final byte[][] POD = GeneratedAttributeWriter.prepared("k8s.pod.name", pods());
 
     /// The content of `InstrumentationScope`.
     static final byte[] SCOPE = scope();
@@ -128,15 +128,16 @@ final class GeneratedTexts {
         for (int i = 0; i < resources.length; i++) {
             int service = i % SERVICES.length;
             ReverseProtobufWriter out = new ReverseProtobufWriter(1_024);
-            out.string(1, GeneratedAttributes.prepared("telemetry.sdk.language", languages[service]));
+            out.string(1, GeneratedAttributeWriter.prepared("telemetry.sdk.language", languages[service]));
             String host = "node-" + i / SERVICES.length + ".eu-west-1.compute.internal";
-            out.string(1, GeneratedAttributes.prepared("host.name", host));
-            out.string(1, GeneratedAttributes.prepared("deployment.environment.name", "production"));
+            out.string(1, GeneratedAttributeWriter.prepared("host.name", host));
+            out.string(1, GeneratedAttributeWriter.prepared("deployment.environment.name", "production"));
             out.string(1,
-                    GeneratedAttributes.prepared("service.instance.id", SERVICES[service] + "-" + i / SERVICES.length));
-            out.string(1, GeneratedAttributes.prepared("service.version", "1." + service + ".0"));
-            out.string(1, GeneratedAttributes.prepared("service.namespace", "shop"));
-            out.string(1, GeneratedAttributes.prepared("service.name", SERVICES[service]));
+                    GeneratedAttributeWriter.prepared("service.instance.id",
+                            SERVICES[service] + "-" + i / SERVICES.length));
+            out.string(1, GeneratedAttributeWriter.prepared("service.version", "1." + service + ".0"));
+            out.string(1, GeneratedAttributeWriter.prepared("service.namespace", "shop"));
+            out.string(1, GeneratedAttributeWriter.prepared("service.name", SERVICES[service]));
             resources[i] = out.copy();
         }
         return resources;

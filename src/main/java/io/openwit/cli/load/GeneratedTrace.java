@@ -59,6 +59,6 @@ final class GeneratedTrace {
     void writeClientAddress(ReverseProtobufWriter out, int field) {
         int mark = out.mark();
         GeneratedTexts.writeAddress(out, client);
-        GeneratedAttributes.text(out, field, GeneratedTexts.CLIENT_ADDRESS, mark);
+        GeneratedAttributeWriter.text(out, field, GeneratedTexts.CLIENT_ADDRESS, mark);
     }
 }

@@ -22,11 +22,11 @@ public final class LatencyHistogram {
         max.accumulate(time);
     }
 
-    public Latency snapshot() {
+    public LatencyPercentiles snapshot() {
         long[] copy = IntStream.range(0, counts.length()).mapToLong(counts::get).toArray();
         long total = Arrays.stream(copy).sum();
         long longest = max.get();
-        return new Latency(
+        return new LatencyPercentiles(
                 percentile(copy, total, 0.5, longest),
                 percentile(copy, total, 0.99, longest),
                 percentile(copy, total, 0.999, longest),

@@ -17,13 +17,13 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.GrpcMethod;
-import io.openwit.base.net.BorrowedMessage;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.net.GrpcMarshalling;
-import io.openwit.base.net.HostParser;
+import io.openwit.base.net.ReusedBufferGrpcMessage;
+import io.openwit.base.net.UrlHostParser;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.base.tls.TlsFailure;
-import io.openwit.cli.client.LoadRequest;
+import io.openwit.base.tls.TlsFailureExplainer;
+import io.openwit.cli.client.ClientExportRequest;
 import io.openwit.cli.client.OtlpAnswerReader;
 import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.client.SendResult;
@@ -47,7 +47,7 @@ final class LoadGrpcSender implements OtlpClientSender {
     private static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> TENANT =
-            Metadata.Key.of(LoadRequest.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
+            Metadata.Key.of(ClientExportRequest.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
     private static final GrpcMarshalling<ByteBuffer> UNCHANGED =
             new GrpcMarshalling<>(LoadGrpcSender::streamOf, response -> {
                 try (response) {
@@ -66,7 +66,8 @@ final class LoadGrpcSender implements OtlpClientSender {
                 ? NettySslContextChannelCredentials.create(server.tls().orElseGet(ClientTls::ofJvm).forGrpc())
                 : InsecureChannelCredentials.create();
         channel = GrpcChannels
-                .to(String.valueOf(HostParser.of(target)), HostParser.portOf(target), credentials, Optional.empty())
+                .to(String.valueOf(UrlHostParser.of(target)), UrlHostParser.portOf(target), credentials,
+                        Optional.empty())
                 .disableRetry()
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .executor(executor)
@@ -74,7 +75,7 @@ final class LoadGrpcSender implements OtlpClientSender {
     }
 
     @Override
-    public SendResult send(LoadRequest request, long timeoutNanos) throws InterruptedException {
+    public SendResult send(ClientExportRequest request, long timeoutNanos) throws InterruptedException {
         MethodDescriptor<ByteBuffer, ByteBuffer> method = MethodDescriptor.newBuilder(UNCHANGED, UNCHANGED)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName(GrpcMethod.export(request.signal()).fullName())
@@ -97,7 +98,7 @@ final class LoadGrpcSender implements OtlpClientSender {
         }
     }
 
-    private Channel callsFor(LoadRequest request) {
+    private Channel callsFor(ClientExportRequest request) {
         Metadata headers = new Metadata();
         headers.merge(metadata);
         request.tenant().ifPresent(tenant -> headers.put(TENANT, tenant.value()));
@@ -105,7 +106,7 @@ final class LoadGrpcSender implements OtlpClientSender {
     }
 
     private SendResult answer(Status status, @Nullable Metadata trailers) {
-        String said = TlsFailure.words(status.getCause()).orElse(status.getDescription());
+        String said = TlsFailureExplainer.words(status.getCause()).orElse(status.getDescription());
         String why = status.getCode() + (said == null ? "" : ": " + said);
         byte[] details = trailers == null ? null : trailers.get(DETAILS);
         long delay = SendResult.Again.NO_DELAY;
@@ -138,6 +139,6 @@ final class LoadGrpcSender implements OtlpClientSender {
     }
 
     private static InputStream streamOf(ByteBuffer bytes) {
-        return new BorrowedMessage(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+        return new ReusedBufferGrpcMessage(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
     }
 }

@@ -4,7 +4,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
-import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.ClientExportRequest;
 import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.client.SendResult;
 import java.net.URI;
@@ -40,7 +40,7 @@ final class LoadKafkaSender implements OtlpClientSender {
     }
 
     @Override
-    public SendResult send(LoadRequest request, long timeoutNanos) throws InterruptedException {
+    public SendResult send(ClientExportRequest request, long timeoutNanos) throws InterruptedException {
         String topic = "otlp_" + request.signal().label() + "_" + request.tenant().orElse(TenantId.DEFAULT);
         byte[] value = new byte[request.body().remaining()];
         request.body().duplicate().get(value);

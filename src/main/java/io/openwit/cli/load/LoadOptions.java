@@ -6,8 +6,8 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.cli.client.CommandHttpSender;
 import io.openwit.cli.client.OtlpClientSender;
+import io.openwit.cli.client.OtlpHttpClientSender;
 import io.openwit.cli.client.SendTarget;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -201,7 +201,7 @@ public final class LoadOptions {
     public OtlpClientSender openSender(Clocks clocks, Executor executor) {
         return switch (protocol) {
             case GRPC -> new LoadGrpcSender(target, executor);
-            case HTTP -> new CommandHttpSender(target, clocks, executor);
+            case HTTP -> new OtlpHttpClientSender(target, clocks, executor);
             case KAFKA -> new LoadKafkaSender(target.uri(), requestTimeout);
         };
     }

@@ -28,7 +28,7 @@ public record LoadReport(
         Instant started,
         Duration elapsed,
         Duration cpu,
-        Latency latency,
+        LatencyPercentiles latency,
         Map<Signal, SignalReport> signals,
         String firstRefusal,
         String lastTrouble) {

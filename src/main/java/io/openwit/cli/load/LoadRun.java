@@ -6,7 +6,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.JvmMetrics;
-import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.ClientExportRequest;
 import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.client.SendResult;
 import java.nio.ByteBuffer;
@@ -57,7 +57,7 @@ public final class LoadRun implements AutoCloseable {
     private final Executor executor;
     private final RandomGenerator random;
     private final long cpuStart;
-    private final Map<Signal, SignalResultCounter> tallies = new LinkedHashMap<>();
+    private final Map<Signal, LoadResultTracker> tallies = new LinkedHashMap<>();
     private final LatencyHistogram latencies = new LatencyHistogram();
     private final AtomicLong nextRequest = new AtomicLong();
     private final List<OtlpClientSender> senders = new ArrayList<>();
@@ -92,7 +92,7 @@ public final class LoadRun implements AutoCloseable {
         this.executor = executor;
         this.random = random;
         for (Signal signal : options.signals) {
-            tallies.put(signal, new SignalResultCounter(options.rowsPerRequest));
+            tallies.put(signal, new LoadResultTracker(options.rowsPerRequest));
         }
         cpuStart = (long) JvmMetrics.cpuNanos();
         startedNanos = clocks.monotonicNanos();
@@ -187,7 +187,7 @@ public final class LoadRun implements AutoCloseable {
     public LoadProgress progress() {
         throwFailure();
         LoadCounts total =
-                tallies.values().stream().map(SignalResultCounter::counts).reduce(LoadCounts.NONE, LoadCounts::plus);
+                tallies.values().stream().map(LoadResultTracker::counts).reduce(LoadCounts.NONE, LoadCounts::plus);
         return new LoadProgress(elapsed(), total, lastTrouble());
     }
 
@@ -303,7 +303,7 @@ public final class LoadRun implements AutoCloseable {
         private boolean nextRequest() throws InterruptedException {
             long number = nextRequest.getAndIncrement();
             long inSignal = number / options.signals.size();
-            if (number >= options.maxRequests || inSignal >= SignalResultCounter.MAX_REQUESTS) {
+            if (number >= options.maxRequests || inSignal >= LoadResultTracker.MAX_REQUESTS) {
                 return false;
             }
             long due = options.rowsPerSecond > 0
@@ -316,10 +316,11 @@ public final class LoadRun implements AutoCloseable {
             long began = options.rowsPerSecond > 0 ? due : clocks.monotonicNanos();
             Signal signal = options.signals.get((int) (number % options.signals.size()));
             int request = (int) inSignal;
-            SignalResultCounter tally = Objects.requireNonNull(tallies.get(signal));
+            LoadResultTracker tally = Objects.requireNonNull(tallies.get(signal));
             generator.write(signal, (long) request * options.rowsPerRequest, options.rowsPerRequest);
             ByteBuffer body = ByteBuffer.wrap(generator.array(), generator.offset(), generator.length());
-            LoadRequest export = new LoadRequest(signal, options.tenantOf(inSignal), body, options.gzip);
+            ClientExportRequest export =
+                    new ClientExportRequest(signal, options.tenantOf(inSignal), body, options.gzip);
             tally.begun(request);
             switch (sendUntilAnswered(export, tally)) {
                 case SendResult.Acknowledged acknowledged -> {
@@ -344,7 +345,7 @@ public final class LoadRun implements AutoCloseable {
         }
 
         /// Sends an acknowledged request a second time. The result does not change the first acknowledgement.
-        private void sendAgain(LoadRequest export, SignalResultCounter tally) throws InterruptedException {
+        private void sendAgain(ClientExportRequest export, LoadResultTracker tally) throws InterruptedException {
             switch (sendUntilAnswered(export, tally)) {
                 case SendResult.Acknowledged acknowledged -> tally.duplicateAcknowledged();
                 case SendResult.Rejected refused ->
@@ -355,7 +356,7 @@ public final class LoadRun implements AutoCloseable {
         }
 
         /// Sends a request until it has a final answer, or the run ends.
-        private SendResult sendUntilAnswered(LoadRequest export, SignalResultCounter tally)
+        private SendResult sendUntilAnswered(ClientExportRequest export, LoadResultTracker tally)
                 throws InterruptedException {
             for (int failures = 0;; failures++) {
                 long timeout =

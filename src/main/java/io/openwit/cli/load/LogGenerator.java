@@ -46,12 +46,12 @@ record LogGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rando
     /// All records of a trace have the same request attributes. Only the duration differs.
     private void writeAttributes(ReverseProtobufWriter out, long row) {
         RowRandom request = trace.random();
-        GeneratedAttributes.integer(out, ATTRIBUTES, GeneratedTexts.LOAD_SEQ, row);
+        GeneratedAttributeWriter.integer(out, ATTRIBUTES, GeneratedTexts.LOAD_SEQ, row);
         out.string(ATTRIBUTES, run);
-        GeneratedAttributes.real(out, ATTRIBUTES, GeneratedTexts.DURATION, random.logUniform(11));
+        GeneratedAttributeWriter.real(out, ATTRIBUTES, GeneratedTexts.DURATION, random.logUniform(11));
         int user = out.mark();
         out.hex(RowRandom.mix(request.below(1_000_000)));
-        GeneratedAttributes.text(out, ATTRIBUTES, GeneratedTexts.USER_ID, user);
+        GeneratedAttributeWriter.text(out, ATTRIBUTES, GeneratedTexts.USER_ID, user);
         trace.writeClientAddress(out, ATTRIBUTES);
         out.string(ATTRIBUTES, GeneratedTexts.STATUS_CODE[request.skewedBelow(GeneratedTexts.STATUS_CODE.length)]);
         out.string(ATTRIBUTES, GeneratedTexts.ROUTE[request.skewedBelow(GeneratedTexts.ROUTE.length)]);

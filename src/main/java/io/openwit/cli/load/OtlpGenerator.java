@@ -20,7 +20,7 @@ public final class OtlpGenerator {
     private final RowRandom random;
     private final LogGenerator logs;
     private final SpanGenerator spans;
-    private final PointGenerator points;
+    private final MetricPointGenerator points;
     private final ReverseProtobufWriter out;
 
     /// The times of the rows. Rows follow one another at equal distances, with a jitter below the distance. All times
@@ -40,12 +40,12 @@ public final class OtlpGenerator {
     public OtlpGenerator(String runId, long seed, long startNanos, long nanosPerRow) {
         long seedOfRun = seed ^ (long) runId.hashCode() << 32;
         random = new RowRandom(seedOfRun);
-        byte[] run = GeneratedAttributes.prepared("load.run", runId);
+        byte[] run = GeneratedAttributeWriter.prepared("load.run", runId);
         Timeline timeline = new Timeline(startNanos | 1, Math.max(nanosPerRow, 1));
         GeneratedTrace trace = new GeneratedTrace(new RowRandom(~seedOfRun));
         logs = new LogGenerator(run, timeline, random, trace);
         spans = new SpanGenerator(run, timeline, random, trace);
-        points = new PointGenerator(run, timeline, random);
+        points = new MetricPointGenerator(run, timeline, random);
         out = new ReverseProtobufWriter(64 * 1_024);
     }
 
@@ -100,7 +100,7 @@ public final class OtlpGenerator {
             case METRICS -> {
                 points.collect(from, resource);
                 for (long last = to - 1; last >= from;) {
-                    long first = Math.max(from, PointGenerator.firstOfMetric(last));
+                    long first = Math.max(from, MetricPointGenerator.firstOfMetric(last));
                     out.ensure(MAX_ROW_BYTES * (int) (last - first + 1));
                     points.writeMetric(out, first, last);
                     last = first - 1;

@@ -40,7 +40,7 @@ final class RemoteWriteRequestWriter {
                 out.nested(1, referencesMark);
             } else {
                 for (int i = 0; i < texts.size(); i += 2) {
-                    GeneratedAttributes.label(out, 1, texts.get(i + 1), texts.get(i));
+                    GeneratedAttributeWriter.label(out, 1, texts.get(i + 1), texts.get(i));
                 }
             }
             out.nested(hasSymbols ? 5 : 1, seriesMark);

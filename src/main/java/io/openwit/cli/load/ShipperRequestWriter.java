@@ -79,7 +79,8 @@ final class ShipperRequestWriter {
             int streamMark = out.mark();
             for (JsonNode entry : stream.path("values").valueStream().toList().reversed()) {
                 int entryMark = out.mark();
-                entry.path(2).forEachEntry((name, value) -> GeneratedAttributes.label(out, 3, name, value.asText()));
+                entry.path(2)
+                        .forEachEntry((name, value) -> GeneratedAttributeWriter.label(out, 3, name, value.asText()));
                 out.string(2, utf8(entry.path(1).asText()));
                 int timeMark = out.mark();
                 out.number(2, entry.path(0).asLong() % 1_000_000_000);

@@ -20,7 +20,7 @@ record SpanGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rand
     private static final int FLAGS = 16;
     private static final byte[] EVENT_NAME = utf8("exception");
     private static final byte[] EVENT_ATTRIBUTE =
-            GeneratedAttributes.prepared("exception.type", "java.net.SocketTimeoutException");
+            GeneratedAttributeWriter.prepared("exception.type", "java.net.SocketTimeoutException");
     private static final byte[] ERROR_MESSAGE = utf8("upstream did not answer in time");
     private static final byte[] PATH = utf8("/api/v2/customers/current/orders/");
     private static final byte[] PATH_END = utf8("/payments");
@@ -78,7 +78,7 @@ record SpanGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rand
     }
 
     private void writeAttributes(ReverseProtobufWriter out, long row) {
-        GeneratedAttributes.integer(out, ATTRIBUTES, GeneratedTexts.LOAD_SEQ, row);
+        GeneratedAttributeWriter.integer(out, ATTRIBUTES, GeneratedTexts.LOAD_SEQ, row);
         out.string(ATTRIBUTES, run);
         out.string(ATTRIBUTES, GeneratedTexts.PROTOCOL_VERSION[random.below(GeneratedTexts.PROTOCOL_VERSION.length)]);
         trace.writeClientAddress(out, ATTRIBUTES);
@@ -87,7 +87,7 @@ record SpanGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rand
         out.raw(PATH_END);
         out.decimal(trace.random().below(1_000_000_000));
         out.raw(PATH);
-        GeneratedAttributes.text(out, ATTRIBUTES, GeneratedTexts.URL_PATH, path);
+        GeneratedAttributeWriter.text(out, ATTRIBUTES, GeneratedTexts.URL_PATH, path);
         out.string(ATTRIBUTES, GeneratedTexts.SERVER_ADDRESS[random.below(GeneratedTexts.SERVER_ADDRESS.length)]);
         out.string(ATTRIBUTES, GeneratedTexts.STATUS_CODE[random.skewedBelow(GeneratedTexts.STATUS_CODE.length)]);
         out.string(ATTRIBUTES, GeneratedTexts.ROUTE[random.skewedBelow(GeneratedTexts.ROUTE.length)]);

@@ -1,7 +1,7 @@
 package io.openwit.cli.terminal;
 
 import io.openwit.admin.AdminPageJson;
-import io.openwit.admin.console.ConsoleRow;
+import io.openwit.admin.console.DisplayedTelemetryRow;
 import io.openwit.base.process.TerminalEscaper;
 import org.jspecify.annotations.Nullable;
 
@@ -16,12 +16,12 @@ public enum TailFormat {
     /// One line that is safe for a terminal, without its end.
     public String line(Object row) {
         return TerminalEscaper.line(switch (this) {
-            case TEXT -> text(AdminPageJson.as(ConsoleRow.Fields.class, row));
+            case TEXT -> text(AdminPageJson.as(DisplayedTelemetryRow.Fields.class, row));
             case JSON -> AdminPageJson.compact(row);
         });
     }
 
-    private static String text(ConsoleRow.Fields row) {
+    private static String text(DisplayedTelemetryRow.Fields row) {
         StringBuilder line = new StringBuilder();
         line.append(row.time() instanceof String time ? time.substring(0, TIME_CHARS) + "Z" : "-");
         line.append(' ').append(row.tenant()).append(' ').append(textOr(row.service(), "-"));

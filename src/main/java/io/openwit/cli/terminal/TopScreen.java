@@ -8,13 +8,13 @@ import static io.openwit.admin.console.flow.UnitFormat.percent;
 
 import io.openwit.admin.console.flow.FlowFigures.Load;
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
+import io.openwit.admin.console.flow.FlowPageResponse;
 import io.openwit.admin.console.flow.FlowSampler;
-import io.openwit.admin.console.flow.FlowView;
-import io.openwit.admin.console.flow.TenantsPage.Sent;
-import io.openwit.admin.console.flow.TenantsPage.Tenants;
+import io.openwit.admin.console.flow.TenantTrafficPage.Sent;
+import io.openwit.admin.console.flow.TenantTrafficPage.Tenants;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.TerminalEscaper;
-import io.openwit.base.telemetry.RowBalance;
+import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.follower.FollowerDescription;
 import java.time.Duration;
@@ -66,7 +66,7 @@ public final class TopScreen {
     /// @throws CommandException the node cannot be reached, or refuses
     public static List<String> read(AdminClient admin, boolean isPrintedOnce)
             throws CommandException, InterruptedException {
-        FlowView flow = admin.get("/api/flow", FlowView.class);
+        FlowPageResponse flow = admin.get("/api/flow", FlowPageResponse.class);
         if (flow.verdict() == null) {
             throw CommandException.failed(admin.url() + " is not the admin address of a node");
         }
@@ -74,7 +74,7 @@ public final class TopScreen {
         return of(flow, tenants, isPrintedOnce);
     }
 
-    static List<String> of(FlowView flow, List<Sent> tenants, boolean isPrintedOnce) {
+    static List<String> of(FlowPageResponse flow, List<Sent> tenants, boolean isPrintedOnce) {
         TopScreen screen = new TopScreen(flow.verdict().stage());
         screen.head(flow);
         if (isPrintedOnce) {
@@ -95,7 +95,7 @@ public final class TopScreen {
         return screen.lines;
     }
 
-    private void head(FlowView flow) {
+    private void head(FlowPageResponse flow) {
         Instant now = Instant.parse(flow.time());
         Duration uptime = Duration.between(Instant.parse(flow.started()), now);
         add("%s  %s %s  %s  up %s  %s UTC".formatted(
@@ -105,7 +105,7 @@ public final class TopScreen {
         wrap("[" + safe(flow.verdict().level()) + "] ", flow.verdict().sentence(), Integer.MAX_VALUE);
     }
 
-    private void wholeAlarm(FlowView.Standing alarm) {
+    private void wholeAlarm(FlowPageResponse.Standing alarm) {
         List<String> details = details(alarm);
         for (int i = 0; i < details.size(); i++) {
             lines.add(label(i) + safe(details.get(i)));
@@ -113,7 +113,7 @@ public final class TopScreen {
         wrap("  fix: ", alarm.remedy(), Integer.MAX_VALUE);
     }
 
-    private static List<String> details(FlowView.Standing alarm) {
+    private static List<String> details(FlowPageResponse.Standing alarm) {
         return List.of((alarm.name() + ": " + alarm.detail()).split("\n"));
     }
 
@@ -121,8 +121,8 @@ public final class TopScreen {
         return detail == 0 ? "alarm: " : "  and: ";
     }
 
-    private void alarms(List<FlowView.Standing> alarms) {
-        for (FlowView.Standing alarm : alarms.subList(0, Math.min(alarms.size(), MAX_ALARMS))) {
+    private void alarms(List<FlowPageResponse.Standing> alarms) {
+        for (FlowPageResponse.Standing alarm : alarms.subList(0, Math.min(alarms.size(), MAX_ALARMS))) {
             List<String> details = details(alarm);
             int shown = Math.min(details.size(), MAX_ALARM_LINES);
             for (int i = 0; i < shown; i++) {
@@ -138,7 +138,7 @@ public final class TopScreen {
         }
     }
 
-    private void balance(@Nullable RowBalance rows, @Nullable RowRates rates) {
+    private void balance(@Nullable RowOutcomeCounts rows, @Nullable RowRates rates) {
         if (rows != null) {
             lines.add("");
             add(BALANCE.formatted("", "received", "accepted", "duplicate", "rejected", "throttled", "in flight"));
@@ -151,28 +151,28 @@ public final class TopScreen {
         }
     }
 
-    private void stages(FlowView flow) {
+    private void stages(FlowPageResponse flow) {
         if (flow.gateway() == null && flow.wal() == null && flow.storage() == null) {
             return;
         }
         lines.add("");
         add(STAGE.formatted("", "stage", "rows/s", "busy", "blocked", ""));
-        for (FlowView.SourceStage source : flow.doors()) {
+        for (FlowPageResponse.SourceStage source : flow.doors()) {
             stage("source " + source.name(), null, source.rowsPerSecond(),
                     bytes(source.bytesPerSecond()) + "/s" + lag(source));
         }
-        if (flow.gateway() instanceof FlowView.GatewayStage gateway) {
+        if (flow.gateway() instanceof FlowPageResponse.GatewayStage gateway) {
             stage("gateway", gateway.load(), flow.rates() == null ? 0 : flow.rates().received(),
                     percent(gateway.memoryShare()) + " of its memory");
         }
-        if (flow.wal() instanceof FlowView.WalStage wal) {
+        if (flow.wal() instanceof FlowPageResponse.WalStage wal) {
             stage("wal", wal.load(), wal.rowsPerSecond(),
                     bytes((double) wal.usedBytes()) + " of " + bytes((double) wal.maxBytes()));
         }
-        for (FlowView.FollowerStage follower : flow.followers()) {
+        for (FlowPageResponse.FollowerStage follower : flow.followers()) {
             stage(follower.name(), follower.load(), follower.rowsPerSecond(), backlog(follower));
         }
-        if (flow.storage() instanceof FlowView.StorageStage storage) {
+        if (flow.storage() instanceof FlowPageResponse.StorageStage storage) {
             stage("storage", storage.load(), storage.rowsPerSecond(),
                     bytes((double) storage.bytes()) + ", " + bytes((double) storage.freeBytes()) + " free");
         }
@@ -183,14 +183,14 @@ public final class TopScreen {
                 load == null ? "" : percent(load.busy()), load == null ? "" : percent(load.blocked()), detail));
     }
 
-    private static String lag(FlowView.SourceStage source) {
+    private static String lag(FlowPageResponse.SourceStage source) {
         if (source.lagRecords() instanceof Double records) {
             return ", lag " + about(records, "record");
         }
         return source.name().equals("kafka") ? ", lag unknown" : "";
     }
 
-    private static String backlog(FlowView.FollowerStage follower) {
+    private static String backlog(FlowPageResponse.FollowerStage follower) {
         if (follower.ageSeconds() < FlowSampler.BEHIND_SECONDS) {
             return follower.failing() ? "failing" : "up to date";
         }

@@ -4,13 +4,13 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.DrainCommandRecord;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.cluster.control.ControlStore.Lease;
+import io.openwit.cluster.control.ControlPlaneStore.Lease;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -22,7 +22,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
 
-/// The part of one control node in the control plane. It tries to lead, and makes the [RoutingPlan] while it does.
+/// The part of one control node in the control plane. It tries to lead, and makes the [IngestRoutingExclusions] while
+/// it does.
 ///
 /// One thread calls [#step] after each [#INTERVAL]. [#plan] is thread-safe.
 ///
@@ -45,9 +46,9 @@ public final class ControlPlane {
     private static final Logger LOG = Logger.getLogger(ControlPlane.class.getName());
 
     private final String start;
-    private final ControlStore store;
+    private final ControlPlaneStore store;
     private final Supplier<ClusterView> view;
-    private final NodeLoadWatch loads;
+    private final NodeOverloadWatch loads;
     private final Duration lease;
     private final Duration lookInterval;
     private final Clocks clocks;
@@ -60,7 +61,7 @@ public final class ControlPlane {
     private long lookedNanos;
 
     /// Guarded by `this`.
-    private RoutingPlan plan = RoutingPlan.NONE;
+    private IngestRoutingExclusions plan = IngestRoutingExclusions.NONE;
 
     /// The term of the lease; 0 without one. Guarded by `this`.
     private long term;
@@ -73,9 +74,9 @@ public final class ControlPlane {
     /// @param lookInterval between two looks at the load of the nodes
     public ControlPlane(
             String start,
-            ControlStore store,
+            ControlPlaneStore store,
             Supplier<ClusterView> view,
-            LoadThresholds thresholds,
+            NodeOverloadThresholds thresholds,
             Duration lease,
             Duration lookInterval,
             Clocks clocks,
@@ -87,7 +88,7 @@ public final class ControlPlane {
         this.lookInterval = lookInterval;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        loads = new NodeLoadWatch(thresholds, telemetry.alarms());
+        loads = new NodeOverloadWatch(thresholds, telemetry.alarms());
         lookedNanos = clocks.monotonicNanos() - lookInterval.toNanos();
     }
 
@@ -192,17 +193,18 @@ public final class ControlPlane {
         if (!isLeading()) {
             return;
         }
-        if (!plan.equals(new RoutingPlan(term, plan.revision(), drained, full, timed))) {
-            plan = new RoutingPlan(term, plan.term() == term ? plan.revision() + 1 : 1, drained, full, timed);
+        if (!plan.equals(new IngestRoutingExclusions(term, plan.revision(), drained, full, timed))) {
+            plan = new IngestRoutingExclusions(term, plan.term() == term ? plan.revision() + 1 : 1, drained, full,
+                    timed);
         }
         telemetry.metrics().nodesLeftOut.labelValues("draining").set(drained.size());
         telemetry.metrics().nodesLeftOut.labelValues("overloaded").set(full.size());
     }
 
-    /// The plan to announce; [RoutingPlan#NONE] if this node does not lead.
+    /// The plan to announce; [IngestRoutingExclusions#NONE] if this node does not lead.
     ///
     /// A node cannot know what an operator has changed since its lease ended. So it then announces no plan.
-    public synchronized RoutingPlan plan() {
+    public synchronized IngestRoutingExclusions plan() {
         if (term != 0 && !isLeading()) {
             end();
         }
@@ -211,7 +213,7 @@ public final class ControlPlane {
 
     private void end() {
         term = 0;
-        plan = RoutingPlan.NONE;
+        plan = IngestRoutingExclusions.NONE;
         telemetry.metrics().controlLeading.set(0);
         telemetry.metrics().nodesLeftOut.clear();
     }

@@ -2,11 +2,11 @@ package io.openwit.cluster.control;
 
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.RoutingTable;
 import java.util.Collections;
 import java.util.Comparator;
@@ -48,7 +48,7 @@ public final class RoutingPlanner {
     /// The fitness of each ingest node, by name.
     ///
     /// @param failing nodes that do not answer the requests of this gateway
-    public static Map<NodeId, Fitness> fitness(ClusterView view, RoutingPlan plan, Set<NodeId> failing) {
+    public static Map<NodeId, Fitness> fitness(ClusterView view, IngestRoutingExclusions plan, Set<NodeId> failing) {
         Map<NodeId, Fitness> nodes = new TreeMap<>();
         for (SeenMember seen : view.members()) {
             Member member = seen.member();
@@ -59,7 +59,7 @@ public final class RoutingPlanner {
         return nodes;
     }
 
-    private static Fitness fitness(SeenMember seen, RoutingPlan plan, Set<NodeId> failing) {
+    private static Fitness fitness(SeenMember seen, IngestRoutingExclusions plan, Set<NodeId> failing) {
         Member member = seen.member();
         NodeId node = member.node();
         if (member.state() == MemberState.JOINING || member.state() == MemberState.LEAVING) {
@@ -100,11 +100,11 @@ public final class RoutingPlanner {
         return Optional.empty();
     }
 
-    /// The plan of the control node that leads; [RoutingPlan#NONE] if no living member has one. Then the gateways go by
-    /// what the ingest nodes say themselves, and a node goes on draining until an operator changes that.
+    /// The plan of the control node that leads; [IngestRoutingExclusions#NONE] if no living member has one. Then the
+    /// gateways go by what the ingest nodes say themselves, and a node goes on draining until an operator changes that.
     ///
     /// An earlier leader may still announce an older plan, because it has not noticed the new one.
-    public static RoutingPlan plan(ClusterView view) {
-        return view.alive().stream().map(Member::plan).max(Comparator.naturalOrder()).orElse(RoutingPlan.NONE);
+    public static IngestRoutingExclusions plan(ClusterView view) {
+        return view.alive().stream().map(Member::plan).max(Comparator.naturalOrder()).orElse(IngestRoutingExclusions.NONE);
     }
 }

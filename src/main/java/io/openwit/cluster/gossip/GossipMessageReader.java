@@ -8,7 +8,7 @@ import java.io.ObjectInput;
 import java.net.ProtocolException;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the objects of [GossipMessageFormat]. A message cannot demand more memory than its own bytes justify.
+/// Reads the objects of [GossipMessageCodec]. A message cannot demand more memory than its own bytes justify.
 ///
 /// Design note: it extends Netty's stream, because `DataInputStream` does not let a subclass check [#readInt].
 final class GossipMessageReader extends ByteBufInputStream implements ObjectInput {
@@ -28,10 +28,10 @@ final class GossipMessageReader extends ByteBufInputStream implements ObjectInpu
     public @Nullable Object readObject() throws IOException {
         byte kind = readByte();
         return switch (kind) {
-            case GossipMessageFormat.NULL -> null;
-            case GossipMessageFormat.TEXT -> readUTF();
-            case GossipMessageFormat.CONSTANT -> GossipMessageFormat.constant(readUnsignedByte(), readUnsignedByte());
-            case GossipMessageFormat.OBJECT -> readFields(readUnsignedByte());
+            case GossipMessageCodec.NULL -> null;
+            case GossipMessageCodec.TEXT -> readUTF();
+            case GossipMessageCodec.CONSTANT -> GossipMessageCodec.constant(readUnsignedByte(), readUnsignedByte());
+            case GossipMessageCodec.OBJECT -> readFields(readUnsignedByte());
             default -> throw new ProtocolException("unknown kind of object: " + kind);
         };
     }
@@ -40,7 +40,7 @@ final class GossipMessageReader extends ByteBufInputStream implements ObjectInpu
         if (depth == MAX_DEPTH) {
             throw new ProtocolException("more than " + MAX_DEPTH + " objects inside one another");
         }
-        Externalizable object = GossipMessageFormat.create(ofType);
+        Externalizable object = GossipMessageCodec.create(ofType);
         int outer = type;
         type = ofType;
         depth++;
@@ -58,7 +58,7 @@ final class GossipMessageReader extends ByteBufInputStream implements ObjectInpu
     @Override
     public int readInt() throws IOException {
         int value = super.readInt();
-        if (type != GossipMessageFormat.MEMBERSHIP_RECORD && (value < 0 || value > available())) {
+        if (type != GossipMessageCodec.MEMBERSHIP_RECORD && (value < 0 || value > available())) {
             throw new ProtocolException("size " + value + " is more than the " + available() + " bytes that follow");
         }
         return value;

@@ -141,7 +141,7 @@ final class GossipTransport implements Transport, Stepper {
             }
             try {
                 GossipPacket packet = new GossipPacket(
-                        run, counter.getAndIncrement(), clocks.wallNanos(), to, GossipMessageFormat.encode(message));
+                        run, counter.getAndIncrement(), clocks.wallNanos(), to, GossipMessageCodec.encode(message));
                 channel.send(ByteBuffer.wrap(packet.sign(secret.get(), clocks.monotonicNanos())), reachable(found));
             } catch (ProtocolException e) {
                 LOG.log(Level.WARNING, "a message to a node was not sent: member=" + to, e);
@@ -202,7 +202,7 @@ final class GossipTransport implements Transport, Stepper {
 
     private Optional<Message> read(GossipPacket packet, InetSocketAddress from) {
         try {
-            Message message = GossipMessageFormat.decode(packet.content());
+            Message message = GossipMessageCodec.decode(packet.content());
             // A seed may be asked by another name than its own. Only this message goes to seeds.
             if (!packet.to().equals(address) && !MembershipProtocolImpl.SYNC.equals(message.qualifier())) {
                 check.reject(Rejection.MISDIRECTED, from);

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import java.net.ProtocolException;
 import java.nio.BufferOverflowException;
 import java.nio.BufferUnderflowException;
@@ -81,7 +81,7 @@ final class MemberCodec {
             out.put(CAPACITY).putShort((short) Integer.BYTES).putInt(member.capacity());
             put(out, PROGRAM, member.program());
             out.put(WAITING).putShort((short) Integer.BYTES).putInt(member.waiting());
-            if (!member.plan().equals(RoutingPlan.NONE)) {
+            if (!member.plan().equals(IngestRoutingExclusions.NONE)) {
                 put(out, member.plan());
             }
         } catch (BufferOverflowException e) {
@@ -91,7 +91,7 @@ final class MemberCodec {
         return Arrays.copyOf(out.array(), out.position());
     }
 
-    private static void put(ByteBuffer out, RoutingPlan plan) {
+    private static void put(ByteBuffer out, IngestRoutingExclusions plan) {
         out.put(PLAN).putShort((short) (2 * Long.BYTES)).putLong(plan.term()).putLong(plan.revision());
         Stream.concat(plan.draining().stream(), plan.orders().keySet().stream()).distinct().sorted().forEach(node -> {
             DrainCommandRecord order = plan.order(node).orElseThrow();
@@ -152,7 +152,7 @@ final class MemberCodec {
                 in.get(value);
                 field(tag, value);
             }
-            RoutingPlan plan = new RoutingPlan(term, revision, draining, overloaded, orders);
+            IngestRoutingExclusions plan = new IngestRoutingExclusions(term, revision, draining, overloaded, orders);
             return new Member(
                     new NodeId(node), epoch, roles, ports, state, capacity, waiting, plan, version, program);
         }

@@ -1,7 +1,7 @@
 package io.openwit.cluster.gossip;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.cluster.gossip.MemberRecords.Entry;
+import io.openwit.cluster.gossip.ScalecubeMemberRecordCodec.Entry;
 import io.scalecube.cluster.Member;
 import io.scalecube.cluster.membership.MemberStatus;
 import io.scalecube.cluster.membership.MembershipProtocolImpl;
@@ -123,7 +123,7 @@ final class MemberDiscovery {
 
     /// The lowest incarnation overrides nothing that the other node knows about this one.
     private Message searchRequest(String address) {
-        return Message.withData(MemberRecords.tableOf(List.of(new Entry(self, MemberStatus.ALIVE, 0))))
+        return Message.withData(ScalecubeMemberRecordCodec.tableOf(List.of(new Entry(self, MemberStatus.ALIVE, 0))))
                 .qualifier(MembershipProtocolImpl.SYNC)
                 .correlationId(REQUEST_PREFIX + address)
                 .sender(self.address())
@@ -135,7 +135,7 @@ final class MemberDiscovery {
     /// @return the message for the library; empty if it gets none
     Optional<Message> inspect(Message message) {
         String id = message.correlationId();
-        if (id == null || !id.startsWith(REQUEST_PREFIX) || !MemberRecords.hasTable(message)) {
+        if (id == null || !id.startsWith(REQUEST_PREFIX) || !ScalecubeMemberRecordCodec.hasTable(message)) {
             return Optional.of(message);
         }
         String asked = id.substring(REQUEST_PREFIX.length());
@@ -153,7 +153,7 @@ final class MemberDiscovery {
 
     private synchronized void note(String asked, Message answer) {
         // The library takes a record with this node's address for that of an earlier start, and ignores it.
-        List<String> starts = MemberRecords.table(answer).stream()
+        List<String> starts = ScalecubeMemberRecordCodec.table(answer).stream()
                 .filter(entry -> entry.status() == MemberStatus.ALIVE)
                 .map(Entry::member)
                 .filter(member -> !member.address().equals(self.address()))

@@ -7,7 +7,7 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Member;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.cluster.gossip.MemberRecords.Entry;
+import io.openwit.cluster.gossip.ScalecubeMemberRecordCodec.Entry;
 import io.scalecube.cluster.ClusterConfig;
 import io.scalecube.cluster.ClusterImpl;
 import io.scalecube.cluster.ClusterMessageHandler;
@@ -170,7 +170,7 @@ public final class Membership {
                 .handler(_ -> new Events());
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         // Everything that can fail happens before this returns.
-        LocalHostResolver.withAddress(() -> starting.start().subscribe(null, failure::set));
+        LocalHostFallbackResolver.withAddress(() -> starting.start().subscribe(null, failure::set));
         Throwable thrown = failure.get();
         if (thrown != null) {
             throw new IOException("gossip does not start: " + FailureText.of(thrown), thrown);
@@ -327,16 +327,17 @@ public final class Membership {
 
         /// The message without the leave messages that the library would keep for ever; empty if nothing else is in it.
         Optional<Message> filter(Message message) {
-            if (MemberRecords.hasTable(message)) {
+            if (ScalecubeMemberRecordCodec.hasTable(message)) {
                 // A member that is known to leave may be removed before the library's thread reads this message.
                 Predicate<Entry> isNeedless =
                         entry -> isGoodbye(entry) && members.get(entry.member().id()) != MemberStatus.ALIVE;
-                List<Entry> kept = MemberRecords.table(message).stream().filter(isNeedless.negate()).toList();
-                return Optional.of(Message.with(message).data(MemberRecords.tableOf(kept)).build());
+                List<Entry> kept =
+                        ScalecubeMemberRecordCodec.table(message).stream().filter(isNeedless.negate()).toList();
+                return Optional.of(Message.with(message).data(ScalecubeMemberRecordCodec.tableOf(kept)).build());
             }
             // News of a known member always pass, because the library records each gap in a sender's news. They end
             // seconds before the member is removed. A message has one piece of news.
-            boolean isOfStranger = MemberRecords.news(message).stream()
+            boolean isOfStranger = ScalecubeMemberRecordCodec.news(message).stream()
                     .anyMatch(entry -> isGoodbye(entry) && !members.containsKey(entry.member().id()));
             return isOfStranger ? Optional.empty() : Optional.of(message);
         }

@@ -50,7 +50,7 @@ import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ConfigMistake;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings.Mode;
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.TenantId;
 import io.openwit.config.ConfigOverrides;
@@ -74,7 +74,7 @@ public final class CrossKeyChecks {
     private static final int MIN_SEGMENTS = 3;
 
     private final Config config;
-    private final Role role;
+    private final ProcessRole role;
     private final List<ConfigMistake> mistakes = new ArrayList<>();
 
     private CrossKeyChecks(Config config) {
@@ -123,16 +123,16 @@ public final class CrossKeyChecks {
 
     private void deployment() {
         Optional<Mode> mode = config.get(DEPLOYMENT_MODE);
-        if (role == Role.CONTROL && GossipConfigCheck.listen(config).isEmpty()) {
+        if (role == ProcessRole.CONTROL && GossipConfigCheck.listen(config).isEmpty()) {
             wrong(DEPLOYMENT_ROLE, "role control needs a cluster: set networking.gossip.seeds, or"
                     + " networking.gossip.listen_addr for its first node");
         }
-        if (mode.equals(Optional.of(Mode.DISTRIBUTED)) && role == Role.STANDALONE) {
+        if (mode.equals(Optional.of(Mode.DISTRIBUTED)) && role == ProcessRole.STANDALONE) {
             wrong(DEPLOYMENT_MODE,
                     "deployment.mode is distributed: set deployment.role (or --role) to gateway, ingest, storage or"
                             + " control");
         }
-        if (mode.equals(Optional.of(Mode.STANDALONE)) && role != Role.STANDALONE) {
+        if (mode.equals(Optional.of(Mode.STANDALONE)) && role != ProcessRole.STANDALONE) {
             wrong(DEPLOYMENT_MODE, "deployment.mode is standalone, but the role is " + role.label()
                     + ": set it to distributed, or remove it");
         }
@@ -142,7 +142,7 @@ public final class CrossKeyChecks {
     }
 
     private void sizes() {
-        long largest = GatewayLimits.largestRequest(config);
+        long largest = GatewayConfigFactory.largestRequest(config);
         if (config.get(BUFFER_BYTES) < largest) {
             boolean isGrpc = (config.get(GRPC_ENABLED) || config.get(KAFKA_ENABLED))
                     && largest == config.get(GRPC_MAX_MESSAGE);
@@ -182,7 +182,7 @@ public final class CrossKeyChecks {
 
     /// A configuration that the first release accepted still starts, with a warning of [#warnings].
     private void memory() {
-        MemoryPlan plan = MemoryPlan.of(config, ContainerMemory.limitBytes());
+        MemoryPlan plan = MemoryPlan.of(config, ContainerMemoryLimit.limitBytes());
         if (mistakes.isEmpty() && !plan.fits() && !config.isOfFirstRelease()) {
             wrong(MEMORY_GB, excess(config, plan));
         }
@@ -193,19 +193,19 @@ public final class CrossKeyChecks {
     /// @param now decides which certificates expire soon
     public static List<String> warnings(Config config, Instant now) {
         List<String> warnings = new ArrayList<>(config.warnings());
-        MemoryPlan plan = MemoryPlan.of(config, ContainerMemory.limitBytes());
+        MemoryPlan plan = MemoryPlan.of(config, ContainerMemoryLimit.limitBytes());
         if (!plan.fits()) {
             warnings.add(config.where(MEMORY_GB) + excess(config, plan));
         }
         warnings.addAll(TlsConfigCheck.warnings(config, now));
         warnings.addAll(GossipConfigCheck.warnings(config));
         warnings.addAll(PostgresConfigCheck.warnings(config));
-        StandaloneConfigCheck.warning(config).ifPresent(warnings::add);
+        ResourceRoutingConfigCheck.warning(config).ifPresent(warnings::add);
         LakeConfigCheck.warning(config).ifPresent(warnings::add);
         warnings.addAll(RowRulesReader.warnings(config));
         warnings.addAll(RetentionConfigCheck.warnings(config));
-        warnings.addAll(OutputWarnings.of(config, now));
-        if (config.get(DEPLOYMENT_ROLE) == Role.GATEWAY
+        warnings.addAll(OutputConfigWarnings.of(config, now));
+        if (config.get(DEPLOYMENT_ROLE) == ProcessRole.GATEWAY
                 && !config.get(INGEST_NODES).isEmpty()
                 && !config.get(GOSSIP_SEEDS).isEmpty()) {
             warnings.add(config.where(INGEST_NODES)
@@ -242,7 +242,7 @@ public final class CrossKeyChecks {
 
     private void neighbours() {
         List<HostPort> nodes = config.get(INGEST_NODES);
-        if (role == Role.GATEWAY && nodes.isEmpty() && GossipConfigCheck.listen(config).isEmpty()) {
+        if (role == ProcessRole.GATEWAY && nodes.isEmpty() && GossipConfigCheck.listen(config).isEmpty()) {
             wrong(INGEST_NODES, "gateway.ingest_nodes is required for role gateway: [host:port, …]. A gateway of a"
                     + " cluster needs networking.gossip.seeds instead");
         }
@@ -254,7 +254,8 @@ public final class CrossKeyChecks {
             wrong(INGEST_NODES, "gateway.ingest_nodes: a node cannot be reached at port 0");
         }
         try {
-            if (StorageEndpointsReader.of(config).isEmpty() && role == Role.INGEST && config.get(HANDOFF_ENABLED)) {
+            if (StorageEndpointConfigReader.of(config).isEmpty() && role == ProcessRole.INGEST
+                    && config.get(HANDOFF_ENABLED)) {
                 wrong(FLIGHT_ENDPOINT, "handoff.flight.endpoint is required for role ingest: grpc://host:9401"
                         + (config.get(OUTPUTS).isEmpty() ? "" : "; for outputs alone, set handoff.enabled: false"));
             }
@@ -285,18 +286,18 @@ public final class CrossKeyChecks {
 
     private void security() {
         boolean authentication = config.get(AUTHENTICATION);
-        boolean closed = role == Role.STANDALONE && authentication;
+        boolean closed = role == ProcessRole.STANDALONE && authentication;
         boolean knowsGateways =
                 config.get(INGEST_TOKENS).isPresent() || TlsConfigCheck.takesCertificates(config, INGEST_TLS);
         boolean knowsSenders =
                 config.get(STORAGE_TOKENS).isPresent() || TlsConfigCheck.takesCertificates(config, STORAGE_TLS);
-        if (authentication && role != Role.INGEST && config.get(TOKENS_FILE).isEmpty()) {
+        if (authentication && role != ProcessRole.INGEST && config.get(TOKENS_FILE).isEmpty()) {
             wrong(AUTHENTICATION, "security.authentication.enabled needs security.authentication.tokens_file");
         }
-        if (authentication && role == Role.INGEST && !knowsGateways) {
+        if (authentication && role == ProcessRole.INGEST && !knowsGateways) {
             wrong(AUTHENTICATION, "security.authentication.enabled needs ingest_node.tokens_file for role ingest");
         }
-        if (authentication && role == Role.STORAGE && !knowsSenders) {
+        if (authentication && role == ProcessRole.STORAGE && !knowsSenders) {
             wrong(AUTHENTICATION, "security.authentication.enabled needs storage_node.tokens_file for role storage");
         }
         if (!config.get(TOKEN_HEADER).matches(HEADER_NAME)) {
@@ -320,7 +321,7 @@ public final class CrossKeyChecks {
         if (role.hasIngest()) {
             loopback(INGEST_BIND, config.get(INGEST_BIND), closed || knowsGateways);
         }
-        if (StorageEndpointsReader.isStorageInside(config)) {
+        if (StorageEndpointConfigReader.isStorageInside(config)) {
             loopback(STORAGE_BIND, config.get(STORAGE_BIND).host(), closed || knowsSenders);
         }
         loopback(

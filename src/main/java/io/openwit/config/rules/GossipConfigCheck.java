@@ -10,7 +10,7 @@ import static io.openwit.wire.bulk.IngestLinkSettings.INGEST_NODES;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.HostPort;
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.postgres.PostgresSettings;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,8 +34,9 @@ public final class GossipConfigCheck {
     /// Whether the keys keep the meaning that they had in the first release: none. A configuration of that release may
     /// have values with which no cluster can work, and must start all the same.
     private static boolean isIgnored(Config config) {
-        Role role = config.get(DEPLOYMENT_ROLE);
-        boolean needsCluster = role == Role.CONTROL || role == Role.GATEWAY && config.get(INGEST_NODES).isEmpty();
+        ProcessRole role = config.get(DEPLOYMENT_ROLE);
+        boolean needsCluster =
+                role == ProcessRole.CONTROL || role == ProcessRole.GATEWAY && config.get(INGEST_NODES).isEmpty();
         return config.isOfFirstRelease() && !needsCluster && !found(config).isEmpty();
     }
 
@@ -109,8 +110,8 @@ public final class GossipConfigCheck {
     /// Whether a node with this configuration can lead the control plane. A standalone node can if it belongs to a
     /// cluster that shares a Postgres.
     public static boolean canLead(Config config) {
-        Role role = config.get(DEPLOYMENT_ROLE);
-        return role == Role.CONTROL || role == Role.STANDALONE && sharesPostgres(config);
+        ProcessRole role = config.get(DEPLOYMENT_ROLE);
+        return role == ProcessRole.CONTROL || role == ProcessRole.STANDALONE && sharesPostgres(config);
     }
 
     /// Whether the node belongs to a cluster, and has a Postgres that other nodes have as well.

@@ -3,8 +3,8 @@ package io.openwit.config.rules;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.source.kafka.KafkaPayloadFormat;
 import io.openwit.source.kafka.KafkaSettings;
-import io.openwit.source.kafka.PayloadFormat;
 import io.openwit.source.kafka.TopicMapping;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -71,7 +71,7 @@ public final class KafkaConfigCheck {
             String tenant = fields.get("tenant");
             rules.add(new TopicMapping(
                     pattern,
-                    format(fields.getOrDefault("format", PayloadFormat.OTLP_PROTO.label())),
+                    format(fields.getOrDefault("format", KafkaPayloadFormat.OTLP_PROTO.label())),
                     signal == null ? null : Signal.ofLabel(signal),
                     tenant == null ? null : new TenantId(tenant),
                     readsHeaders(fields.getOrDefault("from_header", "false")),
@@ -80,13 +80,13 @@ public final class KafkaConfigCheck {
         return rules;
     }
 
-    private static PayloadFormat format(String label) {
-        return Arrays.stream(PayloadFormat.values())
+    private static KafkaPayloadFormat format(String label) {
+        return Arrays.stream(KafkaPayloadFormat.values())
                 .filter(format -> format.label().equals(label))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("format must be one of "
-                        + Arrays.stream(PayloadFormat.values())
-                                .map(PayloadFormat::label)
+                        + Arrays.stream(KafkaPayloadFormat.values())
+                                .map(KafkaPayloadFormat::label)
                                 .collect(Collectors.joining(", "))
                         + ", not " + label));
     }

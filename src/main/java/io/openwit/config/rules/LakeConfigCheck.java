@@ -6,9 +6,9 @@ import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ConfigMistake;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.objects.BucketConfig;
-import io.openwit.base.objects.ObjectSettings;
+import io.openwit.base.objects.ObjectStoreSettings;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.config.ClusterSettings;
@@ -32,10 +32,10 @@ public final class LakeConfigCheck {
 
     public static BucketConfig buckets(Config config) {
         return new BucketConfig(
-                config.get(ObjectSettings.OBJECTS_ENDPOINT),
-                config.get(ObjectSettings.OBJECTS_REGION),
-                config.get(ObjectSettings.OBJECTS_PATH_STYLE),
-                config.get(ObjectSettings.OBJECTS_CREDENTIALS));
+                config.get(ObjectStoreSettings.OBJECTS_ENDPOINT),
+                config.get(ObjectStoreSettings.OBJECTS_REGION),
+                config.get(ObjectStoreSettings.OBJECTS_PATH_STYLE),
+                config.get(ObjectStoreSettings.OBJECTS_CREDENTIALS));
     }
 
     /// Reads only the section `object_store`, for a command on a machine that lacks the other files of the node.
@@ -45,7 +45,8 @@ public final class LakeConfigCheck {
 
     /// Whether this node has a storage, and that uses the lake. The other roles may share the configuration.
     public static boolean isOn(Config config) {
-        return config.get(LakeSettings.LAKE_WAREHOUSE).isPresent() && StorageEndpointsReader.isStorageInside(config);
+        return config.get(LakeSettings.LAKE_WAREHOUSE).isPresent()
+                && StorageEndpointConfigReader.isStorageInside(config);
     }
 
     /// Where the queries of other storage nodes reach this one. Port 0 stands for the port of the Flight server.
@@ -84,7 +85,7 @@ public final class LakeConfigCheck {
             mistakes.add(mistake(config, LakeSettings.LAKE_NAMESPACE,
                     "lake.namespace may have only lower-case letters, digits and _, and must not begin with a digit"));
         }
-        if (isOn(config) && config.get(NodeSettings.DEPLOYMENT_ROLE) == Role.STORAGE
+        if (isOn(config) && config.get(NodeSettings.DEPLOYMENT_ROLE) == ProcessRole.STORAGE
                 && config.get(PostgresSettings.POSTGRES).isEmpty()) {
             mistakes.add(mistake(config, LakeSettings.LAKE_WAREHOUSE, "lake.warehouse needs"
                     + " metastore.postgres.connection_string for role storage, the same on all storage nodes"));
@@ -96,8 +97,8 @@ public final class LakeConfigCheck {
     }
 
     static Optional<String> warning(Config config) {
-        return config.get(ObjectSettings.OBJECTS_ENDPOINT).filter(url -> !url.getRawPath().matches("/*"))
-                .map(url -> config.where(ObjectSettings.OBJECTS_ENDPOINT) + "object_store.endpoint has the path "
+        return config.get(ObjectStoreSettings.OBJECTS_ENDPOINT).filter(url -> !url.getRawPath().matches("/*"))
+                .map(url -> config.where(ObjectStoreSettings.OBJECTS_ENDPOINT) + "object_store.endpoint has the path "
                         + url.getRawPath() + "; if that is the name of a bucket, remove it, or listings find nothing");
     }
 

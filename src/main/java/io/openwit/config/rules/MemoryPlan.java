@@ -2,7 +2,7 @@ package io.openwit.config.rules;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
@@ -78,8 +78,8 @@ public record MemoryPlan(
     /// @param heapBytes largest size of the heap
     public static MemoryPlan of(Config config, OptionalLong container, long heapBytes) {
         long ceiling = ceilingBytes(config, container);
-        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
-        boolean hasStorage = StorageEndpointsReader.isStorageInside(config);
+        ProcessRole role = config.get(NodeSettings.DEPLOYMENT_ROLE);
+        boolean hasStorage = StorageEndpointConfigReader.isStorageInside(config);
         Map<String, Long> parts = new LinkedHashMap<>();
         parts.put("heap", heapBytes);
         parts.put("jvm", JVM_BYTES);
@@ -90,7 +90,7 @@ public record MemoryPlan(
         if (role.hasGateway() && config.get(SourceSettings.KAFKA_ENABLED)) {
             parts.put("kafka", KAFKA_BYTES);
         }
-        if (role == Role.STANDALONE && config.get(PostgresSettings.POSTGRES).isEmpty()) {
+        if (role == ProcessRole.STANDALONE && config.get(PostgresSettings.POSTGRES).isEmpty()) {
             parts.put("postgres", POSTGRES_BYTES);
         }
         long sql = config.get(StorageSettings.STORAGE_SQL_MEMORY)
@@ -143,7 +143,7 @@ public record MemoryPlan(
                     + heap / MIB + "MiB: set at least -Xmx" + Math.ceilDiv(leastHeapBytes(config, outputs), MIB)
                     + "m in OPENWIT_JAVA_OPTS, or no -Xmx");
         }
-        return of(config, ContainerMemory.limitBytes(), heap);
+        return of(config, ContainerMemoryLimit.limitBytes(), heap);
     }
 
     /// The smallest heap for this many bytes of unanswered requests.
@@ -164,7 +164,7 @@ public record MemoryPlan(
         if (written.isPresent()) {
             return written.get() * GIB;
         }
-        return container.orElse(StorageEndpointsReader.isStorageInside(config) ? 2 * GIB : GIB);
+        return container.orElse(StorageEndpointConfigReader.isStorageInside(config) ? 2 * GIB : GIB);
     }
 
     private static long plannedHeapBytes(Config config, OptionalLong container) {
@@ -181,7 +181,7 @@ public record MemoryPlan(
 
     /// Somewhat less than half of the memory, or a quarter if storage needs its own share.
     private static long heapBytes(Config config, long sharedBytes, long outputBytes) {
-        long share = sharedBytes * 7 / (StorageEndpointsReader.isStorageInside(config) ? 32 : 16);
+        long share = sharedBytes * 7 / (StorageEndpointConfigReader.isStorageInside(config) ? 32 : 16);
         return Math.max(share, leastHeapBytes(config, outputBytes));
     }
 

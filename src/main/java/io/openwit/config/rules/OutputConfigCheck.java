@@ -2,15 +2,15 @@ package io.openwit.config.rules;
 
 import static io.openwit.base.reload.InvalidConfigFileException.collect;
 import static io.openwit.follower.handoff.HandoffSettings.HANDOFF_ENABLED;
-import static io.openwit.follower.output.OutputKeys.FLIGHT_ENDPOINT;
-import static io.openwit.follower.output.OutputKeys.MAX_LAG;
-import static io.openwit.follower.output.OutputKeys.ON_LAG;
-import static io.openwit.follower.output.OutputKeys.OTLP_ACCESS;
-import static io.openwit.follower.output.OutputKeys.OTLP_ENDPOINT;
-import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS;
-import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS_FILE;
-import static io.openwit.follower.output.OutputKeys.OTLP_PATHS;
-import static io.openwit.follower.output.OutputKeys.OTLP_PROTOCOL;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_ENDPOINT;
+import static io.openwit.follower.output.OutputEntryKeys.MAX_LAG;
+import static io.openwit.follower.output.OutputEntryKeys.ON_LAG;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_ACCESS;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_ENDPOINT;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_HEADERS;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_HEADERS_FILE;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_PATHS;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_PROTOCOL;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.keys.Config;
@@ -21,12 +21,12 @@ import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.tls.TlsConfigKeys;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.handoff.otlp.HeaderSyntax;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
-import io.openwit.follower.output.OtlpAddress;
-import io.openwit.follower.output.OtlpAddress.Scheme;
-import io.openwit.follower.output.OutputEntry;
-import io.openwit.follower.output.OutputHeaders;
+import io.openwit.follower.handoff.otlp.OutputHeaderValidator;
+import io.openwit.follower.output.OtlpOutputEndpoint;
+import io.openwit.follower.output.OtlpOutputEndpoint.Scheme;
+import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.follower.output.OutputHeadersReader;
 import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,10 +39,10 @@ import java.util.TreeMap;
 /// Checks the keys of an output that depend on each other or on the node, and the files that they name.
 final class OutputConfigCheck {
     private final Config config;
-    private final OutputEntry entry;
+    private final OutputConfigEntry entry;
     private final List<String> mistakes = new ArrayList<>();
 
-    private OutputConfigCheck(Config config, OutputEntry entry) {
+    private OutputConfigCheck(Config config, OutputConfigEntry entry) {
         this.config = config;
         this.entry = entry;
     }
@@ -58,7 +58,7 @@ final class OutputConfigCheck {
     }
 
     /// The mistakes in one output, one line each.
-    static List<String> mistakes(Config config, OutputEntry entry) {
+    static List<String> mistakes(Config config, OutputConfigEntry entry) {
         OutputConfigCheck rules = new OutputConfigCheck(config, entry);
         entry.get(OTLP_ENDPOINT).ifPresent(rules::otlp);
         entry.get(FLIGHT_ENDPOINT).ifPresent(rules::flight);
@@ -69,7 +69,7 @@ final class OutputConfigCheck {
     }
 
     /// The mistakes of an OTLP output if its file had headers with these names.
-    static List<String> headerMistakes(Config config, OutputEntry entry, Set<String> ofFile) {
+    static List<String> headerMistakes(Config config, OutputConfigEntry entry, Set<String> ofFile) {
         OutputConfigCheck rules = new OutputConfigCheck(config, entry);
         rules.headers(entry.get(OTLP_ENDPOINT).orElseThrow(), ofFile);
         return rules.mistakes;
@@ -80,13 +80,13 @@ final class OutputConfigCheck {
         if (config.get(OutputSettings.OUTPUTS).isEmpty()) {
             mistakes.add(place + "so the rows would go nowhere: add an entry to outputs, or set it to true");
         }
-        if (StorageEndpointsReader.areNamed(config)) {
+        if (StorageEndpointConfigReader.areNamed(config)) {
             mistakes.add(place + "but handoff.flight names a server: remove one of the two, or make that server an"
                     + " output");
         }
     }
 
-    private void otlp(OtlpAddress address) {
+    private void otlp(OtlpOutputEndpoint address) {
         Protocol protocol = OutputConfigs.protocol(entry, address);
         if (protocol == Protocol.HTTP && address.scheme().namesGrpc()) {
             wrong(OTLP_PROTOCOL, " is http, but otlp.endpoint is an address of gRPC: remove the protocol, or begin the"
@@ -122,7 +122,7 @@ final class OutputConfigCheck {
     }
 
     /// Each header may come from one key only.
-    private void headers(OtlpAddress address, Set<String> ofFile) {
+    private void headers(OtlpOutputEndpoint address, Set<String> ofFile) {
         Protocol protocol = OutputConfigs.protocol(entry, address);
         Map<String, ConfigKey<?>> sources = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         addHeaders(OTLP_HEADERS, entry.get(OTLP_HEADERS).keySet(), protocol, sources);
@@ -142,7 +142,7 @@ final class OutputConfigCheck {
                 wrong(key, " and " + before.name() + " both set the header " + name + ": remove one of the two");
             }
             if (protocol == Protocol.GRPC) {
-                OutputHeaders.unfitForGrpc(name).ifPresent(why -> wrong(key, ": " + why));
+                OutputHeadersReader.unfitForGrpc(name).ifPresent(why -> wrong(key, ": " + why));
             }
         }
     }
@@ -150,7 +150,8 @@ final class OutputConfigCheck {
     private void token() {
         ConfigKey<Optional<Path>> key = OutputConfigs.access(entry).tokenFile();
         entry.get(key).ifPresent(file -> collect(() -> WatchedConfigFiles.read(file), why -> wrong(key, ": " + why))
-                .filter(content -> !HeaderSyntax.isValue(HeaderSyntax.tokenIn(new String(content, UTF_8))))
+                .filter(content -> !OutputHeaderValidator
+                        .isValue(OutputHeaderValidator.tokenIn(new String(content, UTF_8))))
                 .ifPresent(_ -> wrong(
                         key, ": " + file + ": must hold the token alone, as one line of printable ASCII")));
     }

@@ -1,29 +1,29 @@
 package io.openwit.config.rules;
 
-import static io.openwit.follower.output.OutputKeys.EXCLUDE;
-import static io.openwit.follower.output.OutputKeys.FLIGHT_ACCESS;
-import static io.openwit.follower.output.OutputKeys.FLIGHT_ACKNOWLEDGE;
-import static io.openwit.follower.output.OutputKeys.FLIGHT_COMPRESSION;
-import static io.openwit.follower.output.OutputKeys.FLIGHT_ENDPOINT;
-import static io.openwit.follower.output.OutputKeys.FLIGHT_MAX_IN_FLIGHT;
-import static io.openwit.follower.output.OutputKeys.FLIGHT_STREAM_BATCHES;
-import static io.openwit.follower.output.OutputKeys.MAX_LAG;
-import static io.openwit.follower.output.OutputKeys.MIN_SEVERITY;
-import static io.openwit.follower.output.OutputKeys.ON_LAG;
-import static io.openwit.follower.output.OutputKeys.OTLP_ACCESS;
-import static io.openwit.follower.output.OutputKeys.OTLP_COMPRESSION;
-import static io.openwit.follower.output.OutputKeys.OTLP_ENDPOINT;
-import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS;
-import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS_FILE;
-import static io.openwit.follower.output.OutputKeys.OTLP_MAX_IN_FLIGHT;
-import static io.openwit.follower.output.OutputKeys.OTLP_MAX_REQUEST;
-import static io.openwit.follower.output.OutputKeys.OTLP_PATHS;
-import static io.openwit.follower.output.OutputKeys.OTLP_PROTOCOL;
-import static io.openwit.follower.output.OutputKeys.OTLP_TIMEOUT;
-import static io.openwit.follower.output.OutputKeys.SAMPLE;
-import static io.openwit.follower.output.OutputKeys.SERVICES;
-import static io.openwit.follower.output.OutputKeys.SIGNALS;
-import static io.openwit.follower.output.OutputKeys.TENANTS;
+import static io.openwit.follower.output.OutputEntryKeys.EXCLUDE;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_ACCESS;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_ACKNOWLEDGE;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_COMPRESSION;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_ENDPOINT;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_MAX_IN_FLIGHT;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_STREAM_BATCHES;
+import static io.openwit.follower.output.OutputEntryKeys.MAX_LAG;
+import static io.openwit.follower.output.OutputEntryKeys.MIN_SEVERITY;
+import static io.openwit.follower.output.OutputEntryKeys.ON_LAG;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_ACCESS;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_COMPRESSION;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_ENDPOINT;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_HEADERS;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_HEADERS_FILE;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_MAX_IN_FLIGHT;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_MAX_REQUEST;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_PATHS;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_PROTOCOL;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_TIMEOUT;
+import static io.openwit.follower.output.OutputEntryKeys.SAMPLE;
+import static io.openwit.follower.output.OutputEntryKeys.SERVICES;
+import static io.openwit.follower.output.OutputEntryKeys.SIGNALS;
+import static io.openwit.follower.output.OutputEntryKeys.TENANTS;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
@@ -37,16 +37,16 @@ import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.follower.handoff.select.ExcludedValueCondition;
 import io.openwit.follower.handoff.select.MinSeverityCondition;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.RowCondition;
 import io.openwit.follower.handoff.select.ServiceNameCondition;
 import io.openwit.follower.handoff.select.TraceSampler;
-import io.openwit.follower.output.OtlpAddress;
+import io.openwit.follower.output.OtlpOutputEndpoint;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputConfig.Backend;
-import io.openwit.follower.output.OutputEntry;
-import io.openwit.follower.output.OutputHeaders;
-import io.openwit.follower.output.OutputKeys.Access;
+import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.follower.output.OutputEntryKeys.Access;
+import io.openwit.follower.output.OutputHeadersReader;
 import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -74,7 +74,7 @@ public final class OutputConfigs {
     /// The settings of one entry of [OutputSettings#OUTPUTS], whatever the role.
     ///
     /// @throws IllegalArgumentException its file with headers cannot be used; the message names the key
-    public static OutputConfig of(OutputEntry entry) {
+    public static OutputConfig of(OutputConfigEntry entry) {
         return new OutputConfig(
                 entry.name(),
                 isOtlp(entry) ? new Backend.Otlp(otlp(entry)) : new Backend.Flight(flight(entry)),
@@ -85,7 +85,7 @@ public final class OutputConfigs {
     }
 
     /// The rows that an output gets.
-    public static OutputSelection selection(OutputEntry entry) {
+    public static OutputRowSelection selection(OutputConfigEntry entry) {
         List<RowCondition> conditions = new ArrayList<>();
         entry.get(MIN_SEVERITY).ifPresent(number -> conditions.add(new MinSeverityCondition(number)));
         if (!entry.get(SERVICES).isEmpty()) {
@@ -97,54 +97,54 @@ public final class OutputConfigs {
         if (entry.get(SAMPLE) < 1) {
             conditions.add(new TraceSampler(entry.get(SAMPLE)));
         }
-        return new OutputSelection(Set.copyOf(entry.get(SIGNALS)), Set.copyOf(entry.get(TENANTS)), conditions);
+        return new OutputRowSelection(Set.copyOf(entry.get(SIGNALS)), Set.copyOf(entry.get(TENANTS)), conditions);
     }
 
     /// The entries that apply to this node. One file often serves all roles.
-    static List<OutputEntry> entries(Config config) {
+    static List<OutputConfigEntry> entries(Config config) {
         return config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() ? config.get(OutputSettings.OUTPUTS) : List.of();
     }
 
-    static boolean isOtlp(OutputEntry entry) {
+    static boolean isOtlp(OutputConfigEntry entry) {
         return entry.get(OTLP_ENDPOINT).isPresent();
     }
 
-    static Access access(OutputEntry entry) {
+    static Access access(OutputConfigEntry entry) {
         return isOtlp(entry) ? OTLP_ACCESS : FLIGHT_ACCESS;
     }
 
     /// Whether the endpoint or the key `tls` asks for TLS.
-    static boolean usesTls(OutputEntry entry) {
+    static boolean usesTls(OutputConfigEntry entry) {
         return entry.get(access(entry).tls().enabled()).orElse(false)
                 || entry.get(OTLP_ENDPOINT).filter(address -> address.scheme().namesTls()).isPresent()
                 || entry.get(FLIGHT_ENDPOINT).filter(FlightEndpoint::tls).isPresent();
     }
 
-    static TlsFiles tlsFiles(OutputEntry entry) {
+    static TlsFiles tlsFiles(OutputConfigEntry entry) {
         return access(entry).tls().files(entry);
     }
 
-    static Protocol protocol(OutputEntry entry, OtlpAddress address) {
+    static Protocol protocol(OutputConfigEntry entry, OtlpOutputEndpoint address) {
         return entry.get(OTLP_PROTOCOL).orElse(address.scheme().namesGrpc() ? Protocol.GRPC : Protocol.HTTP);
     }
 
     /// Empty if the output has no such file.
-    static Map<String, String> headersOfFile(OutputEntry entry) throws InvalidConfigFileException {
+    static Map<String, String> headersOfFile(OutputConfigEntry entry) throws InvalidConfigFileException {
         Optional<Path> file = entry.get(OTLP_HEADERS_FILE);
-        return file.isEmpty() ? Map.of() : OutputHeaders.ofFile(file.get());
+        return file.isEmpty() ? Map.of() : OutputHeadersReader.ofFile(file.get());
     }
 
     /// The headers of an OTLP output from all its keys, except the token.
-    static Map<String, String> headers(OutputEntry entry, Map<String, String> ofFile) {
+    static Map<String, String> headers(OutputConfigEntry entry, Map<String, String> ofFile) {
         Map<String, String> headers = new HashMap<>(entry.get(OTLP_HEADERS));
         headers.putAll(ofFile);
-        entry.get(OTLP_ENDPOINT).flatMap(OtlpAddress::authorization)
+        entry.get(OTLP_ENDPOINT).flatMap(OtlpOutputEndpoint::authorization)
                 .ifPresent(value -> headers.put(AUTHORIZATION, value));
         return Map.copyOf(headers);
     }
 
-    private static OtlpEndpoint otlp(OutputEntry entry) {
-        OtlpAddress address = entry.get(OTLP_ENDPOINT).orElseThrow();
+    private static OtlpEndpoint otlp(OutputConfigEntry entry) {
+        OtlpOutputEndpoint address = entry.get(OTLP_ENDPOINT).orElseThrow();
         Map<String, String> headers;
         try {
             headers = headers(entry, headersOfFile(entry));
@@ -166,7 +166,7 @@ public final class OutputConfigs {
                 paths);
     }
 
-    private static HandoffConfig flight(OutputEntry entry) {
+    private static HandoffConfig flight(OutputConfigEntry entry) {
         FlightEndpoint endpoint = entry.get(FLIGHT_ENDPOINT).orElseThrow();
         return new HandoffConfig(
                 usesTls(entry) ? endpoint.withTls() : endpoint,

@@ -2,8 +2,8 @@ package io.openwit.config.rules;
 
 import io.openwit.base.keys.Config;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
-import io.openwit.follower.output.OutputEntry;
-import io.openwit.follower.output.OutputKeys;
+import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.follower.output.OutputEntryKeys;
 import java.util.List;
 
 /// The part of the heap that the outputs of a node need when all their backends are slow.
@@ -20,17 +20,17 @@ final class OutputMemoryEstimate {
 
     /// 0 without outputs.
     static long heapBytes(Config config) {
-        List<OutputEntry> entries = OutputConfigs.entries(config);
+        List<OutputConfigEntry> entries = OutputConfigs.entries(config);
         return entries.isEmpty() ? 0 : WINDOW_BYTES + entries.stream().mapToLong(OutputMemoryEstimate::heapBytes).sum();
     }
 
-    private static long heapBytes(OutputEntry entry) {
+    private static long heapBytes(OutputConfigEntry entry) {
         if (!OutputConfigs.isOtlp(entry)) {
-            return WORK_BYTES + entry.get(OutputKeys.FLIGHT_MAX_IN_FLIGHT);
+            return WORK_BYTES + entry.get(OutputEntryKeys.FLIGHT_MAX_IN_FLIGHT);
         }
-        long request = entry.get(OutputKeys.OTLP_MAX_REQUEST);
+        long request = entry.get(OutputEntryKeys.OTLP_MAX_REQUEST);
         // A request exists twice while it is compressed, and one may be in flight whatever its size.
         long largerRequest = 2 * Math.max(0, request - OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES);
-        return WORK_BYTES + largerRequest + Math.max(request, entry.get(OutputKeys.OTLP_MAX_IN_FLIGHT));
+        return WORK_BYTES + largerRequest + Math.max(request, entry.get(OutputEntryKeys.OTLP_MAX_IN_FLIGHT));
     }
 }

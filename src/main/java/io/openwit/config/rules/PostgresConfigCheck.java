@@ -6,9 +6,9 @@ import static io.openwit.base.postgres.PostgresSettings.POSTGRES_EMBEDDED;
 import static io.openwit.base.postgres.PostgresSettings.POSTGRES_PASSWORD_FILE;
 
 import io.openwit.base.keys.Config;
-import io.openwit.base.keys.Role;
-import io.openwit.base.postgres.address.PostgresAddress;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.postgres.address.PostgresAddressException;
+import io.openwit.base.postgres.address.PostgresConnector;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,29 +17,29 @@ public final class PostgresConfigCheck {
     private PostgresConfigCheck() {}
 
     /// The Postgres of a configuration that has a connection string.
-    public static PostgresAddress address(Config config) throws PostgresAddressException {
-        return PostgresAddress.parse(config.get(POSTGRES).orElseThrow(), config.get(POSTGRES_PASSWORD_FILE));
+    public static PostgresConnector address(Config config) throws PostgresAddressException {
+        return PostgresConnector.parse(config.get(POSTGRES).orElseThrow(), config.get(POSTGRES_PASSWORD_FILE));
     }
 
     static Optional<String> mistake(Config config) {
-        Role role = config.get(DEPLOYMENT_ROLE);
+        ProcessRole role = config.get(DEPLOYMENT_ROLE);
         boolean embedded = config.get(POSTGRES_EMBEDDED).orElse(false);
         boolean refused = !config.get(POSTGRES_EMBEDDED).orElse(true);
         boolean connection = config.get(POSTGRES).isPresent();
         String atEmbedded = config.where(POSTGRES_EMBEDDED);
-        if (embedded && role != Role.STANDALONE) {
+        if (embedded && role != ProcessRole.STANDALONE) {
             return Optional.of(atEmbedded + "metastore.postgres.embedded is only for role standalone: set"
                     + " metastore.postgres.connection_string instead");
-        } else if ((role == Role.INGEST || role == Role.CONTROL) && !connection) {
+        } else if ((role == ProcessRole.INGEST || role == ProcessRole.CONTROL) && !connection) {
             return Optional.of(config.where(POSTGRES) + "metastore.postgres.connection_string is required for role "
                     + role.label());
         } else if (embedded && connection) {
             return Optional.of(atEmbedded
                     + "set either metastore.postgres.embedded or metastore.postgres.connection_string, not both");
-        } else if (role == Role.STANDALONE && refused && !connection) {
+        } else if (role == ProcessRole.STANDALONE && refused && !connection) {
             return Optional.of(atEmbedded
                     + "metastore.postgres.embedded is false, so metastore.postgres.connection_string is required");
-        } else if (role == Role.STANDALONE && !connection && config.get(POSTGRES_PASSWORD_FILE).isPresent()) {
+        } else if (role == ProcessRole.STANDALONE && !connection && config.get(POSTGRES_PASSWORD_FILE).isPresent()) {
             return Optional.of(config.where(POSTGRES_PASSWORD_FILE)
                     + "metastore.postgres.password_file needs metastore.postgres.connection_string");
         }

@@ -1,31 +1,31 @@
 package io.openwit.config.rules;
 
-import static io.openwit.gateway.rules.RuleSettings.DROP;
-import static io.openwit.gateway.rules.RuleSettings.HASH;
-import static io.openwit.gateway.rules.RuleSettings.HASH_KEY_FILE;
-import static io.openwit.gateway.rules.RuleSettings.KEYS;
-import static io.openwit.gateway.rules.RuleSettings.NESTED;
-import static io.openwit.gateway.rules.RuleSettings.REDACT_EXCEPT;
-import static io.openwit.gateway.rules.RuleSettings.REDACT_FIND;
-import static io.openwit.gateway.rules.RuleSettings.REDACT_PATTERNS;
-import static io.openwit.gateway.rules.RuleSettings.REDACT_WITH;
-import static io.openwit.gateway.rules.RuleSettings.RENAME;
-import static io.openwit.gateway.rules.RuleSettings.SCHEMAS;
-import static io.openwit.gateway.rules.RuleSettings.SEMANTIC_CONVENTIONS;
-import static io.openwit.gateway.rules.RuleSettings.TYPE_CONFLICTS;
+import static io.openwit.gateway.rules.RowRuleSettings.DROP;
+import static io.openwit.gateway.rules.RowRuleSettings.HASH;
+import static io.openwit.gateway.rules.RowRuleSettings.HASH_KEY_FILE;
+import static io.openwit.gateway.rules.RowRuleSettings.KEYS;
+import static io.openwit.gateway.rules.RowRuleSettings.NESTED;
+import static io.openwit.gateway.rules.RowRuleSettings.REDACT_EXCEPT;
+import static io.openwit.gateway.rules.RowRuleSettings.REDACT_FIND;
+import static io.openwit.gateway.rules.RowRuleSettings.REDACT_PATTERNS;
+import static io.openwit.gateway.rules.RowRuleSettings.REDACT_WITH;
+import static io.openwit.gateway.rules.RowRuleSettings.RENAME;
+import static io.openwit.gateway.rules.RowRuleSettings.SCHEMAS;
+import static io.openwit.gateway.rules.RowRuleSettings.SEMANTIC_CONVENTIONS;
+import static io.openwit.gateway.rules.RowRuleSettings.TYPE_CONFLICTS;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.config.RedactConfigCheck;
-import io.openwit.config.RenameConfigCheck;
+import io.openwit.config.RenameRuleConfigCheck;
 import io.openwit.gateway.rules.RowRuleSet;
-import io.openwit.gateway.rules.RuleSettings;
-import io.openwit.gateway.rules.RuleSettings.OnConflict;
+import io.openwit.gateway.rules.RowRuleSettings;
+import io.openwit.gateway.rules.RowRuleSettings.OnConflict;
 import io.openwit.gateway.rules.StableAttributeNames;
-import io.openwit.wire.redact.UserPattern;
-import io.openwit.wire.rules.Normalisation;
-import io.openwit.wire.rules.Redaction;
+import io.openwit.wire.redact.CustomRedactionPattern;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.RedactionRules;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -59,7 +59,7 @@ public final class RowRulesReader {
     }
 
     static RowRuleSet read(Config config) throws InvalidConfigFileException {
-        Normalisation all = normalisation(config).with(RedactConfigCheck.readKey(config), redaction(config));
+        AttributeNormalisation all = normalisation(config).with(RedactConfigCheck.readKey(config), redaction(config));
         return new RowRuleSet(
                 config.get(SCHEMAS), config.get(TYPE_CONFLICTS) == OnConflict.REJECT, all);
     }
@@ -73,15 +73,15 @@ public final class RowRulesReader {
         }
     }
 
-    static Redaction redaction(Config config) {
+    static RedactionRules redaction(Config config) {
         List<String> except = new ArrayList<>(config.get(REDACT_EXCEPT));
         if (config.get(SEMANTIC_CONVENTIONS)) {
             addOtherNames(except);
         }
-        SortedMap<String, UserPattern> patterns = new TreeMap<>();
-        config.all(REDACT_PATTERNS).forEach((name, written) -> patterns.put(name, UserPattern.of(written)));
-        boolean hashes = config.get(REDACT_WITH) == RuleSettings.Replacement.HASH;
-        return new Redaction(Set.copyOf(config.get(REDACT_FIND)), patterns, hashes, except);
+        SortedMap<String, CustomRedactionPattern> patterns = new TreeMap<>();
+        config.all(REDACT_PATTERNS).forEach((name, written) -> patterns.put(name, CustomRedactionPattern.of(written)));
+        boolean hashes = config.get(REDACT_WITH) == RowRuleSettings.Replacement.HASH;
+        return new RedactionRules(Set.copyOf(config.get(REDACT_FIND)), patterns, hashes, except);
     }
 
     /// Whether one configuration keeps a value out of storage that the other may store, or hash without a key.
@@ -100,14 +100,14 @@ public final class RowRulesReader {
     }
 
     /// The rules that go by keys.
-    static Normalisation normalisation(Config config) {
+    static AttributeNormalisation normalisation(Config config) {
         List<String> drop = new ArrayList<>(config.get(DROP));
         List<String> hash = new ArrayList<>(config.get(HASH));
         Map<String, String> rename = new HashMap<>(config.all(RENAME));
         if (config.get(SEMANTIC_CONVENTIONS)) {
             addStableNames(drop, hash, rename);
         }
-        return new Normalisation(drop, hash, rename, config.get(KEYS), config.get(NESTED));
+        return new AttributeNormalisation(drop, hash, rename, config.get(KEYS), config.get(NESTED));
     }
 
     static List<String> warnings(Config config) {
@@ -151,8 +151,8 @@ public final class RowRulesReader {
     }
 
     private static void addIfListed(String name, String otherName, List<String> entries) {
-        if (RenameConfigCheck.matching(name, entries).isPresent()
-                && RenameConfigCheck.matching(otherName, entries).isEmpty()) {
+        if (RenameRuleConfigCheck.matching(name, entries).isPresent()
+                && RenameRuleConfigCheck.matching(otherName, entries).isEmpty()) {
             entries.add(otherName);
         }
     }

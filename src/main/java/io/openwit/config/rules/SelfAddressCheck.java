@@ -33,7 +33,7 @@ final class SelfAddressCheck {
             }
         }
         HostPort storage = config.get(StorageSettings.STORAGE_BIND);
-        return StorageEndpointsReader.isStorageInside(config) && leadsTo(to, storage.host(), storage.port())
+        return StorageEndpointConfigReader.isStorageInside(config) && leadsTo(to, storage.host(), storage.port())
                 ? Optional.of(StorageSettings.STORAGE_BIND)
                 : Optional.empty();
     }

@@ -2,7 +2,7 @@ package io.openwit.config.rules;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.wal.Wal;
@@ -25,7 +25,7 @@ public final class StoredNodeId {
     /// Empty if the directory is new or unreadable.
     static Optional<NodeId> read(Path directory) {
         try {
-            return Wal.ownerOf(new FileDisk(), directory.resolve("wal")).or(() -> inFile(directory));
+            return Wal.ownerOf(new FileSystemDisk(), directory.resolve("wal")).or(() -> inFile(directory));
         } catch (IOException e) {
             LOG.log(Level.FINE, "the WAL does not give the node's name; a start reports why", e);
             return inFile(directory);
@@ -40,7 +40,7 @@ public final class StoredNodeId {
         }
         Path file = directory.resolve(FILE);
         try {
-            new FileDisk().replace(file, ByteBuffer.wrap((node.value() + "\n").getBytes(ISO_8859_1)));
+            new FileSystemDisk().replace(file, ByteBuffer.wrap((node.value() + "\n").getBytes(ISO_8859_1)));
         } catch (IOException e) {
             LOG.warning("the node's name cannot be stored: file=" + file + " reason=" + FailureText.of(e));
         }

@@ -4,7 +4,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.tls.TlsConfigKeys;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.base.tls.TlsSettings;
@@ -46,14 +46,15 @@ public final class TlsConfigCheck {
     }
 
     private static List<TlsConfigKeys> portsOfRole(Config config) {
-        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
+        ProcessRole role = config.get(NodeSettings.DEPLOYMENT_ROLE);
         return PORTS.stream()
                 .filter(keys -> keys != GrpcSettings.GRPC_TLS
                         || role.hasGateway() && config.get(SourceSettings.GRPC_ENABLED))
                 .filter(keys -> keys != HttpSettings.HTTP_TLS
                         || role.hasGateway() && config.get(SourceSettings.HTTP_ENABLED))
                 .filter(keys -> keys != IngestLinkSettings.INGEST_TLS || role.hasIngest())
-                .filter(keys -> keys != StorageSettings.STORAGE_TLS || StorageEndpointsReader.isStorageInside(config))
+                .filter(keys -> keys != StorageSettings.STORAGE_TLS
+                        || StorageEndpointConfigReader.isStorageInside(config))
                 .toList();
     }
 
@@ -64,9 +65,9 @@ public final class TlsConfigCheck {
 
     /// Whether the gateway of this process reaches ingest nodes of other processes with TLS.
     public static boolean isToIngestNodes(Config config) {
-        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
+        ProcessRole role = config.get(NodeSettings.DEPLOYMENT_ROLE);
         // A standalone member starts in spite of such mistakes, and then calls no other node.
-        boolean callsOthers = role == Role.GATEWAY || (role == Role.STANDALONE
+        boolean callsOthers = role == ProcessRole.GATEWAY || (role == ProcessRole.STANDALONE
                 && GossipConfigCheck.listen(config).isPresent()
                 && mistakesToIngestNodes(config).isEmpty());
         return callsOthers && isEnabled(config, IngestLinkSettings.GATEWAY_TLS);
@@ -84,7 +85,7 @@ public final class TlsConfigCheck {
             return true;
         }
         return config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest()
-                && StorageEndpointsReader.of(config).stream().anyMatch(to -> to.endpoint().tls());
+                && StorageEndpointConfigReader.of(config).stream().anyMatch(to -> to.endpoint().tls());
     }
 
     /// Whether a port takes a client certificate in place of a token.

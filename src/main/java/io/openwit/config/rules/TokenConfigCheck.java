@@ -25,7 +25,7 @@ public final class TokenConfigCheck {
         if (config.get(AccessSettings.AUTHENTICATION) || hasQuotas(config)) {
             keys.add(AccessSettings.TOKENS_FILE);
         }
-        if (StorageEndpointsReader.isStorageInside(config)) {
+        if (StorageEndpointConfigReader.isStorageInside(config)) {
             keys.add(StorageSettings.STORAGE_TOKENS);
         }
         List<String> mistakes = new ArrayList<>();

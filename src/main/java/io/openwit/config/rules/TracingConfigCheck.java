@@ -7,11 +7,11 @@ import static io.openwit.base.reload.InvalidConfigFileException.collect;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.keys.Config;
-import io.openwit.base.net.HostParser;
+import io.openwit.base.net.UrlHostParser;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.follower.handoff.otlp.HeaderSyntax;
+import io.openwit.follower.handoff.otlp.OutputHeaderValidator;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -27,8 +27,8 @@ public final class TracingConfigCheck {
     ///
     /// @throws InvalidConfigFileException a header cannot carry the token; the message does not show it
     public static String token(Path file, byte[] content) throws InvalidConfigFileException {
-        String token = HeaderSyntax.tokenIn(new String(content, UTF_8));
-        if (!HeaderSyntax.isValue(token)) {
+        String token = OutputHeaderValidator.tokenIn(new String(content, UTF_8));
+        if (!OutputHeaderValidator.isValue(token)) {
             throw new InvalidConfigFileException(file + ": has no token, which is one line of printable ASCII");
         }
         return token;
@@ -47,7 +47,7 @@ public final class TracingConfigCheck {
         }
         try {
             URI uri = new URI(endpoint.get());
-            if (HostParser.of(uri) == null || !endpoint.get().matches("https?:.*")) {
+            if (UrlHostParser.of(uri) == null || !endpoint.get().matches("https?:.*")) {
                 mistakes.add(config.about(TRACING_ENDPOINT) + " must be a URL, such as http://127.0.0.1:4318");
             }
         } catch (URISyntaxException e) {

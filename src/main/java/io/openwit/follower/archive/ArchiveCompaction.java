@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.CatalogueEntry.Merged;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Merged;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,7 +45,7 @@ final class ArchiveCompaction {
     private final TreeSet<LocalDate> days = new TreeSet<>();
 
     /// Planned merges of the current day.
-    private final Deque<List<DayCatalogue.Listed>> merges = new ArrayDeque<>();
+    private final Deque<List<ArchiveDayCatalogue.Listed>> merges = new ArrayDeque<>();
 
     private @Nullable LocalDate looking;
     private int nextFile;
@@ -53,7 +53,7 @@ final class ArchiveCompaction {
 
     /// A merged file that is being written.
     private final class Merging implements Closeable {
-        final List<DayCatalogue.Listed> sources;
+        final List<ArchiveDayCatalogue.Listed> sources;
         final int number;
         final Path folder;
         final ArchiveFileName name;
@@ -65,10 +65,10 @@ final class ArchiveCompaction {
         long length;
         long forced;
 
-        Merging(List<DayCatalogue.Listed> sources, int number) throws IOException {
+        Merging(List<ArchiveDayCatalogue.Listed> sources, int number) throws IOException {
             this.sources = sources;
             this.number = number;
-            DayCatalogue.Listed first = sources.getFirst();
+            ArchiveDayCatalogue.Listed first = sources.getFirst();
             folder = ArchiveDayPaths.folderOf(dayDir(), first.key);
             ArchiveFileName firstName = requireNonNull(ArchiveFileName.parse(first.name));
             name = ArchiveFileName.merged(firstName.first(), number);
@@ -81,7 +81,7 @@ final class ArchiveCompaction {
             if (source == sources.size()) {
                 return false;
             }
-            DayCatalogue.Listed from = sources.get(source);
+            ArchiveDayCatalogue.Listed from = sources.get(source);
             long left = from.contentEnd() - at;
             piece.clear().limit((int) Math.min(PIECE_BYTES, left));
             try (DiskFile in = disk.openForReading(folder.resolve(from.name))) {
@@ -152,7 +152,7 @@ final class ArchiveCompaction {
             }
             return true;
         }
-        List<DayCatalogue.Listed> sources = merges.poll();
+        List<ArchiveDayCatalogue.Listed> sources = merges.poll();
         if (sources != null) {
             merging = new Merging(sources, nextFile++);
             return true;
@@ -197,13 +197,13 @@ final class ArchiveCompaction {
         if (!disk.exists(dir)) {
             return;
         }
-        DayCatalogue catalogue = PastDayCatalogue.repair(disk, dir, damage);
+        ArchiveDayCatalogue catalogue = PastDayCatalogueEditor.repair(disk, dir, damage);
         removeLeftovers(dir, catalogue);
         nextFile = catalogue.nextFile();
         plan(dir, catalogue);
     }
 
-    private void removeLeftovers(Path dir, DayCatalogue catalogue) throws IOException {
+    private void removeLeftovers(Path dir, ArchiveDayCatalogue catalogue) throws IOException {
         for (Path source : catalogue.obsoleteFiles(dir)) {
             if (disk.exists(source)) {
                 remove(source);
@@ -213,7 +213,7 @@ final class ArchiveCompaction {
             for (String name : disk.list(folder)) {
                 ArchiveFileName stream = ArchiveFileName.parse(name);
                 boolean unknown = stream != null && stream.merged() && !catalogue.knows(dir, folder.resolve(name));
-                if (unknown && !DamagedStreamRecord.isNoted(disk, folder.resolve(name))
+                if (unknown && !DamagedArchiveFileMarker.isNoted(disk, folder.resolve(name))
                         || name.endsWith(Disk.DRAFT_SUFFIX)) {
                     remove(folder.resolve(name));
                 }
@@ -228,11 +228,11 @@ final class ArchiveCompaction {
 
     /// Plans to merge adjacent small files. A file is small if it has less than half the maximum size, so that copying
     /// is worthwhile.
-    private void plan(Path dir, DayCatalogue catalogue) throws IOException {
-        for (List<DayCatalogue.Listed> files : catalogue.byStream()) {
-            List<DayCatalogue.Listed> run = new ArrayList<>();
+    private void plan(Path dir, ArchiveDayCatalogue catalogue) throws IOException {
+        for (List<ArchiveDayCatalogue.Listed> files : catalogue.byStream()) {
+            List<ArchiveDayCatalogue.Listed> run = new ArrayList<>();
             long bytes = 0;
-            for (DayCatalogue.Listed file : files) {
+            for (ArchiveDayCatalogue.Listed file : files) {
                 boolean fits = bytes + file.length <= config.fileBytes() && run.size() < Merged.MAX_SOURCES;
                 boolean small = file.length < config.fileBytes() / 2 || !file.ended;
                 if (!small || !fits) {
@@ -250,12 +250,12 @@ final class ArchiveCompaction {
     }
 
     /// Checks the files only if there is something to merge. Most streams have one file a day.
-    private void planRun(Path dir, List<DayCatalogue.Listed> run) throws IOException {
+    private void planRun(Path dir, List<ArchiveDayCatalogue.Listed> run) throws IOException {
         if (!pays(run)) {
             return;
         }
-        List<DayCatalogue.Listed> whole = new ArrayList<>();
-        for (DayCatalogue.Listed file : run) {
+        List<ArchiveDayCatalogue.Listed> whole = new ArrayList<>();
+        for (ArchiveDayCatalogue.Listed file : run) {
             if (isWhole(dir, file)) {
                 whole.add(file);
             } else {
@@ -267,11 +267,11 @@ final class ArchiveCompaction {
     }
 
     /// Whether a merge is worthwhile: there are several files, or one without an end mark.
-    private static boolean pays(List<DayCatalogue.Listed> run) {
+    private static boolean pays(List<ArchiveDayCatalogue.Listed> run) {
         return run.size() > 1 || run.stream().anyMatch(file -> !file.ended);
     }
 
-    private void add(List<DayCatalogue.Listed> run) {
+    private void add(List<ArchiveDayCatalogue.Listed> run) {
         if (!pays(run)) {
             return;
         }
@@ -285,7 +285,7 @@ final class ArchiveCompaction {
     }
 
     /// Checks that the file exists and has the expected length. If not, it is reported and left for the operator.
-    private boolean isWhole(Path dir, DayCatalogue.Listed file) throws IOException {
+    private boolean isWhole(Path dir, ArchiveDayCatalogue.Listed file) throws IOException {
         Path path = file.path(dir);
         String what;
         try (DiskFile in = disk.openForReading(path)) {
@@ -309,9 +309,9 @@ final class ArchiveCompaction {
         done.close();
         disk.rename(done.draft, done.folder.resolve(done.name.text()));
         disk.syncDirectory(done.folder);
-        DayCatalogue.Listed first = done.sources.getFirst();
+        ArchiveDayCatalogue.Listed first = done.sources.getFirst();
         List<Integer> numbers = done.sources.stream().map(source -> source.file).toList();
-        PastDayCatalogue.append(disk, dayDir(), new Merged(
+        PastDayCatalogueEditor.append(disk, dayDir(), new Merged(
                 done.number,
                 first.key.tenant(),
                 first.key.signal(),
@@ -319,7 +319,7 @@ final class ArchiveCompaction {
                 first.schemaBytes,
                 done.length,
                 numbers));
-        for (DayCatalogue.Listed source : done.sources) {
+        for (ArchiveDayCatalogue.Listed source : done.sources) {
             disk.delete(done.folder.resolve(source.name));
         }
         disk.syncDirectory(done.folder);

@@ -1,6 +1,6 @@
 package io.openwit.follower.archive;
 
-import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
@@ -23,7 +23,7 @@ public record ArchiveDamage(Path file, long offset, long rows, String what) {
         };
     }
 
-    static ArchiveDamage of(ArchivedFile file, Archived batch, String what) {
+    static ArchiveDamage of(CataloguedArchiveFile file, Archived batch, String what) {
         long offset = JoinedBatchSplitter.carrier(file.batches(), batch).offset();
         return new ArchiveDamage(file.path(), offset, batch.rows(), wordsFor(batch, what));
     }

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.archive.ArchiveStream.Key;
+import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.DateTimeException;

@@ -2,7 +2,7 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.follower.archive.ArchiveStream.Key;
+import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -28,10 +28,10 @@ final class ArchiveDayRecovery {
     private final Consumer<String> damage;
 
     /// All streams of the catalogue.
-    private final List<ArchiveStream> known = new ArrayList<>();
+    private final List<UnfinishedArchiveStream> known = new ArrayList<>();
 
     /// The streams that can be continued, the one that was begun first at the front.
-    final Map<Key, ArchiveStream> streams = new LinkedHashMap<>();
+    final Map<Key, UnfinishedArchiveStream> streams = new LinkedHashMap<>();
 
     /// Files were deleted in these directories.
     final Set<Path> directoriesToSync = new LinkedHashSet<>();
@@ -55,7 +55,7 @@ final class ArchiveDayRecovery {
         }
         try (DiskFile file = disk.openForReading(path)) {
             long sure = sureBytes == ArchiveDayWriter.ALL ? file.size() : sureBytes;
-            return CatalogueReader.read(file, sure, _ -> {}) == sure;
+            return ArchiveCatalogueReader.read(file, sure, _ -> {}) == sure;
         }
     }
 
@@ -67,8 +67,8 @@ final class ArchiveDayRecovery {
         long catalogueBytes = learn(sureBytes);
         catalogue.truncate(catalogueBytes);
         if (catalogueBytes == 0) {
-            catalogue.write(new ByteBuffer[] {ByteBuffer.wrap(CatalogueFormat.MAGIC)}, 1, 0);
-            catalogueBytes = CatalogueFormat.MAGIC.length;
+            catalogue.write(new ByteBuffer[] {ByteBuffer.wrap(ArchiveCatalogueFormat.MAGIC)}, 1, 0);
+            catalogueBytes = ArchiveCatalogueFormat.MAGIC.length;
         }
         catalogue.force();
         disk.syncDirectory(dir);
@@ -78,7 +78,7 @@ final class ArchiveDayRecovery {
             return catalogueBytes;
         }
         removeUnknownFiles();
-        for (ArchiveStream stream : known) {
+        for (UnfinishedArchiveStream stream : known) {
             cut(stream);
         }
         return catalogueBytes;
@@ -89,7 +89,7 @@ final class ArchiveDayRecovery {
     /// @return the length of the catalogue
     long takeOver() throws IOException {
         long catalogueBytes = learn(ArchiveDayWriter.ALL);
-        for (ArchiveStream stream : List.copyOf(streams.values())) {
+        for (UnfinishedArchiveStream stream : List.copyOf(streams.values())) {
             if (disk.size(stream.path) != stream.length) {
                 streams.remove(stream.key);
             }
@@ -99,11 +99,11 @@ final class ArchiveDayRecovery {
 
     /// @return the end of the last valid entry within the limit
     private long learn(long limit) throws IOException {
-        DayCatalogue listed = new DayCatalogue(DayCatalogue.SUMS);
-        long catalogueBytes = CatalogueReader.read(catalogue, limit, listed::add);
+        ArchiveDayCatalogue listed = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        long catalogueBytes = ArchiveCatalogueReader.read(catalogue, limit, listed::add);
         files = listed.nextFile();
-        for (DayCatalogue.Listed file : listed.files()) {
-            known.add(new ArchiveStream(file.key, file.file, file.path(dir), file.length));
+        for (ArchiveDayCatalogue.Listed file : listed.files()) {
+            known.add(new UnfinishedArchiveStream(file.key, file.file, file.path(dir), file.length));
             // Only the last file of a tenant and signal can be continued.
             streams.remove(file.key);
             if (!file.ended) {
@@ -113,10 +113,10 @@ final class ArchiveDayRecovery {
         return catalogueBytes;
     }
 
-    private void cut(ArchiveStream stream) throws IOException {
+    private void cut(UnfinishedArchiveStream stream) throws IOException {
         try (DiskFile file = disk.open(stream.path)) {
             long size = file.size();
-            if (DamagedStreamRecord.isNoted(disk, stream.path)) {
+            if (DamagedArchiveFileMarker.isNoted(disk, stream.path)) {
                 streams.remove(stream.key, stream);
             } else if (size < stream.length) {
                 damage.accept(stream.path + " has " + size + " bytes, but " + stream.length
@@ -139,7 +139,7 @@ final class ArchiveDayRecovery {
         Set<Path> names = new HashSet<>();
         known.forEach(stream -> names.add(stream.path));
         for (Path path : ArchiveDayPaths.streams(disk, dir)) {
-            if (!names.contains(path) && !DamagedStreamRecord.isNoted(disk, path)) {
+            if (!names.contains(path) && !DamagedArchiveFileMarker.isNoted(disk, path)) {
                 LOG.info("deleting unsynced archive file, its batches are read from the WAL again: file=" + path);
                 disk.delete(path);
                 directoriesToSync.add(path.getParent());

@@ -7,10 +7,10 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.system.FileSystemVolume;
-import io.openwit.follower.archive.ArchiveStream.Key;
-import io.openwit.follower.archive.CatalogueEntry.Begun;
-import io.openwit.follower.archive.CatalogueEntry.Ended;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Begun;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Ended;
 import io.openwit.follower.archive.JoinedBatchHeader.Member;
+import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.Closeable;
@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
 /// The day to which the archive currently writes: its streams and its catalogue.
 ///
 /// ```
-/// day=2026-11-24/batches.catalogue                                  CatalogueFormat
+/// day=2026-11-24/batches.catalogue                                  ArchiveCatalogueFormat
 /// day=2026-11-24/tenant=acme/signal=logs/n1-5e0f93aa-3-8192.arrows  named by its first batch
 /// ```
 ///
 /// Batches are written to the streams at the next [#force] at the latest ([SmallBatchJoiner] and
-/// [StreamAppender]). Their catalogue entries are written by [#force], after the streams have been forced. At a start,
-/// data beyond the last forced length of the catalogue is truncated, and writing continues from there.
+/// [ArchiveStreamAppender]). Their catalogue entries are written by [#force], after the streams have been forced. At a
+/// start, data beyond the last forced length of the catalogue is truncated, and writing continues from there.
 ///
 /// An operator may delete, truncate or replace a file that is open. So each file's length is checked by its name before
 /// the first write after a force, and again at the force. A difference is an [IOException], after which recovery
@@ -81,17 +81,17 @@ final class ArchiveDayWriter implements Closeable {
     private int files;
 
     /// Streams without an end mark, least recently used first.
-    private final LinkedHashMap<Key, ArchiveStream> streams = new LinkedHashMap<>(16, 0.75f, true);
+    private final LinkedHashMap<Key, UnfinishedArchiveStream> streams = new LinkedHashMap<>(16, 0.75f, true);
 
     /// Streams with an open file handle, least recently used first.
-    private final Set<ArchiveStream> opened = new LinkedHashSet<>();
+    private final Set<UnfinishedArchiveStream> opened = new LinkedHashSet<>();
 
     /// Streams written since the last [#force]. They keep their handles until then, because Linux reliably reports a
     /// write-back error only through a handle that was open when the error occurred.
-    private final Set<ArchiveStream> dirty = new LinkedHashSet<>();
+    private final Set<UnfinishedArchiveStream> dirty = new LinkedHashSet<>();
 
     private final Set<Path> directoriesToSync = new LinkedHashSet<>();
-    private final StreamAppender writes;
+    private final ArchiveStreamAppender writes;
     private final SmallBatchJoiner small =
             new SmallBatchJoiner((key, members, rows) -> append(key, members, rows, OptionalInt.empty()));
 
@@ -112,7 +112,7 @@ final class ArchiveDayWriter implements Closeable {
     static ArchiveDayWriter open(
             ArchiveConfig config,
             Disk disk,
-            StreamAppender writes,
+            ArchiveStreamAppender writes,
             LocalDate date,
             long sureBytes,
             @Nullable BatchId last,
@@ -121,14 +121,14 @@ final class ArchiveDayWriter implements Closeable {
             throws IOException {
         Path dir = config.dir().resolve(ArchiveDayPaths.folderOf(date));
         disk.createDirectories(dir);
-        Path path = dir.resolve(CatalogueFormat.NAME);
+        Path path = dir.resolve(ArchiveCatalogueFormat.NAME);
         boolean whole = sureBytes == 0 || ArchiveDayRecovery.isWhole(disk, path, sureBytes);
         if (!whole) {
             String what = sureBytes == ALL
                     ? " is damaged or missing"
                     : " is damaged below its synced length of " + sureBytes + " bytes";
             damage.accept(path + what + "; it is rebuilt from the files of the day");
-            CatalogueRebuild.run(disk, dir, last, damage);
+            ArchiveCatalogueRebuilder.run(disk, dir, last, damage);
         }
         DiskFile catalogue = disk.exists(path) ? disk.open(path) : disk.create(path);
         ArchiveDayWriter day = new ArchiveDayWriter(config, disk, writes, date, dir, catalogue);
@@ -147,7 +147,8 @@ final class ArchiveDayWriter implements Closeable {
     }
 
     private ArchiveDayWriter(
-            ArchiveConfig config, Disk disk, StreamAppender writes, LocalDate date, Path dir, DiskFile catalogue) {
+            ArchiveConfig config, Disk disk, ArchiveStreamAppender writes, LocalDate date, Path dir,
+            DiskFile catalogue) {
         this.writes = writes;
         this.config = config;
         this.disk = disk;
@@ -190,7 +191,7 @@ final class ArchiveDayWriter implements Closeable {
         byte[] first = rowsCrc32c.isPresent()
                 ? note.message(key.signal(), second, rowsCrc32c.getAsInt())
                 : note.message(key.signal(), second, rows);
-        ArchiveStream stream = stream(key, note.id());
+        UnfinishedArchiveStream stream = stream(key, note.id());
         long offset = stream.length;
         write(stream, ByteBuffer.wrap(first), second, rows.duplicate());
         joined.entries(stream.file, offset, first.length + note.bytes()).forEach(this::add);
@@ -210,13 +211,13 @@ final class ArchiveDayWriter implements Closeable {
     /// Lists a gap between the batches so far and the next one.
     void leaveOut(ArchiveGap gap) throws IOException {
         small.flush();
-        add(new CatalogueEntry.LeftOut(gap));
+        add(new ArchiveCatalogueEntry.LeftOut(gap));
     }
 
     /// Writes the end mark of every stream, because the day is over.
     void end() throws IOException {
         small.flush();
-        for (ArchiveStream stream : List.copyOf(streams.values())) {
+        for (UnfinishedArchiveStream stream : List.copyOf(streams.values())) {
             end(stream);
         }
     }
@@ -225,13 +226,13 @@ final class ArchiveDayWriter implements Closeable {
     void force() throws IOException {
         small.flush();
         forceStreams();
-        for (ArchiveStream stream : List.copyOf(opened)) {
+        for (UnfinishedArchiveStream stream : List.copyOf(opened)) {
             if (opened.size() > config.maxOpenFiles() || streams.get(stream.key) != stream) {
                 closeHandle(stream);
             }
         }
         if (entries.position() > 0) {
-            Path path = dir.resolve(CatalogueFormat.NAME);
+            Path path = dir.resolve(ArchiveCatalogueFormat.NAME);
             checkLength(path, catalogueBytes);
             entries.flip();
             int length = entries.remaining();
@@ -263,14 +264,14 @@ final class ArchiveDayWriter implements Closeable {
                 throw e;
             }
         } else {
-            for (ArchiveStream stream : dirty) {
+            for (UnfinishedArchiveStream stream : dirty) {
                 requireNonNull(stream.handle).force();
             }
             for (Path directory : directoriesToSync) {
                 disk.syncDirectory(directory);
             }
         }
-        for (ArchiveStream stream : dirty) {
+        for (UnfinishedArchiveStream stream : dirty) {
             checkLength(stream.path, stream.length);
             if (stream.length - stream.uncachedTo >= MOST_CACHED_BYTES) {
                 requireNonNull(stream.handle).uncache(stream.length);
@@ -284,7 +285,7 @@ final class ArchiveDayWriter implements Closeable {
     /// Forces each file once after a failed force, to clear pending errors. Otherwise Linux would report each of them
     /// to the next handle that opens the file, one after the other.
     private void hearErrors() {
-        for (ArchiveStream stream : dirty) {
+        for (UnfinishedArchiveStream stream : dirty) {
             try {
                 requireNonNull(stream.handle).force();
             } catch (IOException e) {
@@ -299,7 +300,7 @@ final class ArchiveDayWriter implements Closeable {
         writes.discard();
         IOException failed = null;
         try (catalogue; FileSystemVolume _ = volume) {
-            for (ArchiveStream stream : List.copyOf(opened)) {
+            for (UnfinishedArchiveStream stream : List.copyOf(opened)) {
                 try {
                     closeHandle(stream);
                 } catch (IOException e) {
@@ -318,8 +319,8 @@ final class ArchiveDayWriter implements Closeable {
 
     // --- streams
 
-    private ArchiveStream stream(Key key, BatchId first) throws IOException {
-        ArchiveStream stream = streams.get(key);
+    private UnfinishedArchiveStream stream(Key key, BatchId first) throws IOException {
+        UnfinishedArchiveStream stream = streams.get(key);
         if (stream != null) {
             return stream;
         }
@@ -329,7 +330,7 @@ final class ArchiveDayWriter implements Closeable {
         Path signalDir = ArchiveDayPaths.folderOf(dir, key);
         disk.createUnsyncedDirectories(signalDir);
         String name = freeName(signalDir, first);
-        ArchiveStream begun = new ArchiveStream(key, files++, signalDir.resolve(name), 0);
+        UnfinishedArchiveStream begun = new UnfinishedArchiveStream(key, files++, signalDir.resolve(name), 0);
         makeRoom();
         begun.handle = disk.create(begun.path);
         // Existing directories are synced too, because an earlier failure may have left their entries unforced.
@@ -352,13 +353,13 @@ final class ArchiveDayWriter implements Closeable {
         return name.text();
     }
 
-    private void end(ArchiveStream stream) throws IOException {
+    private void end(UnfinishedArchiveStream stream) throws IOException {
         write(stream, ByteBuffer.wrap(END_MARK));
         add(new Ended(stream.file, stream.length));
         streams.remove(stream.key);
     }
 
-    private void write(ArchiveStream stream, ByteBuffer... bytes) throws IOException {
+    private void write(UnfinishedArchiveStream stream, ByteBuffer... bytes) throws IOException {
         if (stream.handle == null) {
             makeRoom();
             stream.handle = disk.open(stream.path);
@@ -374,7 +375,7 @@ final class ArchiveDayWriter implements Closeable {
 
     private void makeRoom() throws IOException {
         while (opened.size() >= config.maxOpenFiles()) {
-            ArchiveStream oldest = opened.iterator().next();
+            UnfinishedArchiveStream oldest = opened.iterator().next();
             if (dirty.contains(oldest)) {
                 if (opened.size() < MOST_OPEN_FILES) {
                     return;
@@ -385,18 +386,18 @@ final class ArchiveDayWriter implements Closeable {
         }
     }
 
-    private void closeHandle(ArchiveStream stream) throws IOException {
+    private void closeHandle(UnfinishedArchiveStream stream) throws IOException {
         opened.remove(stream);
         try (DiskFile _ = stream.handle) {
             stream.handle = null;
         }
     }
 
-    private void add(CatalogueEntry entry) {
-        if (entries.remaining() < CatalogueFormat.MAX_ENTRY_BYTES) {
+    private void add(ArchiveCatalogueEntry entry) {
+        if (entries.remaining() < ArchiveCatalogueFormat.MAX_ENTRY_BYTES) {
             ByteBuffer larger = ByteBuffer.allocate(entries.capacity() * 2);
             entries = larger.put(entries.flip());
         }
-        CatalogueFormat.write(entry, entries);
+        ArchiveCatalogueFormat.write(entry, entries);
     }
 }

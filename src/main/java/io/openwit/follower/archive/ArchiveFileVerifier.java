@@ -49,7 +49,7 @@ final class ArchiveFileVerifier {
 
     /// @throws MalformedBatchException the bytes at [#position] differ from what was written
     void checkPiece() throws IOException, MalformedBatchException {
-        try (ArchivedStream stream = ArchivedStream.open(disk, path)) {
+        try (ArchiveStreamReader stream = ArchiveStreamReader.open(disk, path)) {
             // Every batch is longer than the end mark.
             long lastMarkAt = length - ArchiveDayWriter.END_MARK.length;
             long end = Math.min(at + PIECE_BYTES, lastMarkAt);
@@ -70,10 +70,10 @@ final class ArchiveFileVerifier {
         }
     }
 
-    private void checkBatch(ArchivedStream stream, ByteBuffer buffer) throws IOException, MalformedBatchException {
+    private void checkBatch(ArchiveStreamReader stream, ByteBuffer buffer) throws IOException, MalformedBatchException {
         ArchivedBatchHeader.Found found = ArchivedBatchHeader.at(stream.bytes(at, BatchMetadataMessage.MAX_BYTES));
         long bytes = (long) found.noteBytes() + found.note().bytes();
-        if (bytes > Math.min(length - at, ArchivedStream.MAX_BATCH_BYTES)) {
+        if (bytes > Math.min(length - at, ArchiveStreamReader.MAX_BATCH_BYTES)) {
             throw new MalformedBatchException("batch " + found.note().id() + " cannot have " + bytes + " bytes");
         }
         // The length is not trusted before the checksum is, so the batch is not read as a whole.
@@ -82,7 +82,7 @@ final class ArchiveFileVerifier {
         at += found.note().bytes();
     }
 
-    private void expect(ArchivedStream stream, byte[] written, String what)
+    private void expect(ArchiveStreamReader stream, byte[] written, String what)
             throws IOException, MalformedBatchException {
         if (!stream.bytes(at, written.length).equals(ByteBuffer.wrap(written))) {
             throw new MalformedBatchException(what + " differs from what was written");

@@ -6,7 +6,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
-import io.openwit.follower.archive.ArchiveStream.Key;
+import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.wal.FollowerPositionFile;
 import java.io.IOException;
@@ -46,7 +46,7 @@ public final class ArchiveReader {
     private final long mostBatches;
 
     /// The content of a day, or of a portion of it.
-    record Day(List<ArchivedFile> files, List<ArchiveDamage> damages) {}
+    record Day(List<CataloguedArchiveFile> files, List<ArchiveDamage> damages) {}
 
     /// Decides whether a day's catalogue is intact.
     ///
@@ -54,10 +54,10 @@ public final class ArchiveReader {
     /// @param sure length of the catalogue that is covered by the node's note
     record DayState(Path dir, boolean open, long sure) {
         Path catalogue() {
-            return dir.resolve(CatalogueFormat.NAME);
+            return dir.resolve(ArchiveCatalogueFormat.NAME);
         }
 
-        boolean whole(DayCatalogue.Read read, Disk disk) throws IOException {
+        boolean whole(ArchiveDayCatalogue.Read read, Disk disk) throws IOException {
             if (open) {
                 return read.wholeBytes() >= sure;
             }
@@ -114,20 +114,20 @@ public final class ArchiveReader {
     /// Lists the files that contain selected batches, one day at a time. Each file comes with all of its batches.
     ///
     /// @param damages receives damaged or missing catalogues
-    public void list(ArchiveSelection selection, Consumer<ArchivedFile> files, Consumer<ArchiveDamage> damages)
+    public void list(ArchiveSelection selection, Consumer<CataloguedArchiveFile> files, Consumer<ArchiveDamage> damages)
             throws IOException {
         visit(selection, files::accept, damages);
     }
 
     /// Adds up a figure of the selected files, from the catalogues. It leaves damage to the caller's next reading.
-    public long sum(ArchiveSelection selection, ToLongFunction<ArchivedFile> figure) throws IOException {
+    public long sum(ArchiveSelection selection, ToLongFunction<CataloguedArchiveFile> figure) throws IOException {
         long[] sum = {0};
         list(selection, file -> sum[0] += figure.applyAsLong(file), _ -> {});
         return sum[0];
     }
 
     public interface Visitor {
-        void visit(ArchivedFile file) throws IOException;
+        void visit(CataloguedArchiveFile file) throws IOException;
     }
 
     /// As [#list], for a visitor that may fail.
@@ -138,7 +138,7 @@ public final class ArchiveReader {
             for (Set<Key> portion : portions(date, selection)) {
                 Day day = read(date, portion);
                 day.damages().forEach(once);
-                for (ArchivedFile file : day.files()) {
+                for (CataloguedArchiveFile file : day.files()) {
                     if (file.batches().stream().anyMatch(selection::holds)) {
                         files.visit(file);
                     }
@@ -158,8 +158,8 @@ public final class ArchiveReader {
         gaps().forEach(gap -> skipped.add(new WalRange(gap.first(), gap.end())));
         for (LocalDate date : days()) {
             try (DiskFile file = disk.openForReading(dayState(date).catalogue())) {
-                CatalogueReader.read(file, file.size(), entry -> {
-                    if (entry instanceof CatalogueEntry.LeftOut gap) {
+                ArchiveCatalogueReader.read(file, file.size(), entry -> {
+                    if (entry instanceof ArchiveCatalogueEntry.LeftOut gap) {
                         skipped.add(new WalRange(gap.first(), gap.end()));
                     }
                 });
@@ -178,7 +178,7 @@ public final class ArchiveReader {
         }
         Map<Key, Long> batches = new LinkedHashMap<>();
         DayState dayState = dayState(date);
-        DayCatalogue.Read read = catalogue(dayState, DayCatalogue.SUMS);
+        ArchiveDayCatalogue.Read read = catalogue(dayState, ArchiveDayCatalogue.SUMS);
         if (dayState.whole(read, disk) || !disk.exists(dayState.dir())) {
             read.catalogue().files().forEach(file -> batches.merge(file.key, file.batchCount, Long::sum));
             unlisted(dayState)
@@ -215,12 +215,12 @@ public final class ArchiveReader {
     /// Reads the files of these streams on this day.
     Day read(LocalDate date, Set<Key> portion) throws IOException {
         DayState dayState = dayState(date);
-        DayCatalogue.Read read = catalogue(dayState, portion::contains);
+        ArchiveDayCatalogue.Read read = catalogue(dayState, portion::contains);
         if (dayState.whole(read, disk) || !disk.exists(dayState.dir())) {
             List<ArchiveDamage> unlisted = unlisted(dayState).stream()
                     .filter(stream -> portion.stream()
                             .anyMatch(key -> ArchiveDayPaths.folderOf(dayState.dir(), key).equals(stream.getParent())))
-                    .map(DamagedStreamRecord::damageOf)
+                    .map(DamagedArchiveFileMarker::damageOf)
                     .toList();
             return new Day(read.catalogue().files(date, dayState.dir()), unlisted);
         }
@@ -231,15 +231,15 @@ public final class ArchiveReader {
                 -1,
                 (read.fileBytes() == 0 ? "the catalogue is missing" : "the catalogue is damaged")
                         + "; the content of the day is read from its files"));
-        DayCatalogue found = new DayCatalogue(portion::contains);
-        new DayStreamScanner(disk, dayState.dir(), portion::contains, null, found::add, damages::add).run();
+        ArchiveDayCatalogue found = new ArchiveDayCatalogue(portion::contains);
+        new ArchiveDayScanner(disk, dayState.dir(), portion::contains, null, found::add, damages::add).run();
         return new Day(found.files(date, dayState.dir()), damages);
     }
 
-    /// The streams of a day that have [DamagedStreamRecord]; none if the day has been deleted.
+    /// The streams of a day that have [DamagedArchiveFileMarker]; none if the day has been deleted.
     List<Path> unlisted(DayState day) throws IOException {
         try {
-            return disk.exists(day.dir()) ? DamagedStreamRecord.noted(disk, day.dir()) : List.of();
+            return disk.exists(day.dir()) ? DamagedArchiveFileMarker.noted(disk, day.dir()) : List.of();
         } catch (NoSuchFileException _) {
             return List.of();
         }
@@ -254,7 +254,7 @@ public final class ArchiveReader {
 
     private List<Path> unknownStreams(LocalDate date) throws IOException {
         DayState dayState = dayState(date);
-        DayCatalogue.Read read = catalogue(dayState, DayCatalogue.SUMS);
+        ArchiveDayCatalogue.Read read = catalogue(dayState, ArchiveDayCatalogue.SUMS);
         if (dayState.open() || !dayState.whole(read, disk)) {
             return List.of();
         }
@@ -276,10 +276,10 @@ public final class ArchiveReader {
         return new DayState(dir.resolve(ArchiveDayPaths.folderOf(date)), isOpen(date, note), sure);
     }
 
-    private DayCatalogue.Read catalogue(DayState dayState, Predicate<Key> withBatches) throws IOException {
-        DayCatalogue.Read read = DayCatalogue.read(disk, dayState.catalogue(), withBatches);
+    private ArchiveDayCatalogue.Read catalogue(DayState dayState, Predicate<Key> withBatches) throws IOException {
+        ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, dayState.catalogue(), withBatches);
         for (int i = 1; i < MAX_ATTEMPTS && !dayState.whole(read, disk); i++) {
-            read = DayCatalogue.read(disk, dayState.catalogue(), withBatches);
+            read = ArchiveDayCatalogue.read(disk, dayState.catalogue(), withBatches);
         }
         return read;
     }
@@ -287,7 +287,7 @@ public final class ArchiveReader {
     /// Whether a day's catalogue is intact, or the day has been deleted. It reads the whole catalogue.
     boolean isCatalogueWhole(LocalDate date) throws IOException {
         DayState dayState = dayState(date);
-        return dayState.whole(catalogue(dayState, DayCatalogue.SUMS), disk) || !disk.exists(dayState.dir());
+        return dayState.whole(catalogue(dayState, ArchiveDayCatalogue.SUMS), disk) || !disk.exists(dayState.dir());
     }
 
     /// The day to which the node currently writes; empty if there is no note.
@@ -311,7 +311,7 @@ public final class ArchiveReader {
 
     /// The content of the file `state`; empty if it is missing or damaged.
     Optional<FollowerPositionFile.Value> state() throws IOException {
-        Path state = dir.resolve(Archive.STATE);
+        Path state = dir.resolve(ArchiveWriter.STATE);
         try {
             return disk.exists(state) ? FollowerPositionFile.peek(disk, state) : Optional.empty();
         } catch (NoSuchFileException _) {

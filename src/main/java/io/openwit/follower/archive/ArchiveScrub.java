@@ -108,7 +108,7 @@ public final class ArchiveScrub implements ScrubPacer.Check {
         boolean isDamaged;
 
         private final ArchiveReader.DayState dayState;
-        private final DayCatalogue catalogue = new DayCatalogue(DayCatalogue.SUMS);
+        private final ArchiveDayCatalogue catalogue = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
         private final Deque<ArchiveFileVerifier> streams = new ArrayDeque<>();
         private long catalogueAt;
         private boolean isListed;
@@ -150,7 +150,7 @@ public final class ArchiveScrub implements ScrubPacer.Check {
                 }
             }
             for (Path stream : reader.unlisted(dayState)) {
-                damaged(stream, 0, DamagedStreamRecord.damageOf(stream).what(),
+                damaged(stream, 0, DamagedArchiveFileMarker.damageOf(stream).what(),
                         "replace the file by its copy from a backup"
                                 + " or move it away, then delete " + dayState.catalogue() + " and restart the node");
             }
@@ -163,7 +163,7 @@ public final class ArchiveScrub implements ScrubPacer.Check {
         /// @return size of the catalogue; 0 if it is missing
         private long readCatalogue(long limit) throws IOException {
             try (DiskFile file = disk.openForReading(dayState.catalogue())) {
-                catalogueAt = CatalogueReader.read(file, catalogueAt, limit, (entry, _) -> catalogue.add(entry));
+                catalogueAt = ArchiveCatalogueReader.read(file, catalogueAt, limit, (entry, _) -> catalogue.add(entry));
                 return file.size();
             } catch (NoSuchFileException _) {
                 return 0;

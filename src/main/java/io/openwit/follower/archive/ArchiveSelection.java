@@ -2,8 +2,8 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.archive.ArchiveStream.Key;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
 import java.time.LocalDate;
 import java.util.Optional;
 
@@ -25,7 +25,7 @@ public record ArchiveSelection(
             Optional.empty(), Optional.empty(), Optional.empty(), Long.MIN_VALUE, Long.MAX_VALUE);
 
     /// Whether a batch of this file is selected.
-    public boolean holds(ArchivedFile file, Archived batch) {
+    public boolean holds(CataloguedArchiveFile file, Archived batch) {
         return holds(file.day()) && holds(new Key(file.tenant(), file.signal())) && holds(batch);
     }
 

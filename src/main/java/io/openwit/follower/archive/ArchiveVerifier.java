@@ -2,12 +2,12 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.archive.ArchiveStream.Key;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.handoff.DuplicateRowFilter;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
+import io.openwit.follower.handoff.FrameDuplicateRemover;
 import io.openwit.wire.columnar.ArrowSchemas;
-import io.openwit.wire.columnar.read.BatchOpener;
-import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.columnar.read.SealedArrowMessages;
+import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -24,7 +24,7 @@ import org.apache.arrow.vector.ipc.ArrowReader;
 /// batch as Arrow data. It changes nothing, and a running node may be writing to the archive. Not thread-safe.
 public final class ArchiveVerifier {
     /// A greater length of a batch with its note means damage.
-    public static final long MAX_BATCH_BYTES = ArchivedStream.MAX_BATCH_BYTES;
+    public static final long MAX_BATCH_BYTES = ArchiveStreamReader.MAX_BATCH_BYTES;
 
     private final ArchiveReader reader;
     private final ArchiveSelection selection;
@@ -40,7 +40,7 @@ public final class ArchiveVerifier {
     }
 
     /// @param files receives each file after it has been read
-    public void verify(Consumer<ArchivedFile> files) throws IOException {
+    public void verify(Consumer<CataloguedArchiveFile> files) throws IOException {
         for (LocalDate date : reader.days()) {
             for (Set<Key> portion : reader.portions(date, selection)) {
                 verify(date, portion, files);
@@ -53,7 +53,7 @@ public final class ArchiveVerifier {
         }
     }
 
-    private void verify(LocalDate date, Set<Key> portion, Consumer<ArchivedFile> files) throws IOException {
+    private void verify(LocalDate date, Set<Key> portion, Consumer<CataloguedArchiveFile> files) throws IOException {
         Set<Path> read = new HashSet<>();
         ArchiveReader.Day day = reader.read(date, portion);
         day.damages().forEach(damages);
@@ -66,13 +66,13 @@ public final class ArchiveVerifier {
     /// @param read files that are already verified; this method adds to it
     /// @param last whether a missing file is damage; otherwise the catalogue is read again
     /// @return whether all files were present
-    private boolean verify(ArchiveReader.Day day, Set<Path> read, boolean last, Consumer<ArchivedFile> files)
+    private boolean verify(ArchiveReader.Day day, Set<Path> read, boolean last, Consumer<CataloguedArchiveFile> files)
             throws IOException {
-        for (ArchivedFile file : day.files()) {
+        for (CataloguedArchiveFile file : day.files()) {
             if (read.contains(file.path())) {
                 continue;
             }
-            try (ArchivedStream stream = ArchivedStream.open(reader.disk(), file.path())) {
+            try (ArchiveStreamReader stream = ArchiveStreamReader.open(reader.disk(), file.path())) {
                 verify(file, stream);
             } catch (NoSuchFileException _) {
                 if (!last) {
@@ -86,7 +86,7 @@ public final class ArchiveVerifier {
         return true;
     }
 
-    private void verify(ArchivedFile file, ArchivedStream stream) throws IOException {
+    private void verify(CataloguedArchiveFile file, ArchiveStreamReader stream) throws IOException {
         long size = stream.file().size();
         byte[] schema = ArrowSchemas.schemaMessage(file.signal());
         if (file.schemaBytes() != schema.length
@@ -123,7 +123,7 @@ public final class ArchiveVerifier {
         }
     }
 
-    private void verify(ArchivedFile file, ArchivedStream stream, Archived batch, long expectedOffset)
+    private void verify(CataloguedArchiveFile file, ArchiveStreamReader stream, Archived batch, long expectedOffset)
             throws IOException {
         try {
             if (batch.offset() != expectedOffset) {
@@ -140,7 +140,7 @@ public final class ArchiveVerifier {
     public static void verify(Signal signal, JoinedBatchSplitter.Single single) throws MalformedBatchException {
         Archived batch = single.entry();
         ByteBuffer noted = single.noted();
-        ByteBuffer messages = ArchivedStream.messages(batch, noted);
+        ByteBuffer messages = ArchiveStreamReader.messages(batch, noted);
         ArchivedBatchHeader.at(noted).checkNote(signal, noted);
         int rows = rowsOf(signal, ArchivedBatchOrigin.split(messages).sealed());
         if (rows != batch.rows()) {
@@ -153,10 +153,10 @@ public final class ArchiveVerifier {
     private static int rowsOf(Signal signal, ByteBuffer messages) throws MalformedBatchException {
         // This call checks the lengths in the messages first, because Arrow allocates whatever length a message
         // declares.
-        SealedMessages.of(messages);
-        BufferAllocator allocator = new RootAllocator(DuplicateRowFilter.MAX_BYTES);
+        SealedArrowMessages.of(messages);
+        BufferAllocator allocator = new RootAllocator(FrameDuplicateRemover.MAX_BYTES);
         int rows;
-        try (ArrowReader opened = BatchOpener.open(signal, messages, allocator)) {
+        try (ArrowReader opened = SealedBatchArrowOpener.open(signal, messages, allocator)) {
             rows = opened.loadNextBatch() ? opened.getVectorSchemaRoot().getRowCount() : 0;
         } catch (IOException | RuntimeException e) {
             // Arrow throws many kinds of exceptions on malformed input.

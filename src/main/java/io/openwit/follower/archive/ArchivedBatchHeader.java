@@ -2,11 +2,11 @@ package io.openwit.follower.archive;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.wire.columnar.read.BatchMetadataMessage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,7 +43,8 @@ record ArchivedBatchHeader(
     /// The encoded note of a batch whose messages are `origin` and then rows with a known checksum.
     byte[] message(Signal signal, ByteBuffer origin, int rowsCrc32c) {
         String text = text();
-        return message(signal, text, Crc32cMath.join(checksum(text, origin), rowsCrc32c, bytes - origin.remaining()));
+        return message(signal, text,
+                Crc32cCombiner.join(checksum(text, origin), rowsCrc32c, bytes - origin.remaining()));
     }
 
     /// The catalogue entry of the batch.
@@ -113,7 +114,8 @@ record ArchivedBatchHeader(
         /// @param offset where this note begins in the stream
         /// @param piece the memory through which they are read
         /// @throws MalformedBatchException the data differs from what was written
-        void check(ArchivedStream stream, long offset, ByteBuffer piece) throws IOException, MalformedBatchException {
+        void check(ArchiveStreamReader stream, long offset, ByteBuffer piece)
+                throws IOException, MalformedBatchException {
             CRC32C crc = new CRC32C();
             crc.update(note.text().getBytes(US_ASCII));
             for (long at = 0; at < note.bytes; at += piece.capacity()) {

@@ -5,7 +5,7 @@ import static java.util.stream.Collectors.joining;
 import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.wire.columnar.read.BatchMetadataMessage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

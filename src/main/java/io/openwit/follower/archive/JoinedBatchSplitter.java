@@ -2,11 +2,11 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.read.RowCopier;
-import io.openwit.wire.columnar.read.RowOpener;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.SealedBatchDecoder;
+import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -88,13 +88,14 @@ public final class JoinedBatchSplitter {
 
     private void cut(Signal signal, Archived carrier, JoinedBatchHeader joined, ByteBuffer sealed)
             throws MalformedBatchException {
-        SealedRows rows = new RowOpener(2L * JoinedBatchHeader.MAX_MEMBERS * SmallBatchJoiner.MAX_OPENED_BYTES)
-                .open(signal, sealed);
+        DecodedBatchRows rows =
+                new SealedBatchDecoder(2L * JoinedBatchHeader.MAX_MEMBERS * SmallBatchJoiner.MAX_OPENED_BYTES)
+                        .open(signal, sealed);
         Iterator<Archived> entries =
                 joined.entries(carrier.file(), carrier.offset(), (int) carrier.length()).iterator();
         int from = 0;
         for (JoinedBatchHeader.Member member : joined.members()) {
-            RowCopier copy = new RowCopier();
+            SelectedRowsBatchBuilder copy = new SelectedRowsBatchBuilder();
             copy.add(rows, from, from + member.note().rows());
             from += member.note().rows();
             ByteBuffer own = copy.seal(sealer);

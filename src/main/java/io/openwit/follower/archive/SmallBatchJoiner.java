@@ -2,12 +2,12 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.JoinedBatchHeader.Member;
+import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.read.RowCopier;
-import io.openwit.wire.columnar.read.RowOpener;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.SealedBatchDecoder;
+import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ final class SmallBatchJoiner {
     static final int MAX_HELD_BYTES = 4 << 20;
 
     private final SequencedMap<Key, List<Held>> held = new LinkedHashMap<>();
-    private final RowOpener opener = new RowOpener(MAX_OPENED_BYTES);
+    private final SealedBatchDecoder opener = new SealedBatchDecoder(MAX_OPENED_BYTES);
     private final BatchSealer sealer = new BatchSealer(BatchSealer.Codec.ZSTD);
     private final Writer writer;
     private int heldBytes;
@@ -76,7 +76,7 @@ final class SmallBatchJoiner {
         }
         batches.forEach(batch -> heldBytes -= batch.rows.remaining());
         for (int done = 0; done < batches.size();) {
-            RowCopier copy = new RowCopier();
+            SelectedRowsBatchBuilder copy = new SelectedRowsBatchBuilder();
             int end = done;
             while (batches.size() > 1 && end < batches.size() && add(key.signal(), batches.get(end), copy)) {
                 end++;
@@ -89,9 +89,9 @@ final class SmallBatchJoiner {
     }
 
     /// @return false if the batch expands beyond the limit, or differs from its header; it is then written as it is
-    private boolean add(Signal signal, Held batch, RowCopier copy) {
+    private boolean add(Signal signal, Held batch, SelectedRowsBatchBuilder copy) {
         try {
-            SealedRows rows = opener.open(signal, batch.rows.duplicate());
+            DecodedBatchRows rows = opener.open(signal, batch.rows.duplicate());
             if (rows.rows() != batch.member.note().rows()) {
                 return false;
             }

@@ -2,13 +2,13 @@ package io.openwit.follower.copy;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -79,7 +79,8 @@ public final class LiveEpochProbe {
     /// @param earlier the starts of its WAL
     /// @param isReplaced whether storage, Postgres or the cluster has told it of a successor
     /// @param file keeps the names of the foreign starts
-    public record Self(WalCopyDirectory place, List<WalCopyDirectory> earlier, BooleanSupplier isReplaced, Disk disk,
+    public record Self(WalCopyEpochDirectory place, List<WalCopyEpochDirectory> earlier, BooleanSupplier isReplaced,
+            Disk disk,
             Path file) {}
 
     public LiveEpochProbe(ObjectStore store, Self self, Alarms alarms) throws IOException {
@@ -87,7 +88,7 @@ public final class LiveEpochProbe {
         this.self = self;
         this.alarms = alarms;
         try {
-            ChecksummedText.read(self.disk, self.file, KIND, List::copyOf).ifPresent(foreign::addAll);
+            ChecksummedTextFormat.read(self.disk, self.file, KIND, List::copyOf).ifPresent(foreign::addAll);
         } catch (DamagedFileException e) {
             LOG.warning(e.getMessage() + "; the starts of a stopped node with this name count as this node's own");
         }
@@ -97,14 +98,14 @@ public final class LiveEpochProbe {
     public static long lastEpoch(ObjectStore store, ObjectUrl node) throws IOException {
         return read(store, node).stream()
                 .flatMap(line -> line.stream().skip(1))
-                .flatMap(name -> WalCopyDirectory.parse(node, name).stream())
-                .mapToLong(WalCopyDirectory::epoch)
+                .flatMap(name -> WalCopyEpochDirectory.parse(node, name).stream())
+                .mapToLong(WalCopyEpochDirectory::epoch)
                 .max()
                 .orElse(0);
     }
 
     private static ObjectUrl rollOf(ObjectUrl node) {
-        return WalCopyDirectory.parentOf(node).resolve("roll-call").resolve(node.name());
+        return WalCopyEpochDirectory.parentOf(node).resolve("roll-call").resolve(node.name());
     }
 
     /// The words of each line.
@@ -179,7 +180,7 @@ public final class LiveEpochProbe {
             // The lines of a roll from before the first call may be those of ended processes.
             Optional<String> answer = answerTo(hasCalled ? read(store, self.place.node()) : List.of());
             if (answer.isPresent()) {
-                store.put(rollOf(self.place.node()), ObjectContent.of(answer.get().getBytes(US_ASCII)));
+                store.put(rollOf(self.place.node()), ObjectUploadBody.of(answer.get().getBytes(US_ASCII)));
                 hasCalled = true;
             }
             failure = null;
@@ -229,7 +230,7 @@ public final class LiveEpochProbe {
 
     private List<String> ownLine(boolean isReplaced) {
         Set<String> words = new LinkedHashSet<>(List.of(isReplaced ? REPLACED : RUNNING, self.place.name()));
-        Stream.concat(self.earlier.stream().map(WalCopyDirectory::name), ended.stream()).forEach(words::add);
+        Stream.concat(self.earlier.stream().map(WalCopyEpochDirectory::name), ended.stream()).forEach(words::add);
         return List.copyOf(words);
     }
 
@@ -241,7 +242,7 @@ public final class LiveEpochProbe {
         try {
             if (!names.equals(savedForeign)) {
                 savedForeign = names;
-                self.disk.replace(self.file, ChecksummedText.encode(KIND, names));
+                self.disk.replace(self.file, ChecksummedTextFormat.encode(KIND, names));
             }
         } catch (IOException e) {
             LOG.warning(self.file + " cannot be written, so a restart may take the objects of a stopped node with this"

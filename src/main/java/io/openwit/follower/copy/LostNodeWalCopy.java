@@ -2,7 +2,7 @@ package io.openwit.follower.copy;
 
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
@@ -27,7 +27,8 @@ public final class LostNodeWalCopy {
     /// @param executor runs the downloads
     public LostNodeWalCopy(ObjectStore store, ObjectUrl node, Executor executor) throws IOException {
         List<WalCopyListing> starts = WalCopyListing.list(store, node);
-        Optional<WalCopyDirectory> only = WalCopyDirectory.parse(WalCopyDirectory.parentOf(node), node.name());
+        Optional<WalCopyEpochDirectory> only =
+                WalCopyEpochDirectory.parse(WalCopyEpochDirectory.parentOf(node), node.name());
         if (starts.isEmpty() && only.isPresent()) {
             WalCopyListing start = WalCopyListing.empty(only.get()).listAgain(store);
             starts = start.equals(WalCopyListing.empty(only.get())) ? List.of() : List.of(start);
@@ -60,10 +61,11 @@ public final class LostNodeWalCopy {
         return undelivered;
     }
 
-    /// The batches for storage, divided among the endpoints that an operator names as [Destination#among] says.
-    public BatchSource toStorage(Map<Destination, ResendTarget> endpoints) {
+    /// The batches for storage, divided among the endpoints that an operator names as [NamedStorageEndpoint#among]
+    /// says.
+    public BatchSource toStorage(Map<NamedStorageEndpoint, ResendTarget> endpoints) {
         return owed((undeliveredBatches, head) -> undeliveredBatches.endpoint().flatMap(owner -> {
-            List<Destination> all = head.endpoints();
+            List<NamedStorageEndpoint> all = head.endpoints();
             return owner.among(endpoints.keySet(), named -> all.size() > 1 && all.stream().anyMatch(named::standsFor))
                     .map(endpoints::get)
                     .or(() -> Optional.of(ResendTarget.closed("add --endpoint " + owner.name() + "=grpc://HOST:PORT")));
@@ -76,7 +78,7 @@ public final class LostNodeWalCopy {
     }
 
     /// The batches of all starts, the oldest first. If one recipient fails, the others still get theirs.
-    private BatchSource owed(BiFunction<UndeliveredBatches, WalCopyHeader, Optional<ResendTarget>> ways) {
+    private BatchSource owed(BiFunction<WalCopyReplaySelection, WalCopyHeader, Optional<ResendTarget>> ways) {
         return resend -> {
             for (WalCopyReader reader : readers) {
                 try {
@@ -84,7 +86,7 @@ public final class LostNodeWalCopy {
                 } catch (IOException e) {
                     resend.failed(String.valueOf(e.getMessage()));
                 }
-                for (UndeliveredBatches undeliveredBatches : reader.head().map(UndeliveredBatches::all)
+                for (WalCopyReplaySelection undeliveredBatches : reader.head().map(WalCopyReplaySelection::all)
                         .orElse(List.of())) {
                     Optional<ResendTarget> target = ways.apply(undeliveredBatches, reader.head().orElseThrow());
                     if (target.isPresent()) {

@@ -1,6 +1,6 @@
 package io.openwit.follower.copy;
 
-import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.objects.ObjectUploadBody;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
@@ -47,8 +47,8 @@ final class WalCopyBuffer {
     }
 
     /// The whole object.
-    ObjectContent behind(byte[] head) {
-        return new ObjectContent(head.length + bytes, () -> {
+    ObjectUploadBody behind(byte[] head) {
+        return new ObjectUploadBody(head.length + bytes, () -> {
             List<InputStream> parts = new ArrayList<>(List.of(new ByteArrayInputStream(head)));
             for (int i = 0; i < chunks.size(); i++) {
                 int count = (int) Math.min(CHUNK_BYTES, bytes - (long) i * CHUNK_BYTES);

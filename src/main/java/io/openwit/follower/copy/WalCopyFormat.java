@@ -2,7 +2,7 @@ package io.openwit.follower.copy;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
@@ -11,7 +11,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.copy.WalCopyHeader.OutputMark;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.wal.Frame;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
@@ -62,7 +62,7 @@ final class WalCopyFormat {
     // --- writing
 
     /// The beginning of an object.
-    static byte[] encode(WalCopyDirectory place, WalCopyHeader head, int batches) throws IOException {
+    static byte[] encode(WalCopyEpochDirectory place, WalCopyHeader head, int batches) throws IOException {
         byte[] section = section(out -> {
             out.writeInt(VERSION);
             out.writeUTF(place.name());
@@ -71,7 +71,7 @@ final class WalCopyFormat {
             out.writeLong(head.end());
             out.writeInt(batches);
             out.writeInt(head.endpoints().size());
-            for (Destination endpoint : head.endpoints()) {
+            for (NamedStorageEndpoint endpoint : head.endpoints()) {
                 out.writeUTF(endpoint.toString());
             }
             out.writeInt(head.outputs().size());
@@ -116,7 +116,7 @@ final class WalCopyFormat {
         byte[] content = bytes.toByteArray();
         return ByteBuffer.allocate(SECTION_HEAD_BYTES + content.length)
                 .putInt(content.length)
-                .putInt(Crc32cMath.of(ByteBuffer.wrap(content)))
+                .putInt(Crc32cCombiner.of(ByteBuffer.wrap(content)))
                 .put(content)
                 .flip();
     }
@@ -127,7 +127,7 @@ final class WalCopyFormat {
     ///
     /// @param withBatches whether to read more than the head
     /// @throws IOException the store has failed, or a later release has written the object
-    static Content read(InputStream object, WalCopyDirectory place, long number, boolean withBatches)
+    static Content read(InputStream object, WalCopyEpochDirectory place, long number, boolean withBatches)
             throws IOException {
         DataInputStream in = new DataInputStream(new BufferedInputStream(object));
         List<WalCopyBatch> batches = new ArrayList<>();
@@ -165,10 +165,10 @@ final class WalCopyFormat {
         return section;
     }
 
-    private static List<Destination> endpoints(DataInputStream fields) throws IOException {
-        List<Destination> endpoints = new ArrayList<>();
+    private static List<NamedStorageEndpoint> endpoints(DataInputStream fields) throws IOException {
+        List<NamedStorageEndpoint> endpoints = new ArrayList<>();
         for (int left = fields.readInt(); left > 0; left--) {
-            endpoints.add(Destination.parse(fields.readUTF()));
+            endpoints.add(NamedStorageEndpoint.parse(fields.readUTF()));
         }
         return endpoints;
     }
@@ -195,7 +195,7 @@ final class WalCopyFormat {
         BitSet keep = BitSet.valueOf(fields.readNBytes(fields.readInt()));
         keep.flip(0, rows);
         byte[] sealed = bytes(in, fields.readInt());
-        if (Crc32cMath.of(ByteBuffer.wrap(sealed)) != fields.readInt()) {
+        if (Crc32cCombiner.of(ByteBuffer.wrap(sealed)) != fields.readInt()) {
             damages.accept("the " + keep.cardinality() + " rows of batch " + id + " do not match their checksum");
             return Optional.empty();
         }
@@ -210,7 +210,7 @@ final class WalCopyFormat {
             throw new DamagedFileException("a section claims " + length + " bytes");
         }
         byte[] content = bytes(in, length);
-        if (Crc32cMath.of(ByteBuffer.wrap(content)) != head.getInt()) {
+        if (Crc32cCombiner.of(ByteBuffer.wrap(content)) != head.getInt()) {
             throw new DamagedFileException("a section does not match its checksum");
         }
         return new DataInputStream(new ByteArrayInputStream(content));

@@ -1,6 +1,6 @@
 package io.openwit.follower.copy;
 
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import java.util.List;
 
 /// What an object says about its start. A replay needs only the head of the newest object.
@@ -10,7 +10,8 @@ import java.util.List;
 ///     that is damage. A later one may never have been uploaded, and then no batch behind it was acknowledged
 /// @param end the position behind the last batch of this object, or of the objects before it
 /// @param endpoints the storage endpoints of the start
-public record WalCopyHeader(long number, long copied, long end, List<Destination> endpoints, List<OutputMark> outputs) {
+public record WalCopyHeader(long number, long copied, long end, List<NamedStorageEndpoint> endpoints,
+        List<OutputMark> outputs) {
     /// How far an output had come.
     ///
     /// @param position it needs no batch that begins before this position

@@ -21,10 +21,10 @@ import java.util.regex.Pattern;
 /// @param ranges the numbers of its objects: the end of each unbroken range, exclusive, by its first number
 /// @param marks the numbers in the names of its marks
 /// @param bytes of all its objects
-public record WalCopyListing(WalCopyDirectory place, NavigableMap<Long, Long> ranges, NavigableSet<Long> marks,
+public record WalCopyListing(WalCopyEpochDirectory place, NavigableMap<Long, Long> ranges, NavigableSet<Long> marks,
         long bytes) {
     private static final Pattern NAME =
-            Pattern.compile(WalCopyDirectory.NAME + "/(" + WalCopyDirectory.MARK + ")?([0-9]{12})");
+            Pattern.compile(WalCopyEpochDirectory.NAME + "/(" + WalCopyEpochDirectory.MARK + ")?([0-9]{12})");
 
     /// Lists all starts of a node, the oldest first. Objects with other names are left out.
     public static List<WalCopyListing> list(ObjectStore store, ObjectUrl node) throws IOException {
@@ -33,12 +33,12 @@ public record WalCopyListing(WalCopyDirectory place, NavigableMap<Long, Long> ra
 
     private static List<WalCopyListing> list(ObjectStore store, ObjectUrl node, ObjectUrl directory)
             throws IOException {
-        Map<WalCopyDirectory, WalCopyListing> starts = new HashMap<>();
+        Map<WalCopyEpochDirectory, WalCopyListing> starts = new HashMap<>();
         store.list(directory, object -> {
             Matcher name = NAME.matcher(object.url().key().substring(node.prefix().length()));
             if (name.matches()) {
-                WalCopyDirectory place =
-                        new WalCopyDirectory(node, Long.parseLong(name.group(1)),
+                WalCopyEpochDirectory place =
+                        new WalCopyEpochDirectory(node, Long.parseLong(name.group(1)),
                                 HexFormat.fromHexDigits(name.group(2)));
                 WalCopyListing start = starts.computeIfAbsent(place, WalCopyListing::empty);
                 long number = Long.parseLong(name.group(4));
@@ -56,7 +56,7 @@ public record WalCopyListing(WalCopyDirectory place, NavigableMap<Long, Long> ra
                 .toList();
     }
 
-    static WalCopyListing empty(WalCopyDirectory place) {
+    static WalCopyListing empty(WalCopyEpochDirectory place) {
         return new WalCopyListing(place, new TreeMap<>(), new TreeSet<>(), 0);
     }
 

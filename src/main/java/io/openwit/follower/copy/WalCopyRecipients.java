@@ -1,6 +1,6 @@
 package io.openwit.follower.copy;
 
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.wal.Frame;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /// @param handoffs for each endpoint, the position before which it needs no batch
 /// @param outputs the same for each output, by its name
 public record WalCopyRecipients(
-        List<Destination> endpoints,
+        List<NamedStorageEndpoint> endpoints,
         Function<Frame, String> endpointOf,
         List<LongSupplier> handoffs,
         Map<String, LongSupplier> outputs) {

@@ -14,7 +14,7 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.copy.WalCopyReplay.Part;
 import io.openwit.follower.handoff.BatchToResend;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.Resender.RowResults;
 import io.openwit.follower.output.WalCopyReplayTarget;
@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Sends storage and the outputs the batches of earlier starts that the node's WAL lacks. After a restart on the same
-/// disk there are none, and only one head of each start is read. Afterwards it runs the [WalCopyRepair].
+/// disk there are none, and only one head of each start is read. Afterwards it runs the [DamagedWalBatchResender].
 ///
 /// The [WalCopySweeper] finds the starts, and deletes them when this has delivered them. A start with damage is never
 /// deleted, so that its alarm outlasts a restart.
@@ -53,7 +53,7 @@ public final class WalCopyRecovery implements Stepper {
 
     private final ObjectStore store;
     private final Node node;
-    private final WalCopyRepair repair;
+    private final DamagedWalBatchResender repair;
     private final Executor executor;
     private final Clocks clocks;
     private final Telemetry telemetry;
@@ -63,13 +63,13 @@ public final class WalCopyRecovery implements Stepper {
     private volatile @Nullable List<WalCopyListing> found;
 
     /// Each start as it was listed when all of it had been sent.
-    private final Map<WalCopyDirectory, WalCopyListing> sent = new ConcurrentHashMap<>();
+    private final Map<WalCopyEpochDirectory, WalCopyListing> sent = new ConcurrentHashMap<>();
 
     /// The first damage of each start.
-    private final Map<WalCopyDirectory, String> damaged = new ConcurrentHashMap<>();
+    private final Map<WalCopyEpochDirectory, String> damaged = new ConcurrentHashMap<>();
 
     /// For each start and recipient, the first object that is still undelivered.
-    private final Map<WalCopyDirectory, Map<String, Long>> reached = new HashMap<>();
+    private final Map<WalCopyEpochDirectory, Map<String, Long>> reached = new HashMap<>();
 
     private final Set<Long> deliveredEpochs = ConcurrentHashMap.newKeySet();
 
@@ -85,7 +85,7 @@ public final class WalCopyRecovery implements Stepper {
     /// The node that recovers.
     public interface Node {
         /// The position up to which the node's WAL has, or has had, the batches of an earlier start; 0 if it has none.
-        long keptOf(WalCopyDirectory start);
+        long keptOf(WalCopyEpochDirectory start);
 
         ErasedTenants erased();
 
@@ -93,7 +93,7 @@ public final class WalCopyRecovery implements Stepper {
         BiPredicate<TenantId, BatchId> erasedEarlier(ObjectStore store) throws IOException;
 
         /// The present way to an endpoint of an earlier start.
-        WalCopyReplayTarget endpoint(Destination earlier) throws IOException;
+        WalCopyReplayTarget endpoint(NamedStorageEndpoint earlier) throws IOException;
 
         WalCopyReplayTarget output(String name) throws IOException;
 
@@ -103,7 +103,8 @@ public final class WalCopyRecovery implements Stepper {
 
     /// @param executor runs the downloads
     public WalCopyRecovery(
-            ObjectStore store, Node node, WalCopyRepair repair, Executor executor, Clocks clocks, Telemetry telemetry) {
+            ObjectStore store, Node node, DamagedWalBatchResender repair, Executor executor, Clocks clocks,
+            Telemetry telemetry) {
         this.store = store;
         this.node = node;
         this.repair = repair;
@@ -128,7 +129,7 @@ public final class WalCopyRecovery implements Stepper {
         return isDone && !isRepairing();
     }
 
-    /// As [WalCopyRepair#isPending].
+    /// As [DamagedWalBatchResender#isPending].
     boolean isRepairing() {
         return repair.isPending();
     }
@@ -202,8 +203,8 @@ public final class WalCopyRecovery implements Stepper {
     }
 
     private void forgetAllBut(List<WalCopyListing> starts, List<String> whyNot) {
-        Set<WalCopyDirectory> places = starts.stream().map(WalCopyListing::place).collect(Collectors.toSet());
-        for (WalCopyDirectory place : List.copyOf(damaged.keySet())) {
+        Set<WalCopyEpochDirectory> places = starts.stream().map(WalCopyListing::place).collect(Collectors.toSet());
+        for (WalCopyEpochDirectory place : List.copyOf(damaged.keySet())) {
             if (!places.contains(place)) {
                 damaged.remove(place);
                 telemetry.alarms().clear(Alarm.WAL_COPY_DAMAGED, place.name());
@@ -223,7 +224,7 @@ public final class WalCopyRecovery implements Stepper {
 
     /// A recipient that fails does not keep the others from getting their batches.
     private void recover(WalCopyListing start, List<String> whyNot) throws InterruptedException {
-        WalCopyDirectory place = start.place();
+        WalCopyEpochDirectory place = start.place();
         WalCopyReader reader;
         BiPredicate<TenantId, BatchId> erased;
         try {
@@ -241,7 +242,7 @@ public final class WalCopyRecovery implements Stepper {
             long first = head.end() <= kept ? head.number() + 1 : start.floor();
             Predicate<WalCopyBatch> isLost =
                     batch -> batch.position() >= kept && !erased.test(batch.tenant(), batch.id());
-            for (UndeliveredBatches undeliveredBatches : UndeliveredBatches.all(head)) {
+            for (WalCopyReplaySelection undeliveredBatches : WalCopyReplaySelection.all(head)) {
                 try {
                     replay(reader, undeliveredBatches, first, isLost);
                 } catch (IOException e) {
@@ -256,10 +257,10 @@ public final class WalCopyRecovery implements Stepper {
         }
     }
 
-    private void replay(WalCopyReader reader, UndeliveredBatches undeliveredBatches, long first,
+    private void replay(WalCopyReader reader, WalCopyReplaySelection undeliveredBatches, long first,
             Predicate<WalCopyBatch> isLost)
             throws IOException, InterruptedException {
-        WalCopyDirectory place = reader.start().place();
+        WalCopyEpochDirectory place = reader.start().place();
         Map<String, Long> numbers = reached.computeIfAbsent(place, _ -> new HashMap<>());
         long from = Math.max(Math.max(first, undeliveredBatches.firstObject()),
                 numbers.getOrDefault(undeliveredBatches.toString(), 0L));
@@ -282,17 +283,17 @@ public final class WalCopyRecovery implements Stepper {
     }
 
     /// Lists a start, and opens it.
-    WalCopyReader open(WalCopyDirectory place) throws IOException {
+    WalCopyReader open(WalCopyEpochDirectory place) throws IOException {
         return open(WalCopyListing.empty(place).listAgain(store));
     }
 
-    private boolean isOwn(WalCopyDirectory place) {
+    private boolean isOwn(WalCopyEpochDirectory place) {
         List<WalCopyListing> starts = found;
         return place.equals(repair.place())
                 || (starts != null && starts.stream().anyMatch(start -> start.place().equals(place)));
     }
 
-    private void noteDamage(WalCopyDirectory place, String line) {
+    private void noteDamage(WalCopyEpochDirectory place, String line) {
         LOG.warning("the copy of the WAL is damaged: " + line);
         telemetry.alarms().raise(Alarm.WAL_COPY_DAMAGED, place.name(), damaged.computeIfAbsent(place, _ -> line)
                 + "; the intact batches are sent; to accept the loss, delete " + place.url());

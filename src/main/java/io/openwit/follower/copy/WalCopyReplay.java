@@ -4,7 +4,7 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.copy.WalCopyFormat.Content;
 import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.SelectedRows;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendTarget;
@@ -28,7 +28,7 @@ final class WalCopyReplay implements BatchSource {
 
     private final WalCopyReader reader;
     private final Part part;
-    private final OutputSelection selection;
+    private final OutputRowSelection selection;
     private final ResendTarget to;
     private final Rounds rounds;
     private long roundBytes;
@@ -52,7 +52,7 @@ final class WalCopyReplay implements BatchSource {
         this.rounds = rounds;
         // Rows are selected here, together with the removal of duplicates. State files index the selected rows.
         selection = target.selection();
-        to = new ResendTarget(OutputSelection.ALL, target.connector());
+        to = new ResendTarget(OutputRowSelection.ALL, target.connector());
     }
 
     /// The recipient, as the loop knows it.
@@ -73,7 +73,7 @@ final class WalCopyReplay implements BatchSource {
             for (; ahead < end && downloads.size() < READ_AHEAD; ahead = start.next(ahead + 1)) {
                 downloads.add(reader.begin(ahead));
             }
-            Optional<Content> content = ObjectStoreCalls.await(downloads.remove());
+            Optional<Content> content = ObjectStoreCallWaiter.await(downloads.remove());
             isUnbroken &= reader.passMissing(expected, content.isPresent() ? number : number + 1, resend::damaged);
             expected = number + 1;
             if (content.isPresent()) {

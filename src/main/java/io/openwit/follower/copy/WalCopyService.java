@@ -11,9 +11,9 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.follower.FollowerDescription;
 import io.openwit.follower.FollowerService;
-import io.openwit.follower.copy.WalCopyRepair.Skipper;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.copy.DamagedWalBatchResender.Skipper;
 import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputService;
 import io.openwit.follower.output.StorageHandoffService;
@@ -54,7 +54,7 @@ public final class WalCopyService implements FollowerService {
     private final Wiring wiring;
     private final FollowerCursor follower;
     private final WalCopyWriter copy;
-    private final RecoveryTargets recovering;
+    private final WalCopyRecoveryTargets recovering;
     private final WalCopyRecovery recovery;
     private final WalCopySweeper sweeper;
     private final LiveEpochProbe liveEpochs;
@@ -66,7 +66,7 @@ public final class WalCopyService implements FollowerService {
 
     /// What the copy needs from the rest of the process.
     ///
-    /// @param oldestStaging as in [DeletionGracePeriod]
+    /// @param oldestStaging as in [WalCopyGracePeriod]
     public record Surroundings(ObjectStore store, Supplier<OptionalLong> oldestStaging) {}
 
     /// The highest epoch of the node that the store knows; 0 if it does not answer. It is ahead of the clock after a
@@ -91,7 +91,7 @@ public final class WalCopyService implements FollowerService {
     /// Lets a later start with the key begin at the backlog of that time.
     private static void switchOff(Wiring wiring, Disk disk, Wal wal) throws IOException {
         // A start without the key does not check this file against the WAL.
-        EarlierStartPositions.forget(disk, RecoveryTargets.keptStarts(wiring));
+        EarlierEpochWalEnds.forget(disk, WalCopyRecoveryTargets.keptStarts(wiring));
         if (disk.exists(wal.followers().path(WalCopyWriter.NAME))) {
             wal.followers().forget(WalCopyWriter.NAME);
             LOG.warning("the WAL has no copy any more, because processing.wal.copy.url is not set; the objects of"
@@ -122,11 +122,12 @@ public final class WalCopyService implements FollowerService {
         upkeep = wiring.threads();
         recoveries = wiring.threads();
         Wal wal = node.wal();
-        WalCopyDirectory place = new WalCopyDirectory(urlOf(wiring), node.epoch(), node.incarnation());
-        Path directory = wiring.directory().resolve(RecoveryTargets.DIRECTORY);
+        WalCopyEpochDirectory place = new WalCopyEpochDirectory(urlOf(wiring), node.epoch(), node.incarnation());
+        Path directory = wiring.directory().resolve(WalCopyRecoveryTargets.DIRECTORY);
         WalCopyRecipients recipients = new WalCopyRecipients(
                 handoff.map(StorageHandoffService::endpoints).orElse(List.of()),
-                frame -> handoff.flatMap(storage -> storage.endpointOf(frame)).map(Destination::name).orElse(""),
+                frame -> handoff.flatMap(storage -> storage.endpointOf(frame)).map(NamedStorageEndpoint::name)
+                        .orElse(""),
                 handoff.map(StorageHandoffService::cursors).orElse(List.of()).stream()
                         .<LongSupplier>map(each -> each::doneBytes)
                         .toList(),
@@ -135,7 +136,8 @@ public final class WalCopyService implements FollowerService {
         wal.followers().begin(WalCopyWriter.NAME,
                 new WalPosition(Math.min(recipients.passed(), wal.durable().bytes())));
         follower = wal.follower(WalCopyWriter.NAME, true);
-        SkippedWalRanges ofCopy = new SkippedWalRanges(disk, directory.resolve(SKIPPED), follower, wal.start());
+        SkippedDamagedWalRanges ofCopy =
+                new SkippedDamagedWalRanges(disk, directory.resolve(SKIPPED), follower, wal.start());
         copy = new WalCopyWriter(
                 place, around.store, follower, recipients, ofCopy,
                 node.awaitCopy()::copied, wiring.virtualThreads(), wiring.clocks(), wiring.randomOfOneThread(),
@@ -143,7 +145,7 @@ public final class WalCopyService implements FollowerService {
         if (wasOn) {
             copy.resumeBefore(wal.durable());
         }
-        recovering = new RecoveryTargets(wiring, disk, wal, recipients.passed(), handoff, outputs);
+        recovering = new WalCopyRecoveryTargets(wiring, disk, wal, recipients.passed(), handoff, outputs);
         for (Map.Entry<OutputDirectory, Handoff> output : outputs.handoffs().entrySet()) {
             skippers.add(new Skipper.Output(output.getKey(), watch(disk, directory, output.getValue(), wal)));
         }
@@ -152,13 +154,14 @@ public final class WalCopyService implements FollowerService {
         }
         Alarms alarms = wiring.telemetry().alarms();
         recovery = new WalCopyRecovery(
-                around.store, recovering, new WalCopyRepair(place, skippers, ofCopy, alarms), wiring.virtualThreads(),
+                around.store, recovering, new DamagedWalBatchResender(place, skippers, ofCopy, alarms),
+                wiring.virtualThreads(),
                 wiring.clocks(), wiring.telemetry());
         LiveEpochProbe.Self self = new LiveEpochProbe.Self(
                 place, recovering.starts(place.node()), node.fencing()::hasEnded, disk, directory.resolve("foreign"));
         liveEpochs = new LiveEpochProbe(around.store, self, alarms);
-        DeletionGracePeriod grace =
-                new DeletionGracePeriod(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)),
+        WalCopyGracePeriod grace =
+                new WalCopyGracePeriod(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)),
                         around.oldestStaging);
         sweeper = new WalCopySweeper(
                 around.store, copy, recovery, liveEpochs, wal.durable(), grace, wiring.virtualThreads(),
@@ -167,9 +170,10 @@ public final class WalCopyService implements FollowerService {
         outputs.repairedBy(this::isRepairing);
     }
 
-    private static SkippedWalRanges watch(Disk disk, Path directory, Handoff handoff, Wal wal) throws IOException {
-        SkippedWalRanges skipped =
-                new SkippedWalRanges(disk, directory.resolve(SKIPPED), handoff.follower(), wal.start());
+    private static SkippedDamagedWalRanges watch(Disk disk, Path directory, Handoff handoff, Wal wal)
+            throws IOException {
+        SkippedDamagedWalRanges skipped =
+                new SkippedDamagedWalRanges(disk, directory.resolve(SKIPPED), handoff.follower(), wal.start());
         handoff.keepDamageIn(skipped);
         return skipped;
     }

@@ -1,8 +1,8 @@
 package io.openwit.follower.copy;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.stepper.Stepper;
@@ -24,13 +24,13 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// Lists the node's objects, and deletes those that no recipient can need after their [DeletionGracePeriod].
+/// Lists the node's objects, and deletes those that no recipient can need after their [WalCopyGracePeriod].
 ///
 /// A mark is stored before the objects below it are deleted, so that a replay can tell them from missing ones. An
 /// earlier start goes as a whole, when the [WalCopyRecovery] has delivered it, the recipients have passed the batches
 /// that the WAL had at this start, and its listing has not changed during the grace. Its mark goes one grace later,
 /// because a process that was replaced may still finish an upload. The [LiveEpochProbe] says which starts are earlier
-/// ones. Nothing is deleted while a [WalCopyRepair] waits.
+/// ones. Nothing is deleted while a [DamagedWalBatchResender] waits.
 ///
 /// Owned by the thread that steps it, except for the methods that say otherwise.
 public final class WalCopySweeper implements Stepper {
@@ -52,7 +52,7 @@ public final class WalCopySweeper implements Stepper {
     private final WalCopyRecovery recovery;
     private final LiveEpochProbe liveEpochs;
     private final WalPosition walEnd;
-    private final DeletionGracePeriod grace;
+    private final WalCopyGracePeriod grace;
     private final Executor executor;
     private final Clocks clocks;
     private final Telemetry telemetry;
@@ -60,7 +60,7 @@ public final class WalCopySweeper implements Stepper {
 
     private final ArrayDeque<Moment> moments = new ArrayDeque<>();
     private long floor = 1;
-    private final Map<WalCopyDirectory, Settled> settled = new HashMap<>();
+    private final Map<WalCopyEpochDirectory, Settled> settled = new HashMap<>();
 
     /// An erasure waits until the earlier starts are gone, and the objects of this one before this number.
     private final AtomicLong unwantedEnd = new AtomicLong();
@@ -69,7 +69,7 @@ public final class WalCopySweeper implements Stepper {
     private volatile long goneEnd;
 
     /// The most objects that a listing has had of each earlier start whose batches wait in the WAL.
-    private final Map<WalCopyDirectory, Long> undeliveredObjects = new HashMap<>();
+    private final Map<WalCopyEpochDirectory, Long> undeliveredObjects = new HashMap<>();
 
     private long liveEpochChanges;
     private long lastSweepNanos;
@@ -92,7 +92,7 @@ public final class WalCopySweeper implements Stepper {
             WalCopyRecovery recovery,
             LiveEpochProbe liveEpochs,
             WalPosition walEnd,
-            DeletionGracePeriod grace,
+            WalCopyGracePeriod grace,
             Executor executor,
             Clocks clocks,
             Telemetry telemetry) {
@@ -161,7 +161,7 @@ public final class WalCopySweeper implements Stepper {
     }
 
     private void sweep() throws IOException {
-        WalCopyDirectory place = follower.place();
+        WalCopyEpochDirectory place = follower.place();
         liveEpochChanges = liveEpochs.changes();
         passMoments();
         long storedEnd = follower.storedEnd();
@@ -221,12 +221,12 @@ public final class WalCopySweeper implements Stepper {
     /// Raises an alarm while the store lacks objects whose batches are not delivered.
     private void reportVanished(WalCopyListing own, long storedEnd, List<WalCopyListing> others) {
         long missing = own.missing(follower.firstNeeded(), storedEnd);
-        Map<WalCopyDirectory, Long> present = new HashMap<>();
+        Map<WalCopyEpochDirectory, Long> present = new HashMap<>();
         others.forEach(start -> present.put(start.place(), start.objects()));
         present.forEach((place, objects) -> undeliveredObjects.merge(place, objects, Math::max));
         undeliveredObjects.keySet()
                 .removeIf(place -> follower.isPassed(new WalPosition(recovery.node().keptOf(place))));
-        for (Map.Entry<WalCopyDirectory, Long> undelivered : undeliveredObjects.entrySet()) {
+        for (Map.Entry<WalCopyEpochDirectory, Long> undelivered : undeliveredObjects.entrySet()) {
             missing += undelivered.getValue() - present.getOrDefault(undelivered.getKey(), 0L);
         }
         if (missing > 0) {
@@ -239,9 +239,9 @@ public final class WalCopySweeper implements Stepper {
     }
 
     private void deleteBefore(WalCopyListing start, long end) throws IOException {
-        WalCopyDirectory place = start.place();
+        WalCopyEpochDirectory place = start.place();
         if (end > start.floor()) {
-            store.put(place.mark(end), ObjectContent.of(new byte[0]));
+            store.put(place.mark(end), ObjectUploadBody.of(new byte[0]));
         }
         deleteAll(Stream.concat(
                 LongStream.iterate(start.next(0), number -> number < Math.min(end, start.end()),
@@ -260,7 +260,7 @@ public final class WalCopySweeper implements Stepper {
                 }));
                 executor.execute(running.getLast());
             } else {
-                var _ = ObjectStoreCalls.await(running.remove());
+                var _ = ObjectStoreCallWaiter.await(running.remove());
             }
         }
     }

@@ -1,7 +1,7 @@
 package io.openwit.follower.copy;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.wal.WalPosition;
 import java.util.List;
 
@@ -12,7 +12,7 @@ final class WalCopyUpload {
 
     final WalCopyHeader head;
     final WalCopyBuffer body;
-    final ObjectContent content;
+    final ObjectUploadBody content;
     final List<Arrived> batches;
     final long begunNanos;
 

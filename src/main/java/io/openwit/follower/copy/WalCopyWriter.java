@@ -40,7 +40,7 @@ public final class WalCopyWriter implements Stepper {
     static final long GATHER_NANOS = 100_000_000L;
 
     /// No further batch is read while this many bytes wait for the store.
-    static final long MAX_BYTES = (long) ConcurrentUploads.MAX_OBJECTS * OBJECT_BYTES;
+    static final long MAX_BYTES = (long) WalCopyUploader.MAX_OBJECTS * OBJECT_BYTES;
 
     /// After this time without batches, an object without any confirms the last one, and tells how far the outputs are.
     static final long NEWS_NANOS = 1_000_000_000L;
@@ -48,14 +48,14 @@ public final class WalCopyWriter implements Stepper {
     private static final long COMMIT_NANOS = 500_000_000L;
     private static final int FRAMES_PER_STEP = 1024;
 
-    private final WalCopyDirectory place;
+    private final WalCopyEpochDirectory place;
     private final FollowerCursor follower;
     private final WalCopyRecipients recipients;
-    private final SkippedWalRanges skipped;
+    private final SkippedDamagedWalRanges skipped;
     private final LongConsumer onCopied;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final ConcurrentUploads uploads;
+    private final WalCopyUploader uploads;
     private final ObjectEndPositions ends = new ObjectEndPositions();
     private final Deque<byte[]> freeChunks = new ArrayDeque<>();
     private final Wakeup uploadEnded = new Wakeup();
@@ -96,11 +96,11 @@ public final class WalCopyWriter implements Stepper {
     /// @param onCopied takes the position before which all batches are in the store, on the thread that steps this
     /// @param executor runs the uploads
     public WalCopyWriter(
-            WalCopyDirectory place,
+            WalCopyEpochDirectory place,
             ObjectStore store,
             FollowerCursor follower,
             WalCopyRecipients recipients,
-            SkippedWalRanges skipped,
+            SkippedDamagedWalRanges skipped,
             LongConsumer onCopied,
             Executor executor,
             Clocks clocks,
@@ -113,7 +113,7 @@ public final class WalCopyWriter implements Stepper {
         this.onCopied = onCopied;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        uploads = new ConcurrentUploads(place, store, executor, this::wake, random, telemetry);
+        uploads = new WalCopyUploader(place, store, executor, this::wake, random, telemetry);
         readTo = follower.durable();
         long now = clocks.monotonicNanos();
         lastBegunNanos = now - GATHER_NANOS;
@@ -142,7 +142,7 @@ public final class WalCopyWriter implements Stepper {
         follower.wake();
     }
 
-    WalCopyDirectory place() {
+    WalCopyEpochDirectory place() {
         return place;
     }
 

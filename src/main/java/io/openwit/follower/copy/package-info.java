@@ -1,5 +1,5 @@
 /// The copy of the WAL at `processing.wal.copy.url`. Read [WalCopyWriter] first, which writes it, then [WalCopySweeper]
-/// and [WalCopyRecovery]. [WalCopyDirectory] has the names of the objects, and [WalCopyFormat] their bytes.
+/// and [WalCopyRecovery]. [WalCopyEpochDirectory] has the names of the objects, and [WalCopyFormat] their bytes.
 @NullMarked
 package io.openwit.follower.copy;
 

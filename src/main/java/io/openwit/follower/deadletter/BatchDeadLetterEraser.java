@@ -4,8 +4,8 @@ import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasurePlace;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.TenantId;
@@ -41,7 +41,7 @@ public record BatchDeadLetterEraser(
     }
 
     @Override
-    public Work begin(Erasure erasure) {
+    public Work begin(TenantErasureRecord erasure) {
         return () -> {
             for (BatchDeadLetterStore deadLetters : open) {
                 deadLetters.erase(erased);

@@ -10,7 +10,7 @@ import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.DeadLetterCodec;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.Resender.Answer;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
@@ -42,7 +42,7 @@ public final class DeadLetterResender implements Resend.Listener {
             throws IOException, InterruptedException {
         DeadLetterResender redrive = new DeadLetterResender(deadLetters);
         // A dead letter has only selected rows, so none is left out when it is sent again.
-        ResendTarget to = new ResendTarget(OutputSelection.ALL, () -> delivery);
+        ResendTarget to = new ResendTarget(OutputRowSelection.ALL, () -> delivery);
         new Resend(Optional.empty(), redrive).run(resend -> {
             for (BatchDeadLetter deadLetter : chosen) {
                 redrive.offer(deadLetter.batch(), to, resend);

@@ -10,7 +10,7 @@ import io.openwit.base.process.TaskThread;
 import io.openwit.base.process.Wiring;
 import io.openwit.follower.FollowerService;
 import io.openwit.follower.handoff.HandoffSettings;
-import io.openwit.follower.metastore.FailedBatch;
+import io.openwit.follower.metastore.DeadLetteredBatch;
 import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ public final class DeadLetterService implements FollowerService {
     private final Map<String, Path> removedOutputs = new LinkedHashMap<>();
 
     /// Their dead letters, as they were at the start or after the last erasure.
-    private volatile List<FailedBatch> ofRemovedOutputs = List.of();
+    private volatile List<DeadLetteredBatch> ofRemovedOutputs = List.of();
 
     /// The room for the dead letters of the handoff, and for those of each output.
     private final long maxBytes;
@@ -56,7 +56,7 @@ public final class DeadLetterService implements FollowerService {
         maxBytes = wiring.get(DeadLetterSettings.DEADLETTER_MAX_BYTES) / BATCHES_SHARE / Math.max(1, senders);
     }
 
-    public RecipientDeadLetters openForStorage(DeadLetterRoute route) throws IOException {
+    public RecipientDeadLetters openForStorage(RedriveTarget route) throws IOException {
         BatchDeadLetterStore deadLetters =
                 new BatchDeadLetterStore(disk, wiring.deadLetters(), maxBytes, wiring.telemetry());
         kinds.addFirst(new RecipientDeadLetters(Optional.empty(), deadLetters, route, wiring.clocks()));
@@ -65,12 +65,12 @@ public final class DeadLetterService implements FollowerService {
 
     /// Keeps the dead letters that storage has rejected visible while the handoff is switched off.
     public void openWithoutStorage() throws IOException {
-        openForStorage(new DeadLetterRoute.Closed("the batches that storage has rejected are not sent, because"
+        openForStorage(new RedriveTarget.Closed("the batches that storage has rejected are not sent, because"
                 + " handoff.enabled is false: enable it for the redrive, or stop the node and delete their files in "
                 + wiring.deadLetters()));
     }
 
-    public RecipientDeadLetters open(String output, FollowerCursor cursor, Path directory, DeadLetterRoute route)
+    public RecipientDeadLetters open(String output, FollowerCursor cursor, Path directory, RedriveTarget route)
             throws IOException {
         BatchDeadLetterStore deadLetters =
                 new BatchDeadLetterStore(disk, directory, maxBytes, cursor.name(), wiring.telemetry());
@@ -84,7 +84,7 @@ public final class DeadLetterService implements FollowerService {
     }
 
     private void readRemoved() throws IOException {
-        List<FailedBatch> all = new ArrayList<>();
+        List<DeadLetteredBatch> all = new ArrayList<>();
         for (Map.Entry<String, Path> output : removedOutputs.entrySet()) {
             all.addAll(RecipientDeadLetters.failed(
                     BatchDeadLetterStore.peek(disk, output.getValue()), Optional.of(output.getKey())));
@@ -114,7 +114,7 @@ public final class DeadLetterService implements FollowerService {
     }
 
     /// The batches that have dead letters. Thread-safe once all dead letters are open.
-    public List<FailedBatch> failed() {
+    public List<DeadLetteredBatch> failed() {
         return Stream.concat(kinds.stream().flatMap(kind -> kind.failed().stream()), ofRemovedOutputs.stream())
                 .toList();
     }

@@ -12,7 +12,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.otlp.OtlpResender;
-import io.openwit.follower.metastore.FailedBatch;
+import io.openwit.follower.metastore.DeadLetteredBatch;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +39,7 @@ public final class RecipientDeadLetters {
     private final Instant openedAt;
     private final List<Handoff> handoffs = new CopyOnWriteArrayList<>();
     private final BatchDeadLetterStore deadLetters;
-    private final DeadLetterRoute route;
+    private final RedriveTarget route;
     private final Clocks clocks;
     private final Optional<TimedRedrive> timed;
 
@@ -49,14 +49,14 @@ public final class RecipientDeadLetters {
     private volatile @Nullable OtlpResender running;
     private volatile boolean isStopped;
 
-    public RecipientDeadLetters(Optional<String> output, BatchDeadLetterStore deadLetters, DeadLetterRoute route,
+    public RecipientDeadLetters(Optional<String> output, BatchDeadLetterStore deadLetters, RedriveTarget route,
             Clocks clocks) {
         this.deadLetters = deadLetters;
         this.route = route;
         this.clocks = clocks;
         this.output = output;
         openedAt = Instant.ofEpochSecond(0, clocks.wallNanos());
-        timed = route instanceof DeadLetterRoute.Flight flight
+        timed = route instanceof RedriveTarget.Flight flight
                 ? Optional.of(new TimedRedrive(deadLetters, flight, sending, clocks))
                 : Optional.empty();
     }
@@ -85,17 +85,18 @@ public final class RecipientDeadLetters {
     }
 
     /// The batches that the metastore shows as FAILED.
-    public List<FailedBatch> failed() {
-        List<FailedBatch> failed = new ArrayList<>(failed(deadLetters.all(), output));
+    public List<DeadLetteredBatch> failed() {
+        List<DeadLetteredBatch> failed = new ArrayList<>(failed(deadLetters.all(), output));
         deadLetters.damaged().forEach(
-                (batch, what) -> failed.add(new FailedBatch(batch, output, "unknown", what, openedAt)));
+                (batch, what) -> failed.add(new DeadLetteredBatch(batch, output, "unknown", what, openedAt)));
         return failed;
     }
 
     /// @param output empty for storage
-    public static List<FailedBatch> failed(List<BatchDeadLetter> deadLetters, Optional<String> output) {
+    public static List<DeadLetteredBatch> failed(List<BatchDeadLetter> deadLetters, Optional<String> output) {
         return deadLetters.stream()
-                .map(deadLetter -> new FailedBatch(deadLetter.batch(), output, deadLetter.stage(), deadLetter.reason(),
+                .map(deadLetter -> new DeadLetteredBatch(deadLetter.batch(), output, deadLetter.stage(),
+                        deadLetter.reason(),
                         deadLetter.at()))
                 .toList();
     }
@@ -120,9 +121,9 @@ public final class RecipientDeadLetters {
         }
         try {
             List<String> reasons = switch (route) {
-                case DeadLetterRoute.Flight flight -> send(flight, chosen);
-                case DeadLetterRoute.Otlp otlp -> send(otlp, chosen);
-                case DeadLetterRoute.Closed(String why) -> List.of(why);
+                case RedriveTarget.Flight flight -> send(flight, chosen);
+                case RedriveTarget.Otlp otlp -> send(otlp, chosen);
+                case RedriveTarget.Closed(String why) -> List.of(why);
             };
             long refused = chosen.stream().filter(this::isKept).count();
             return new RedriveResult(chosen.size() - refused, refused, reasons);
@@ -136,7 +137,7 @@ public final class RecipientDeadLetters {
     }
 
     /// @return the reasons for the dead letters that stay
-    private List<String> send(DeadLetterRoute.Flight flight, List<BatchDeadLetter> chosen) throws InterruptedException {
+    private List<String> send(RedriveTarget.Flight flight, List<BatchDeadLetter> chosen) throws InterruptedException {
         Map<HandoffConfig, List<BatchDeadLetter>> byEndpoint = chosen.stream()
                 .filter(this::isKept)
                 .collect(Collectors.groupingBy(flight.connectionOf(), LinkedHashMap::new, Collectors.toList()));
@@ -152,7 +153,7 @@ public final class RecipientDeadLetters {
         return reasons;
     }
 
-    private List<String> send(DeadLetterRoute.Otlp otlp, List<BatchDeadLetter> chosen) throws InterruptedException {
+    private List<String> send(RedriveTarget.Otlp otlp, List<BatchDeadLetter> chosen) throws InterruptedException {
         List<String> reasons = new ArrayList<>();
         try (OtlpResender delivery = otlp.resenders().apply(PATIENCE)) {
             running = delivery;

@@ -4,7 +4,7 @@ import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.OnDemandStepper;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.flight.FlightResender;
 import java.io.IOException;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// twice is stored once.
 ///
 /// Owned by the thread that steps it, except for [#stop].
-public final class TimedRedrive implements IdleStepper {
+public final class TimedRedrive implements OnDemandStepper {
     private static final Logger LOG = Logger.getLogger(TimedRedrive.class.getName());
 
     private static final long MINUTE_NANOS = 60_000_000_000L;
@@ -46,7 +46,7 @@ public final class TimedRedrive implements IdleStepper {
     private static final long LOOK_NANOS = 5_000_000_000L;
 
     private final BatchDeadLetterStore deadLetters;
-    private final DeadLetterRoute.Flight route;
+    private final RedriveTarget.Flight route;
     private final Semaphore sending;
     private final Clocks clocks;
 
@@ -61,7 +61,7 @@ public final class TimedRedrive implements IdleStepper {
     private volatile @Nullable FlightResender current;
 
     /// @param sending one permit, held while dead letters are sent, also by an operator's redrive
-    public TimedRedrive(BatchDeadLetterStore deadLetters, DeadLetterRoute.Flight route, Semaphore sending,
+    public TimedRedrive(BatchDeadLetterStore deadLetters, RedriveTarget.Flight route, Semaphore sending,
             Clocks clocks) {
         this.deadLetters = deadLetters;
         this.route = route;

@@ -20,7 +20,7 @@ public final class BacklogSkipper {
     private static final long PAUSE_NANOS = 5_000_000_000L;
 
     private final DeliveryBacklog<?> backlog;
-    private final GapPolicy policy;
+    private final BacklogSkipPolicy policy;
     private final Recorder recorder;
     private long retryAtNanos;
 
@@ -31,15 +31,15 @@ public final class BacklogSkipper {
         void record(List<WalRange> ranges) throws IOException;
     }
 
-    /// @param maxLagBytes as in [GapPolicy]
+    /// @param maxLagBytes as in [BacklogSkipPolicy]
     BacklogSkipper(DeliveryBacklog<?> backlog, long maxLagBytes, Recorder recorder) {
         this.backlog = backlog;
         this.recorder = recorder;
-        Recipient recipient = backlog.recipient;
+        HandoffRecipient recipient = backlog.recipient;
         Alarms alarms = backlog.telemetry.alarms();
         BooleanSupplier isStalled = () -> alarms.isRaised(recipient.failing(), recipient.subject())
                 || alarms.isRaised(Alarm.BATCH_REFUSED, recipient.subject());
-        policy = new GapPolicy(maxLagBytes, backlog.follower, isStalled, backlog.clocks);
+        policy = new BacklogSkipPolicy(maxLagBytes, backlog.follower, isStalled, backlog.clocks);
         retryAtNanos = backlog.clocks.monotonicNanos();
         backlog.follower.givesWay();
     }

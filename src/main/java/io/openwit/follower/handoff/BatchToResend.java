@@ -5,7 +5,7 @@ import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -33,7 +33,7 @@ public record BatchToResend(
         BitSet left = allRows();
         left.andNot(taken);
         try {
-            return with(new DuplicateRowFilter().of(signal, sealed.duplicate(), left, OutputSelection.ALL));
+            return with(new FrameDuplicateRemover().of(signal, sealed.duplicate(), left, OutputRowSelection.ALL));
         } catch (MalformedBatchException e) {
             throw new IOException("the rows of batch " + id + " cannot be opened again", e);
         }

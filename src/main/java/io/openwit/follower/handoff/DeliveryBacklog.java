@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param <D> what the protocol keeps of a batch
 public final class DeliveryBacklog<D extends BatchDelivery> {
     public final FollowerCursor follower;
-    public final Recipient recipient;
+    public final HandoffRecipient recipient;
     public final HandoffBatchReader reader;
     public final DeliveryWindow<D> window;
     public final DeadLetterWriter deadLetters;
@@ -37,7 +37,7 @@ public final class DeliveryBacklog<D extends BatchDelivery> {
     /// @param maxBatches the size of the window
     /// @param deadLetterThreads write the dead letters, which waits for the disk several times
     public DeliveryBacklog(
-            FollowerCursor follower, Recipient recipient, int maxBatches, BatchDeadLetterStore deadLetters,
+            FollowerCursor follower, HandoffRecipient recipient, int maxBatches, BatchDeadLetterStore deadLetters,
             Executor deadLetterThreads,
             Clocks clocks, RandomGenerator random, Telemetry telemetry) {
         this.follower = follower;
@@ -68,7 +68,7 @@ public final class DeliveryBacklog<D extends BatchDelivery> {
         }
         if (!recipient.takes(frame)) {
             BatchHeader header = frame.header();
-            recipient.count(header.signal(), Recipient.Result.LEFT_OUT, header.rows() - frame.duplicates());
+            recipient.count(header.signal(), HandoffRecipient.Result.LEFT_OUT, header.rows() - frame.duplicates());
             window.pass(frame.end());
             return null;
         }
@@ -90,7 +90,7 @@ public final class DeliveryBacklog<D extends BatchDelivery> {
                 Instant.ofEpochSecond(0, clocks.wallNanos() - ageNanos), stage, recipient.endpoint(), why, 0, 0);
         deadLetters.write(deadLetter, rows.sealed(), (whyNot, now) -> {
             if (whyNot.isEmpty()) {
-                recipient.count(deadLetter.signal(), Recipient.Result.REFUSED, deadLetter.rows());
+                recipient.count(deadLetter.signal(), HandoffRecipient.Result.REFUSED, deadLetter.rows());
             }
             listener.written(whyNot, now);
         });

@@ -1,6 +1,6 @@
 package io.openwit.follower.handoff;
 
-import io.openwit.base.net.HostParser;
+import io.openwit.base.net.UrlHostParser;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -65,11 +65,11 @@ public record FlightEndpoint(String host, int port, boolean tls) {
             throw new IllegalArgumentException(
                     "a Flight endpoint begins with grpc://, grpc+tcp:// or grpc+tls://, not " + scheme + "://");
         }
-        String host = HostParser.of(uri);
+        String host = UrlHostParser.of(uri);
         if (host == null) {
             throw new IllegalArgumentException("a Flight endpoint names a host, as in grpc://host:9401: " + text);
         }
-        return new FlightEndpoint(host, HostParser.portOf(uri) < 0 ? DEFAULT_PORT : HostParser.portOf(uri), tls);
+        return new FlightEndpoint(host, UrlHostParser.portOf(uri) < 0 ? DEFAULT_PORT : UrlHostParser.portOf(uri), tls);
     }
 
     @Override

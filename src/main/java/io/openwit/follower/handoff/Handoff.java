@@ -76,7 +76,8 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// An operator's request to move a batch to the dead letters.
     ///
     /// @param maySetAside whether the tenant's batches may be moved
-    private record Request(BatchId batch, Predicate<TenantId> maySetAside, CompletableFuture<SetAsideResult> result) {}
+    private record Request(BatchId batch, Predicate<TenantId> maySetAside,
+            CompletableFuture<DeadLetterMoveResult> result) {}
 
     /// @param protocol over the same backlog; owned by this from now on
     public Handoff(DeliveryBacklog<?> backlog, HandoffProtocol protocol) {
@@ -98,7 +99,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         return follower;
     }
 
-    /// Lets the handoff leave gaps, as [GapPolicy] decides. Call this before the first step.
+    /// Lets the handoff leave gaps, as [BacklogSkipPolicy] decides. Call this before the first step.
     public void skipBeyond(long maxLagBytes, BacklogSkipper.Recorder recorder) {
         skipping = Optional.of(new BacklogSkipper(backlog, maxLagBytes, recorder));
     }
@@ -124,8 +125,8 @@ public final class Handoff implements Stepper, AutoCloseable {
     ///
     /// @param maySetAside tells whether the tenant's batches may be moved; a batch of another tenant counts as unknown
     /// @return completes when the handoff's thread has done it
-    public CompletableFuture<SetAsideResult> setAside(BatchId batch, Predicate<TenantId> maySetAside) {
-        CompletableFuture<SetAsideResult> result = new CompletableFuture<>();
+    public CompletableFuture<DeadLetterMoveResult> setAside(BatchId batch, Predicate<TenantId> maySetAside) {
+        CompletableFuture<DeadLetterMoveResult> result = new CompletableFuture<>();
         requests.add(new Request(batch, maySetAside, result));
         backlog.news();
         return result;
@@ -202,7 +203,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     @Override
     public void close() throws IOException {
         for (Request request = requests.poll(); request != null; request = requests.poll()) {
-            request.result.complete(new SetAsideResult.Refused("as the node is stopping"));
+            request.result.complete(new DeadLetterMoveResult.Refused("as the node is stopping"));
         }
         protocol.close();
         reader.recordDamage(damageRecorders);
@@ -254,12 +255,12 @@ public final class Handoff implements Stepper, AutoCloseable {
             BatchDelivery delivery = window.find(request.batch);
             Frame frame = delivery == null || delivery.isDone() ? null : reader.again(delivery);
             if (frame == null || !request.maySetAside.test(frame.header().tenant())) {
-                request.result.complete(new SetAsideResult.NotWaiting());
+                request.result.complete(new DeadLetterMoveResult.NotWaiting());
             } else {
                 protocol.setAside(frame, request.result);
             }
         } catch (IOException e) {
-            request.result.complete(new SetAsideResult.Refused("as the WAL cannot be read"));
+            request.result.complete(new DeadLetterMoveResult.Refused("as the WAL cannot be read"));
             throw e;
         }
         return true;

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff;
 
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads batches from the WAL, new ones and those that are sent again. Owned by the handoff's thread.
 public final class HandoffBatchReader {
     private final FollowerCursor follower;
-    private final DuplicateRowFilter uniqueRows = new DuplicateRowFilter();
+    private final FrameDuplicateRemover uniqueRows = new FrameDuplicateRemover();
 
     /// Whether the caller still needs the rows that the follower has lent last.
     private boolean isLent;
@@ -142,7 +142,7 @@ public final class HandoffBatchReader {
     ///
     /// @throws IOException the WAL cannot be read; the call may be repeated
     /// @throws MalformedBatchException the rows are not what was sealed
-    public SelectedRows lend(Frame frame, OutputSelection selection) throws IOException, MalformedBatchException {
+    public SelectedRows lend(Frame frame, OutputRowSelection selection) throws IOException, MalformedBatchException {
         SelectedRows rows = selection.looksAtRows(frame.header().signal())
                 ? uniqueRows.of(frame.header().signal(), frame.lentRows(), frame.keep(), selection)
                 : new SelectedRows(uniqueRows.of(frame), frame.header().rows() - frame.duplicates());
@@ -169,7 +169,8 @@ public final class HandoffBatchReader {
     ///
     /// @param undelivered the rows that the recipient lacks, before the selection
     /// @throws IOException the WAL cannot be read; the call may be repeated
-    public SelectedRows forDeadLetter(Frame frame, BitSet undelivered, OutputSelection selection) throws IOException {
+    public SelectedRows forDeadLetter(Frame frame, BitSet undelivered, OutputRowSelection selection)
+            throws IOException {
         int count = undelivered.cardinality();
         try {
             return uniqueRows.of(frame.header().signal(), frame.lentRows(), undelivered, selection);

@@ -42,7 +42,7 @@ public interface HandoffProtocol extends AutoCloseable {
     /// Moves a batch of the window to the dead letters, and completes `result` then.
     ///
     /// @throws IOException the WAL cannot be read
-    void setAside(Frame frame, CompletableFuture<SetAsideResult> result) throws IOException;
+    void setAside(Frame frame, CompletableFuture<DeadLetterMoveResult> result) throws IOException;
 
     /// Ends the delivery of a batch without an answer, for a gap or an erasure. No dead letter is being written then.
     void drop(BatchId batch);

@@ -71,7 +71,7 @@ public final class HandoffSettings {
 
     /// @param endpoints the number of all, which share the limits
     public static HandoffConfig toStorage(
-            Wiring wiring, Destination to, int endpoints, Optional<LocalStorageConnection> inside) {
+            Wiring wiring, NamedStorageEndpoint to, int endpoints, Optional<LocalStorageConnection> inside) {
         return new HandoffConfig(
                 to.endpoint(),
                 wiring.get(FLIGHT_TOKEN_FILE),

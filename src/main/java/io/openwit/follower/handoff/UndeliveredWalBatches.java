@@ -2,7 +2,7 @@ package io.openwit.follower.handoff;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.TenantId;
-import io.openwit.wal.BadSectorDisk;
+import io.openwit.wal.BadSectorTolerantDisk;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.WalVerifier.StoredBatch;
@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /// A batch is undelivered if it stands behind the durable position of its handoff. The endpoint may have it already,
 /// because answers come in any order. Immutable.
 public final class UndeliveredWalBatches {
-    private final BatchDestinations lists;
+    private final BatchEndpointRouter lists;
 
     /// Where each handoff is, by the name of its endpoint.
     private final Map<String, WalPosition> positions;
@@ -29,18 +29,18 @@ public final class UndeliveredWalBatches {
     ///
     /// @param endpoints where the batches are to go, used if the WAL does not say which endpoints the node had
     /// @throws IOException the files cannot be read, or the list of endpoints is damaged and there are several
-    public static UndeliveredWalBatches read(Disk disk, WalVerifier wal, List<Destination> endpoints)
+    public static UndeliveredWalBatches read(Disk disk, WalVerifier wal, List<NamedStorageEndpoint> endpoints)
             throws IOException {
         WalPosition oldest = wal.oldest().orElse(WalPosition.BEGINNING);
         Map<String, WalPosition> followers = new TreeMap<>();
         wal.followers().forEach((name, position) -> {
-            if (Destination.isFollower(name)) {
+            if (NamedStorageEndpoint.isFollower(name)) {
                 followers.put(name, position.orElse(oldest));
             }
         });
-        Optional<BatchDestinations> stored = Optional.empty();
+        Optional<BatchEndpointRouter> stored = Optional.empty();
         try {
-            stored = BatchDestinations.peek(new BadSectorDisk(disk), wal.directory());
+            stored = BatchEndpointRouter.peek(new BadSectorTolerantDisk(disk), wal.directory());
         } catch (IllegalArgumentException e) {
             if (endpoints.size() > 1) {
                 throw new IOException("the list of the node's Flight servers in " + wal.directory() + " is damaged ("
@@ -48,35 +48,35 @@ public final class UndeliveredWalBatches {
             }
         }
         WalPosition least = least(followers.values()).orElse(oldest);
-        BatchDestinations lists = stored.orElseGet(() -> BatchDestinations.from(least, endpoints));
+        BatchEndpointRouter lists = stored.orElseGet(() -> BatchEndpointRouter.from(least, endpoints));
         boolean isStored = stored.isPresent();
         return new UndeliveredWalBatches(
                 lists,
                 lists.endpoints().stream()
                         .collect(Collectors.toMap(
-                                Destination::name,
+                                NamedStorageEndpoint::name,
                                 of -> isStored ? followers.getOrDefault(of.follower(), oldest) : least)));
     }
 
     /// Whether the files of a WAL show a handoff to storage. A node with `handoff.enabled: false` has never written a
     /// list of endpoints, or has released their followers.
     public static boolean hasHandoff(Disk disk, WalVerifier wal) throws IOException {
-        return wal.followers().keySet().stream().anyMatch(Destination::isFollower)
-                || disk.exists(wal.directory().resolve(EndpointListFile.NAME))
-                        && wal.released().stream().noneMatch(Destination::isFollower);
+        return wal.followers().keySet().stream().anyMatch(NamedStorageEndpoint::isFollower)
+                || disk.exists(wal.directory().resolve(StorageEndpointListFile.NAME))
+                        && wal.released().stream().noneMatch(NamedStorageEndpoint::isFollower);
     }
 
     private static Optional<WalPosition> least(Collection<WalPosition> positions) {
         return positions.stream().min(WalPosition::compareTo);
     }
 
-    private UndeliveredWalBatches(BatchDestinations lists, Map<String, WalPosition> positions) {
+    private UndeliveredWalBatches(BatchEndpointRouter lists, Map<String, WalPosition> positions) {
         this.lists = lists;
         this.positions = positions;
     }
 
     /// Whether the node has this endpoint, by its name or by its address, beside others.
-    public boolean isOneOfSeveral(Destination endpoint) {
+    public boolean isOneOfSeveral(NamedStorageEndpoint endpoint) {
         return lists.lists().values().stream().anyMatch(list -> list.endpoints().size() > 1)
                 && lists.endpoints().stream().anyMatch(endpoint::standsFor);
     }
@@ -88,10 +88,10 @@ public final class UndeliveredWalBatches {
     }
 
     /// The endpoint that lacks the batch; empty if it has the batch, or if there is nothing to send.
-    public Optional<Destination> undeliveredTo(StoredBatch batch) {
+    public Optional<NamedStorageEndpoint> undeliveredTo(StoredBatch batch) {
         WalPosition original = new WalPosition(batch.original());
         TenantId tenant = batch.header().tenant();
-        Destination to = lists.of(original, tenant);
+        NamedStorageEndpoint to = lists.of(original, tenant);
         WalPosition done = positions.getOrDefault(to.name(), WalPosition.BEGINNING);
         boolean isUndelivered = batch.duplicates() < batch.header().rows()
                 && original.compareTo(lists.first()) >= 0

@@ -1,6 +1,6 @@
 package io.openwit.follower.loss;
 
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.loss.LostBatchCounter.Copy;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +50,7 @@ record LossAlarmTexts(LossWatchNode node, Optional<String> lostArchive, boolean 
     }
 
     /// The beginning of the command. The configuration has the keys of the bucket.
-    private String restoreFrom(String folder, Destination to) {
+    private String restoreFrom(String folder, NamedStorageEndpoint to) {
         return "`openwit archive restore " + quoted(folder) + " --config FILE " + option(to);
     }
 
@@ -61,7 +61,7 @@ record LossAlarmTexts(LossWatchNode node, Optional<String> lostArchive, boolean 
     }
 
     private String lostByStorage(LostBatchRange loss, LostBatchCounter counter) {
-        Destination to = destination(loss.subject());
+        NamedStorageEndpoint to = destination(loss.subject());
         StringBuilder text = new StringBuilder("storage at " + to.endpoint() + " lacks " + counter.rows()
                 + " rows that it had acknowledged to this node, probably because it started with an empty or older"
                 + " disk, or without its lake.warehouse (" + counter.details() + ")");
@@ -99,7 +99,7 @@ record LossAlarmTexts(LossWatchNode node, Optional<String> lostArchive, boolean 
     }
 
     /// Names one of several endpoints, because an earlier disk may know it by another address.
-    private String option(Destination to) {
+    private String option(NamedStorageEndpoint to) {
         return "--endpoint " + quoted(destinations().size() == 1 ? to.endpoint() : to);
     }
 
@@ -113,11 +113,11 @@ record LossAlarmTexts(LossWatchNode node, Optional<String> lostArchive, boolean 
         return text.matches("[\\w./:=+@,-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 
-    private Destination destination(String follower) {
+    private NamedStorageEndpoint destination(String follower) {
         return destinations().stream().filter(to -> to.follower().equals(follower)).findFirst().orElseThrow();
     }
 
-    private List<Destination> destinations() {
+    private List<NamedStorageEndpoint> destinations() {
         return node.endpoints().stream().map(LossWatchEndpoint::to).toList();
     }
 }

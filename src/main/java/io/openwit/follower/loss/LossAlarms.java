@@ -1,6 +1,6 @@
 package io.openwit.follower.loss;
 
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.telemetry.Alarm;
@@ -47,7 +47,7 @@ final class LossAlarms {
 
     private Optional<String> read(String subject) throws IOException {
         try {
-            return ChecksummedText.read(disk, note(subject), KIND, lines -> String.join(" ", lines));
+            return ChecksummedTextFormat.read(disk, note(subject), KIND, lines -> String.join(" ", lines));
         } catch (DamagedFileException e) {
             return Optional.of("rows are missing, and their description is lost: " + e.getMessage());
         }
@@ -58,7 +58,7 @@ final class LossAlarms {
         if (!text.equals(notes.get(subject))) {
             show(subject, withAcceptance(subject, text));
             disk.createDirectories(directory);
-            disk.replace(note(subject), ChecksummedText.encode(KIND, List.of(text)));
+            disk.replace(note(subject), ChecksummedTextFormat.encode(KIND, List.of(text)));
             notes.put(subject, text);
         }
     }

@@ -1,8 +1,8 @@
 package io.openwit.follower.loss;
 
-import io.openwit.follower.handoff.Destination;
-import io.openwit.wire.flight.BatchLookup.Answer;
-import io.openwit.wire.flight.BatchLookup.Wanted;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
+import io.openwit.wire.flight.FindMissingBatchesRpc.Answer;
+import io.openwit.wire.flight.FindMissingBatchesRpc.Wanted;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 /// An endpoint of this node's handoff.
 ///
 /// @param acknowledged the position up to which the endpoint has answered all batches, in bytes since the WAL began
-public record LossWatchEndpoint(Destination to, LongSupplier acknowledged, Lookup lookup) {
+public record LossWatchEndpoint(NamedStorageEndpoint to, LongSupplier acknowledged, Lookup lookup) {
     /// Asks the endpoint which batches it lacks.
     @FunctionalInterface
     public interface Lookup {

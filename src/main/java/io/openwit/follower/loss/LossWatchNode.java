@@ -2,9 +2,9 @@ package io.openwit.follower.loss;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.ErasedTenants;
-import io.openwit.follower.handoff.EndpointHistory;
-import io.openwit.follower.metastore.ArchiveExtent;
+import io.openwit.follower.handoff.StorageEndpointHistory;
 import io.openwit.follower.metastore.ArchiveTables;
+import io.openwit.follower.metastore.ArchiveTotals;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
 
-/// The ingest node whose batches a [LossWatch] looks for. Positions are in bytes since the WAL began.
+/// The ingest node whose batches a [StorageLossWatch] looks for. Positions are in bytes since the WAL began.
 ///
 /// @param directory `node.data_dir`
 /// @param history says where the batches of the present WAL went
@@ -27,12 +27,12 @@ public record LossWatchNode(
         Path directory,
         Start start,
         List<LossWatchEndpoint> endpoints,
-        EndpointHistory history,
+        StorageEndpointHistory history,
         List<String> options,
         LongSupplier walEnd,
         LongSupplier inPostgres,
         Supplier<Collection<BatchId>> deadLetters,
-        LocalArchive archive,
+        LocalArchiveDays archive,
         ErasedTenants erased) {
     /// What the node found on its disk when it started.
     ///
@@ -47,12 +47,12 @@ public record LossWatchNode(
 
         /// @param index of the node's archive. It describes the earlier disk until this start updates it. Empty if
         ///     Postgres is new
-        public static Start withoutWal(long epoch, LocalArchive archive, Optional<ArchiveTables> index) {
+        public static Start withoutWal(long epoch, LocalArchiveDays archive, Optional<ArchiveTables> index) {
             if (!archive.days().isEmpty()) {
                 return new Start(epoch, Long.MAX_VALUE, Optional.empty());
             }
             try {
-                Optional<ArchiveExtent> extent = index.isEmpty() ? Optional.empty() : index.get().extent();
+                Optional<ArchiveTotals> extent = index.isEmpty() ? Optional.empty() : index.get().extent();
                 return new Start(epoch, 0, extent.map(held -> "at least " + held.rows() + " rows in "
                         + held.bytes() + " bytes, of the days " + held.first() + " to " + held.last()));
             } catch (IOException e) {

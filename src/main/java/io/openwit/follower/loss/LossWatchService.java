@@ -10,7 +10,7 @@ import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.copy.WalCopyRecovery;
 import io.openwit.follower.handoff.flight.MissingBatchLookup;
 import io.openwit.follower.metastore.ArchiveTables;
-import io.openwit.follower.metastore.FailedBatch;
+import io.openwit.follower.metastore.DeadLetteredBatch;
 import io.openwit.follower.metastore.NodeBatchQuery;
 import io.openwit.follower.output.StorageHandoffService;
 import io.openwit.wal.FollowerCursor;
@@ -34,7 +34,7 @@ public final class LossWatchService implements FollowerService {
     private final StepperThreads.Group threads;
     private final List<MissingBatchLookup> lookups = new ArrayList<>();
     /// By the name of their thread.
-    private final Map<String, PagedBatchScan> watches = new LinkedHashMap<>();
+    private final Map<String, PagedLossWatch> watches = new LinkedHashMap<>();
 
     /// @param recovery empty without a copy of the WAL
     public LossWatchService(
@@ -64,7 +64,7 @@ public final class LossWatchService implements FollowerService {
             lookups.add(lookup);
             endpoints.add(new LossWatchEndpoint(sender.to(), sender.handoff().follower()::doneBytes, lookup::ask));
         }
-        LocalArchive archive = new LocalArchive(
+        LocalArchiveDays archive = new LocalArchiveDays(
                 new ArchiveReader(disk, wiring.directory().resolve("archive")),
                 wiring.get(ArchiveSettings.ARCHIVE_ENABLED),
                 wiring.get(ArchiveSettings.ARCHIVE_URL).filter(_ -> wiring.get(ArchiveSettings.ARCHIVE_ENABLED))
@@ -80,10 +80,11 @@ public final class LossWatchService implements FollowerService {
                 senderOptions,
                 () -> node.wal().durable().bytes(),
                 metastore::doneBytes,
-                () -> handoff.letters().failed().stream().map(FailedBatch::id).toList(),
+                () -> handoff.letters().failed().stream().map(DeadLetteredBatch::id).toList(),
                 archive,
                 node.wal().erased());
-        watches.put("loss-watch", new LossWatch(watched, history, disk, wiring.clocks(), wiring.telemetry().alarms()));
+        watches.put("loss-watch",
+                new StorageLossWatch(watched, history, disk, wiring.clocks(), wiring.telemetry().alarms()));
     }
 
     /// Call this before any follower starts.
@@ -116,7 +117,7 @@ public final class LossWatchService implements FollowerService {
 
     @Override
     public void beginStop() {
-        watches.values().forEach(PagedBatchScan::stop);
+        watches.values().forEach(PagedLossWatch::stop);
         lookups.forEach(MissingBatchLookup::close);
     }
 

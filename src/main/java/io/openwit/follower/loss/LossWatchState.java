@@ -2,12 +2,12 @@ package io.openwit.follower.loss;
 
 import static java.util.Objects.requireNonNull;
 
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
-import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.metastore.PostgresBatchHistory.Listed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ import java.util.SequencedSet;
 import java.util.TreeMap;
 import java.util.logging.Logger;
 
-/// What the [LossWatch] remembers across restarts. A state that is lost or outdated costs a longer search, and
+/// What the [StorageLossWatch] remembers across restarts. A state that is lost or outdated costs a longer search, and
 /// accepted losses are reported again. Owned by the thread of the watch.
 ///
 /// ```
@@ -43,7 +43,7 @@ final class LossWatchState {
     private static final int MAX_ADDRESSES = 256;
     private static final int MAX_REFUSED = 1_000;
 
-    final Map<String, AcknowledgedCheckpoint> checkpoints = new TreeMap<>();
+    final Map<String, StorageAckCheckpoint> checkpoints = new TreeMap<>();
 
     /// By subject.
     final Map<String, LostBatchRange> open = new TreeMap<>();
@@ -72,7 +72,7 @@ final class LossWatchState {
     /// @throws IOException the file cannot be read
     static LossWatchState read(Disk disk, Path file) throws IOException {
         try {
-            return ChecksummedText.read(disk, file, KIND, lines -> new LossWatchState(disk, file, lines))
+            return ChecksummedTextFormat.read(disk, file, KIND, lines -> new LossWatchState(disk, file, lines))
                     .orElseGet(() -> new LossWatchState(disk, file, List.of()));
         } catch (DamagedFileException e) {
             LOG.warning(e.getMessage() + "; it is written anew, and accepted losses may be reported again");
@@ -98,7 +98,7 @@ final class LossWatchState {
             case "address" -> addresses.put(words[1], FlightEndpoint.parse(words[2]));
             case "checkpoint" -> checkpoints.put(
                     words[1],
-                    new AcknowledgedCheckpoint(Long.parseLong(words[2]), Long.parseLong(words[3]),
+                    new StorageAckCheckpoint(Long.parseLong(words[2]), Long.parseLong(words[3]),
                             Instant.parse(words[4])));
             case "open" -> open.put(words[1], LostBatchRange.parse(rest));
             case "accepted" -> accepted.add(LostBatchRange.parse(rest));
@@ -108,7 +108,7 @@ final class LossWatchState {
     }
 
     /// Notes the endpoints of this start.
-    void noteEndpoints(List<Destination> present) {
+    void noteEndpoints(List<NamedStorageEndpoint> present) {
         present.forEach(to -> addresses.putLast(to.follower(), to.endpoint()));
         while (addresses.size() > MAX_ADDRESSES) {
             addresses.pollFirstEntry();
@@ -117,13 +117,13 @@ final class LossWatchState {
 
     /// Whether a follower's endpoint had this address last. An endpoint gets another follower with another name, for
     /// example when the operator goes from `handoff.flight.endpoint` to `endpoints`.
-    boolean wasAt(String follower, Destination to) {
+    boolean wasAt(String follower, NamedStorageEndpoint to) {
         FlightEndpoint address = addresses.get(follower);
         return address != null && address.isAt(to.endpoint());
     }
 
     /// The followers whose endpoint had this address last.
-    List<String> followersAt(Destination to) {
+    List<String> followersAt(NamedStorageEndpoint to) {
         return addresses.keySet().stream().filter(follower -> wasAt(follower, to)).toList();
     }
 
@@ -172,7 +172,7 @@ final class LossWatchState {
         refused.forEach(batch -> lines.add("refused " + batch));
         if (!lines.equals(saved)) {
             disk.createDirectories(requireNonNull(file.getParent()));
-            disk.replace(file, ChecksummedText.encode(KIND, lines));
+            disk.replace(file, ChecksummedTextFormat.encode(KIND, lines));
             saved = lines;
         }
     }

@@ -1,6 +1,6 @@
 package io.openwit.follower.loss;
 
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
@@ -34,7 +34,7 @@ import java.util.logging.Logger;
 ///   NAME-LOG_EPOCH.missing   the note of an alarm
 ///   counted                  the log epoch before which all WALs are counted
 /// ```
-public final class OutputLossWatch extends PagedBatchScan {
+public final class OutputLossWatch extends PagedLossWatch {
     private static final Logger LOG = Logger.getLogger(OutputLossWatch.class.getName());
     private static final String COUNTED = "counted";
 
@@ -116,7 +116,8 @@ public final class OutputLossWatch extends PagedBatchScan {
 
     private long readCounted() throws IOException {
         try {
-            return ChecksummedText.read(disk, directory.resolve(COUNTED), COUNTED, lines -> Long.valueOf(lines.get(0)))
+            return ChecksummedTextFormat
+                    .read(disk, directory.resolve(COUNTED), COUNTED, lines -> Long.valueOf(lines.get(0)))
                     .orElse(0L);
         } catch (DamagedFileException e) {
             LOG.warning(e.getMessage() + "; it is written anew, and accepted losses may be reported again");
@@ -162,7 +163,8 @@ public final class OutputLossWatch extends PagedBatchScan {
                     + " cannot see whether they have arrived");
         }
         disk.createDirectories(directory);
-        disk.replace(directory.resolve(COUNTED), ChecksummedText.encode(COUNTED, List.of(Long.toString(currentLog))));
+        disk.replace(directory.resolve(COUNTED),
+                ChecksummedTextFormat.encode(COUNTED, List.of(Long.toString(currentLog))));
         isCounted = true;
     }
 }

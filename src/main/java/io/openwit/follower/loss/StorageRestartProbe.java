@@ -1,6 +1,6 @@
 package io.openwit.follower.loss;
 
-import io.openwit.wire.flight.BatchLookup.Answer;
+import io.openwit.wire.flight.FindMissingBatchesRpc.Answer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Notices when the storage behind an endpoint has started again. Owned by the thread of the [LossWatch].
+/// Notices when the storage behind an endpoint has started again. Owned by the thread of the [StorageLossWatch].
 final class StorageRestartProbe {
     private static final Logger LOG = Logger.getLogger(StorageRestartProbe.class.getName());
 
@@ -29,14 +29,14 @@ final class StorageRestartProbe {
         walEndAtLastStart = walEnd.getAsLong();
     }
 
-    EndpointSnapshot look(long nowNanos) {
+    StorageEndpointSnapshot look(long nowNanos) {
         long acknowledged = endpoint.acknowledged().getAsLong();
         Optional<String> start = isForeign && nowNanos - askedNanos < FOREIGN_NANOS ? Optional.empty() : ask(nowNanos);
         if (start.isPresent() && !start.equals(lastStart)) {
             lastStart = start;
             walEndAtLastStart = walEnd.getAsLong();
         }
-        return new EndpointSnapshot(endpoint, start, acknowledged >= walEndAtLastStart, acknowledged);
+        return new StorageEndpointSnapshot(endpoint, start, acknowledged >= walEndAtLastStart, acknowledged);
     }
 
     private Optional<String> ask(long nowNanos) {

@@ -113,11 +113,11 @@ public final class ArchiveTables {
 
     /// @return empty if Postgres knows no file of the node's archive
     /// @throws IOException Postgres cannot be reached, or failed
-    public Optional<ArchiveExtent> extent() throws IOException {
+    public Optional<ArchiveTotals> extent() throws IOException {
         return database.ask(connection -> SqlWithParameters.of(connection, """
                 select count(distinct day), min(day), max(day), sum(rows)::bigint, sum(bytes)::bigint
                 from openwit_archive_files where node = ? having count(*) > 0""", node.value())
-                .first(row -> new ArchiveExtent(
+                .first(row -> new ArchiveTotals(
                         row.getLong(1), row.getObject(2, LocalDate.class), row.getObject(3, LocalDate.class),
                         row.getLong(4), row.getLong(5))));
     }

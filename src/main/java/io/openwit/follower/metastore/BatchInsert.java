@@ -1,7 +1,7 @@
 package io.openwit.follower.metastore;
 
 import io.openwit.base.postgres.SqlWithParameters;
-import io.openwit.follower.metastore.MetadataTables.Known;
+import io.openwit.follower.metastore.MetastoreTables.Known;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.LocalDate;

@@ -48,7 +48,7 @@ public record BatchTableRow(
                 header.sourceBytes(),
                 header.minTime(),
                 header.maxTime(),
-                SourcesJson.write(header.sources()),
+                KafkaOffsetRangesJson.write(header.sources()),
                 frame.arrivalNanos());
     }
 }

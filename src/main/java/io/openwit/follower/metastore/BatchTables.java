@@ -6,7 +6,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.postgres.SqlWithParameters;
-import io.openwit.base.postgres.StaleNodeException;
+import io.openwit.base.postgres.SupersededNodeException;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Positions in a WAL begin at 0, and a node with a new data directory begins a new WAL. Each row therefore carries the
 /// *log epoch*: the epoch of the start at which the node's WAL began.
-public final class BatchTables implements MetadataTables {
+public final class BatchTables implements MetastoreTables {
     private static final Logger LOG = Logger.getLogger(BatchTables.class.getName());
     private static final int DAYS_OF_HISTORY = 8;
 
@@ -44,7 +44,7 @@ public final class BatchTables implements MetadataTables {
 
     private final MetadataDatabase database;
     private final BatchTablePartitions days;
-    private final OutputRanges outputs;
+    private final OutputBatchRangeTable outputs;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     /// @param keptDays how many days of arrival are kept, today included; at least 1
@@ -52,7 +52,7 @@ public final class BatchTables implements MetadataTables {
     public BatchTables(MetadataDatabase database, int keptDays, long maxBytes) {
         this.database = database;
         days = new BatchTablePartitions(keptDays, maxBytes);
-        outputs = new OutputRanges(keptDays);
+        outputs = new OutputBatchRangeTable(keptDays);
     }
 
     @Override
@@ -75,7 +75,7 @@ public final class BatchTables implements MetadataTables {
     }
 
     @Override
-    public Known recordStart(NodeStart start, List<String> followed, long atNanos) throws IOException {
+    public Known recordStart(NodeStartRecord start, List<String> followed, long atNanos) throws IOException {
         return database.changeAndAsk(connection -> {
             Known known = record(connection, start);
             int inserted = SqlWithParameters.of(connection, """
@@ -86,7 +86,7 @@ public final class BatchTables implements MetadataTables {
                     start.node().value(), start.epoch(), String.format("%08x", start.incarnation()), known.logEpoch(),
                     time(atNanos)).update();
             if (inserted == 0) {
-                throw new StaleNodeException("node " + start.node() + " was started twice at the same time, with"
+                throw new SupersededNodeException("node " + start.node() + " was started twice at the same time, with"
                         + " epoch " + start.epoch() + ", and only one start may write to Postgres; stop one of the"
                         + " two processes");
             }
@@ -96,7 +96,8 @@ public final class BatchTables implements MetadataTables {
         });
     }
 
-    private static Known record(Connection connection, NodeStart start) throws SQLException, StaleNodeException {
+    private static Known record(Connection connection, NodeStartRecord start)
+            throws SQLException, SupersededNodeException {
         long epoch = start.epoch();
         return SqlWithParameters
                 .of(connection, RECORD, start.node().value(), epoch, epoch, start.freshWal(), start.freshWal())
@@ -108,7 +109,7 @@ public final class BatchTables implements MetadataTables {
     ///
     /// A node drops such a handoff at the first start at which its endpoint has acknowledged all of its batches. The
     /// last of these acknowledgements may never have reached Postgres.
-    private static void settleReleased(Connection connection, NodeStart start, Known known, List<String> followed)
+    private static void settleReleased(Connection connection, NodeStartRecord start, Known known, List<String> followed)
             throws SQLException {
         SqlWithParameters.of(connection, """
                 update openwit_follower_positions set position = ?, at = now()
@@ -119,7 +120,7 @@ public final class BatchTables implements MetadataTables {
     }
 
     @Override
-    public Known write(Known before, long position, List<BatchTableRow> batches, List<PositionSample> samples)
+    public Known write(Known before, long position, List<BatchTableRow> batches, List<FollowerPositionSample> samples)
             throws IOException {
         return database.changeAndAsk(connection -> {
             Known after = next(connection, before, position);
@@ -131,7 +132,7 @@ public final class BatchTables implements MetadataTables {
 
     /// Locks the node's row in `openwit_logs`, checks that it is as the last write left it, and updates it.
     private static Known next(Connection connection, Known before, long position)
-            throws SQLException, StaleNodeException {
+            throws SQLException, SupersededNodeException {
         int updated = SqlWithParameters.of(connection, """
                 update openwit_logs set position = ?, writes = writes + 1
                 where node = ? and epoch = ? and log_epoch = ? and writes = ?""",
@@ -145,8 +146,9 @@ public final class BatchTables implements MetadataTables {
 
     /// Refuses the transaction if the node has started again, and keeps a later start from writing until it ends.
     ///
-    /// @throws StaleNodeException a later start of the node has written already
-    static void refuseStale(Connection connection, NodeId node, long epoch) throws SQLException, StaleNodeException {
+    /// @throws SupersededNodeException a later start of the node has written already
+    static void refuseStale(Connection connection, NodeId node, long epoch)
+            throws SQLException, SupersededNodeException {
         SqlWithParameters latest = SqlWithParameters.of(connection,
                 "select epoch from openwit_logs where node = ? for share", node.value());
         if (latest.value(Long.class).orElse(epoch) > epoch) {
@@ -154,17 +156,17 @@ public final class BatchTables implements MetadataTables {
         }
     }
 
-    private static StaleNodeException stale(NodeId node, long epoch) {
-        return new StaleNodeException("node " + node + " has been started again since its start " + epoch
+    private static SupersededNodeException stale(NodeId node, long epoch) {
+        return new SupersededNodeException("node " + node + " has been started again since its start " + epoch
                 + ", and only the latest start may write to Postgres; stop one of the two processes");
     }
 
-    private static void insertSamples(Connection connection, Known log, List<PositionSample> samples)
+    private static void insertSamples(Connection connection, Known log, List<FollowerPositionSample> samples)
             throws SQLException {
         if (samples.isEmpty()) {
             return;
         }
-        Function<PositionSample, List<?>> columns = sample -> List.of(
+        Function<FollowerPositionSample, List<?>> columns = sample -> List.of(
                 log.node().value(), sample.follower(), log.logEpoch(), sample.position(), time(sample.atNanos()));
         // A follower may go back at a start and reach a position twice. The time of the first one is kept.
         SqlWithParameters.batch(connection, """
@@ -172,7 +174,7 @@ public final class BatchTables implements MetadataTables {
                 values (?, ?, ?, ?, ?) on conflict do nothing""", samples, columns);
         // The position never decreases. A batch that is stored stays stored when its follower starts again further
         // back.
-        Map<String, PositionSample> latest = new TreeMap<>();
+        Map<String, FollowerPositionSample> latest = new TreeMap<>();
         samples.forEach(sample -> latest.merge(
                 sample.follower(), sample, (one, other) -> one.position() > other.position() ? one : other));
         SqlWithParameters.batch(connection, """
@@ -184,10 +186,10 @@ public final class BatchTables implements MetadataTables {
     }
 
     @Override
-    public Known writeFailed(Known before, @Nullable List<FailedBatch> told, List<FailedBatch> now)
+    public Known writeFailed(Known before, @Nullable List<DeadLetteredBatch> told, List<DeadLetteredBatch> now)
             throws IOException {
-        Set<FailedBatch> fresh = new HashSet<>(now);
-        Set<FailedBatch> gone = new HashSet<>();
+        Set<DeadLetteredBatch> fresh = new HashSet<>(now);
+        Set<DeadLetteredBatch> gone = new HashSet<>();
         if (told != null) {
             gone.addAll(told);
             gone.removeAll(fresh);
@@ -207,7 +209,8 @@ public final class BatchTables implements MetadataTables {
         });
     }
 
-    private static void insertFailures(Connection connection, NodeId node, Set<FailedBatch> fresh) throws SQLException {
+    private static void insertFailures(Connection connection, NodeId node, Set<DeadLetteredBatch> fresh)
+            throws SQLException {
         SqlWithParameters.batch(connection, """
                 insert into openwit_batch_failures (id, node, stage, message, at) values (?, ?, ?, ?, ?)
                 on conflict (id) do update

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.logging.Logger;
 
-/// The [Metastore] of this node, with its thread.
+/// The [MetastoreWriter] of this node, with its thread.
 public final class MetastoreService implements FollowerService {
     public static final String NAME = "metastore";
     public static final FollowerDescription PART = new FollowerDescription(
@@ -27,14 +27,15 @@ public final class MetastoreService implements FollowerService {
     /// How long a start waits until Postgres has its epoch.
     private static final Duration TELL_POSTGRES = Duration.ofSeconds(MetadataDatabase.CONNECT_SECONDS);
 
-    private final Metastore metastore;
+    private final MetastoreWriter metastore;
     private final PostgresEraser eraser;
     private final BooleanSupplier isStarting;
     private final boolean isExternal;
     private final StepperThreads.Group threads;
 
     /// @param isStarting whether an embedded Postgres has yet to finish its start
-    public MetastoreService(Wiring wiring, Metastore metastore, PostgresEraser eraser, BooleanSupplier isStarting) {
+    public MetastoreService(Wiring wiring, MetastoreWriter metastore, PostgresEraser eraser,
+            BooleanSupplier isStarting) {
         this.metastore = metastore;
         this.eraser = eraser;
         this.isStarting = isStarting;

@@ -6,7 +6,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.SqlWithParameters;
-import io.openwit.follower.ReportedPosition;
+import io.openwit.follower.ReportedFollowerPosition;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -48,7 +48,7 @@ public final class NodeBatchQuery implements PostgresBatchHistory {
 
     /// Storage never gets the batches that arrived while the handoff was switched off.
     private static final String FOR_STORAGE =
-            PAGE.formatted(PAGE_BATCHES, "follower <> '" + ReportedPosition.ALL_OUTPUTS
+            PAGE.formatted(PAGE_BATCHES, "follower <> '" + ReportedFollowerPosition.ALL_OUTPUTS
                     + "' and (select true from openwit_batch_failures f where f.id = b.id) is null");
 
     private static final String ALL = PAGE.formatted(PAGE_BATCHES, "true");
@@ -85,7 +85,7 @@ public final class NodeBatchQuery implements PostgresBatchHistory {
 
     /// The outputs that each WAL had last, by log epoch. Each has the position that it was known to have reached.
     public NavigableMap<Long, List<OutputStateAtStart>> lastOutputs() throws IOException {
-        return database.ask(connection -> OutputRanges.last(connection, node));
+        return database.ask(connection -> OutputBatchRangeTable.last(connection, node));
     }
 
     @Override

@@ -5,11 +5,11 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.SqlWithParameters;
-import io.openwit.follower.ReportedPosition;
-import io.openwit.follower.metastore.BatchInfo.AtOutput;
-import io.openwit.follower.metastore.BatchInfo.Failure;
-import io.openwit.follower.metastore.BatchInfo.OutputState;
-import io.openwit.follower.metastore.BatchInfo.State;
+import io.openwit.follower.ReportedFollowerPosition;
+import io.openwit.follower.metastore.BatchStatus.AtOutput;
+import io.openwit.follower.metastore.BatchStatus.Failure;
+import io.openwit.follower.metastore.BatchStatus.OutputState;
+import io.openwit.follower.metastore.BatchStatus.State;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -44,7 +44,7 @@ public final class PostgresBatchLookup {
             when b.end_position <= %s then 'STORED'
             when b.end_position <= %s then 'HANDED_OFF'
             else 'WAL_WRITTEN' end"""
-            .formatted(POSITION.formatted(""), POSITION.formatted(" || '" + ReportedPosition.SENT + "'"));
+            .formatted(POSITION.formatted(""), POSITION.formatted(" || '" + ReportedFollowerPosition.SENT + "'"));
 
     /// The time at which a follower passed batch `b`.
     private static final String PASSED_AT = """
@@ -59,9 +59,9 @@ public final class PostgresBatchLookup {
             where b.id = ?"""
             .formatted(
                     STATE,
-                    PASSED_AT.formatted("b.follower || '" + ReportedPosition.SENT + "'"),
+                    PASSED_AT.formatted("b.follower || '" + ReportedFollowerPosition.SENT + "'"),
                     PASSED_AT.formatted("b.follower"),
-                    PASSED_AT.formatted("'" + ReportedPosition.ARCHIVED + "'"));
+                    PASSED_AT.formatted("'" + ReportedFollowerPosition.ARCHIVED + "'"));
 
     /// Whether batch `b` lies in a range of this kind, of the output of row `r`.
     private static final String IS_IN = """
@@ -91,8 +91,8 @@ public final class PostgresBatchLookup {
             .formatted(
                     IS_IN.formatted("SKIPPED"),
                     IS_IN.formatted("REMOVED"),
-                    OutputRanges.POSITION.formatted(""),
-                    OutputRanges.POSITION.formatted(" || '" + ReportedPosition.SENT + "'"));
+                    OutputBatchRangeTable.POSITION.formatted(""),
+                    OutputBatchRangeTable.POSITION.formatted(" || '" + ReportedFollowerPosition.SENT + "'"));
 
     /// Reads batches from the newest to the oldest, and stops at the limit.
     private static final String SEARCH = """
@@ -113,20 +113,20 @@ public final class PostgresBatchLookup {
     /// Finds one batch. Empty if Postgres does not know it yet, or has deleted it after its retention.
     ///
     /// @throws IOException Postgres cannot be reached, or failed
-    public Optional<BatchInfo> find(BatchId id) throws IOException {
+    public Optional<BatchStatus> find(BatchId id) throws IOException {
         return database.ask(connection -> SqlWithParameters.of(connection, FIND, id.toString())
                 .first(row -> info(connection, id, row)));
     }
 
     private static List<AtOutput> outputs(Connection connection, BatchId id) throws SQLException {
-        if (!OutputRanges.isReadable(connection)) {
+        if (!OutputBatchRangeTable.isReadable(connection)) {
             return List.of();
         }
         return SqlWithParameters.of(connection, OUTPUTS, id.toString()).list(row -> new AtOutput(
                 row.getString("output"), OutputState.valueOf(row.getString("state")), failure(row)));
     }
 
-    private static BatchInfo info(Connection connection, BatchId id, ResultSet row) throws SQLException {
+    private static BatchStatus info(Connection connection, BatchId id, ResultSet row) throws SQLException {
         Instant arrival = SqlWithParameters.instant(row, "arrival");
         Map<State, Instant> times = new EnumMap<>(State.class);
         times.put(State.WAL_WRITTEN, arrival);
@@ -134,7 +134,7 @@ public final class PostgresBatchLookup {
         time(row, "stored_at").ifPresent(at -> times.put(State.STORED, at));
         Optional<Failure> failure = failure(row);
         failure.ifPresent(failed -> times.put(State.FAILED, failed.at()));
-        return new BatchInfo(
+        return new BatchStatus(
                 id,
                 new TenantId(row.getString("tenant")),
                 Signal.ofLabel(row.getString("signal")),
@@ -147,7 +147,7 @@ public final class PostgresBatchLookup {
                 row.getLong("end_position"),
                 Optional.ofNullable(row.getObject("min_time", Long.class)),
                 Optional.ofNullable(row.getObject("max_time", Long.class)),
-                SourcesJson.parse(connection, row.getString("sources")),
+                KafkaOffsetRangesJson.parse(connection, row.getString("sources")),
                 arrival,
                 State.valueOf(row.getString("state")),
                 Map.copyOf(times),
@@ -172,7 +172,7 @@ public final class PostgresBatchLookup {
     /// The newest batches that match the search.
     ///
     /// @throws IOException Postgres cannot be reached, or failed
-    public List<BatchSearch.Found> search(BatchSearch search) throws IOException {
+    public List<BatchSearchCriteria.Found> search(BatchSearchCriteria search) throws IOException {
         String tenant = search.tenant().map(TenantId::value).orElse(null);
         String state = search.state().map(State::name).orElse(null);
         return database.ask(connection -> {
@@ -186,10 +186,10 @@ public final class PostgresBatchLookup {
                 SqlWithParameters.bind(select, tenant, tenant, search.from().orElse(Instant.EPOCH),
                         search.to().orElse(FAR_AWAY),
                         isByIds, state, state, search.limit());
-                List<BatchSearch.Found> found = new ArrayList<>();
+                List<BatchSearchCriteria.Found> found = new ArrayList<>();
                 try (ResultSet row = select.executeQuery()) {
                     while (row.next()) {
-                        found.add(new BatchSearch.Found(
+                        found.add(new BatchSearchCriteria.Found(
                                 row.getString("id"),
                                 new TenantId(row.getString("tenant")),
                                 Signal.ofLabel(row.getString("signal")),

@@ -3,8 +3,8 @@ package io.openwit.follower.metastore;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasurePlace;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
@@ -57,7 +57,7 @@ public record PostgresEraser(MetadataDatabase database, Wal wal, FollowerCursor 
     }
 
     @Override
-    public Work begin(Erasure erasure) {
+    public Work begin(TenantErasureRecord erasure) {
         // The metastore may have read batches before the order, and write them later.
         long walEnd = wal.durable().bytes();
         String tenant = erasure.tenant().value();

@@ -4,13 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
-import io.openwit.follower.archive.Archive;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.ArchivedFile;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.archive.CataloguedArchiveFile;
 import io.openwit.follower.handoff.WalRange;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import java.io.IOException;
@@ -79,7 +79,7 @@ final class FilledGapCheck {
     /// @param selection of the output
     /// @param part of the archive that the restore has sent
     /// @return the obstacles of each gap, in WAL order; none for a gap that is filled
-    Map<OutputGap, Set<Obstacle>> run(OutputSelection selection, ArchiveSelection part, Answers answers)
+    Map<OutputGap, Set<Obstacle>> run(OutputRowSelection selection, ArchiveSelection part, Answers answers)
             throws IOException {
         if (!obstacles.isEmpty()) {
             checkEnds();
@@ -111,13 +111,14 @@ final class FilledGapCheck {
 
     /// The position of the first batch of the present WAL that the archive lacks; empty if it does not follow the WAL.
     private OptionalLong archivedTo() throws IOException {
-        Optional<WalPosition> position = wal.followers().getOrDefault(Archive.NAME, Optional.empty());
+        Optional<WalPosition> position = wal.followers().getOrDefault(ArchiveWriter.NAME, Optional.empty());
         return position.isEmpty()
                 ? OptionalLong.empty()
                 : OptionalLong.of(wal.firstBatch(position.get()).map(WalPosition::bytes).orElse(Long.MAX_VALUE));
     }
 
-    private void checkBatches(ArchivedFile file, OutputSelection selection, ArchiveSelection part, Answers answers)
+    private void checkBatches(CataloguedArchiveFile file, OutputRowSelection selection, ArchiveSelection part,
+            Answers answers)
             throws IOException {
         if (!selection.takes(file.tenant(), file.signal())) {
             return;

@@ -2,9 +2,9 @@ package io.openwit.follower.output;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.WalEpochStart;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.handoff.WalRange;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -20,33 +20,33 @@ final class GapBatchFinder {
     private final List<Known> gaps;
 
     /// The ranges of the gaps of each start, by their first position. Those of one start do not overlap.
-    private final Map<ArchivedWalStart, TreeMap<Long, Part>> parts = new HashMap<>();
+    private final Map<ArchivedWalBatchRanges, TreeMap<Long, Part>> parts = new HashMap<>();
 
     /// A gap whose file was read.
     ///
     /// @param start has left the gap
-    record Known(OutputGap gap, WalEpochStart start, List<WalRange> ranges, ArchivedWalStart wal) {}
+    record Known(OutputGap gap, WalEpochStart start, List<WalRange> ranges, ArchivedWalBatchRanges wal) {}
 
     private record Part(WalRange range, OutputGap gap) {}
 
     /// Reads the files of the gaps, and the catalogues of the archive if there is a gap.
     static GapBatchFinder read(Disk disk, ArchiveReader archive, List<OutputGap> gaps) throws IOException {
-        Map<WalEpochStart, ArchivedWalStart.Extent> extents = new HashMap<>();
+        Map<WalEpochStart, ArchivedWalBatchRanges.Extent> extents = new HashMap<>();
         if (!gaps.isEmpty()) {
             // The restore and the review of the gaps report the damage.
             archive.list(ArchiveSelection.ALL, file -> file.batches().forEach(batch -> extents.merge(
                     WalEpochStart.of(batch.id()),
-                    new ArchivedWalStart.Extent(batch.position(), batch.position()),
-                    ArchivedWalStart.Extent::with)), _ -> {});
+                    new ArchivedWalBatchRanges.Extent(batch.position(), batch.position()),
+                    ArchivedWalBatchRanges.Extent::with)), _ -> {});
         }
         // A damaged file does not name its start, and is taken for a gap of the present WAL.
         Optional<WalEpochStart> latest = extents.keySet().stream().max(Comparator.comparingLong(WalEpochStart::epoch));
-        Map<WalEpochStart, ArchivedWalStart> wals = new HashMap<>();
+        Map<WalEpochStart, ArchivedWalBatchRanges> wals = new HashMap<>();
         List<Known> known = new ArrayList<>();
         for (OutputGap gap : gaps) {
             WalEpochStart start = gap.start(disk).or(() -> latest).orElseThrow(
                     () -> new IOException(gap.file() + " is damaged, and the archive has no batch"));
-            ArchivedWalStart wal = wals.computeIfAbsent(start, _ -> new ArchivedWalStart(start, extents));
+            ArchivedWalBatchRanges wal = wals.computeIfAbsent(start, _ -> new ArchivedWalBatchRanges(start, extents));
             known.add(new Known(gap, start, gap.ranges(disk), wal));
         }
         return new GapBatchFinder(known);

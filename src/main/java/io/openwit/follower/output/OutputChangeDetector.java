@@ -3,11 +3,11 @@ package io.openwit.follower.output;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.WalEpochStart;
 import io.openwit.base.process.CommandException;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.OutputProgressFile;
 import io.openwit.follower.metastore.OutputGapSource;
-import io.openwit.wal.FollowerCursors;
+import io.openwit.wal.FollowerCursorRegistry;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
@@ -37,7 +37,7 @@ public final class OutputChangeDetector {
     private final Disk disk;
     private final Path data;
     private final Wal wal;
-    private final FollowerCursors followers;
+    private final FollowerCursorRegistry followers;
 
     /// @param data the data directory, which has the WAL
     public OutputChangeDetector(Disk disk, Path data, Wal wal) {
@@ -83,7 +83,8 @@ public final class OutputChangeDetector {
     ///
     /// @throws CommandException storage has undelivered batches
     public void releaseHandoff() throws IOException, CommandException {
-        List<String> handoffs = followers.positions().keySet().stream().filter(Destination::isFollower).toList();
+        List<String> handoffs =
+                followers.positions().keySet().stream().filter(NamedStorageEndpoint::isFollower).toList();
         for (String handoff : handoffs) {
             if (followers.hasUndelivered(handoff, wal.durable())) {
                 throw CommandException.usage("handoff.enabled is false, but the WAL has batches that storage has not"

@@ -6,7 +6,7 @@ import io.openwit.base.tls.TlsFiles;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.OptionalLong;
@@ -20,7 +20,8 @@ import java.util.UUID;
 /// @param tls for a backend with TLS
 /// @param maxLagBytes with [OnLag#GAP]; empty for a quarter of the WAL
 public record OutputConfig(
-        String name, Backend backend, TlsFiles tls, OutputSelection selection, OnLag onLag, OptionalLong maxLagBytes) {
+        String name, Backend backend, TlsFiles tls, OutputRowSelection selection, OnLag onLag,
+        OptionalLong maxLagBytes) {
 
     /// Where the rows go.
     public sealed interface Backend {
@@ -66,7 +67,7 @@ public record OutputConfig(
     }
 
     /// A short key for the answers of a restore or a replay. It changes with the address, the selected rows and `work`.
-    public String keyOf(OutputSelection selected, String work) {
+    public String keyOf(OutputRowSelection selected, String work) {
         String text = String.join(
                 " ", address() + paths(), sorted(selected.signals()), sorted(selected.tenants()),
                 selected.conditions().toString(), work);

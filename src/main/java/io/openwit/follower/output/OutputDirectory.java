@@ -2,7 +2,7 @@ package io.openwit.follower.output;
 
 import static java.util.Objects.requireNonNull;
 
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import java.io.IOException;
@@ -90,7 +90,7 @@ public record OutputDirectory(Disk disk, Path path) {
 
     private Optional<String> read(String identityFile) throws IOException {
         try {
-            return ChecksummedText.read(disk, path.resolve(identityFile), IDENTITY_KIND, lines -> lines.get(0));
+            return ChecksummedTextFormat.read(disk, path.resolve(identityFile), IDENTITY_KIND, lines -> lines.get(0));
         } catch (DamagedFileException _) {
             return Optional.empty(); // the output then counts as removed if it has a new name, which loses nothing
         }
@@ -99,7 +99,7 @@ public record OutputDirectory(Disk disk, Path path) {
     void use(String identity) throws IOException {
         if (!identity().equals(Optional.of(identity))) {
             disk.createDirectories(path);
-            disk.replace(path.resolve(IDENTITY), ChecksummedText.encode(IDENTITY_KIND, List.of(identity)));
+            disk.replace(path.resolve(IDENTITY), ChecksummedTextFormat.encode(IDENTITY_KIND, List.of(identity)));
         }
     }
 

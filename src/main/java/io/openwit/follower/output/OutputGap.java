@@ -1,6 +1,6 @@
 package io.openwit.follower.output;
 
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.NodeId;
@@ -57,7 +57,7 @@ public record OutputGap(WalRange span, Path file) {
         List<String> lines = new ArrayList<>(List.of(start.node() + " " + start.epoch()));
         ranges.forEach(range -> lines.add(range.first() + " " + range.end()));
         output.disk().createDirectories(output.gaps());
-        output.disk().replace(file, ChecksummedText.encode(KIND, lines));
+        output.disk().replace(file, ChecksummedTextFormat.encode(KIND, lines));
         return new OutputGap(span, file);
     }
 
@@ -77,7 +77,7 @@ public record OutputGap(WalRange span, Path file) {
     /// The skipped ranges, in WAL order. If the file is damaged, this is the whole span, which its name still tells.
     public List<WalRange> ranges(Disk disk) throws IOException {
         try {
-            return ChecksummedText
+            return ChecksummedTextFormat
                     .read(disk, file, KIND, lines -> lines.stream().skip(1).map(OutputGap::range).toList())
                     .orElse(List.of());
         } catch (DamagedFileException _) {
@@ -88,7 +88,7 @@ public record OutputGap(WalRange span, Path file) {
     /// The start of the node that has left the gap; empty if the file is damaged or deleted.
     public Optional<WalEpochStart> start(Disk disk) throws IOException {
         try {
-            return ChecksummedText.read(disk, file, KIND, lines -> {
+            return ChecksummedTextFormat.read(disk, file, KIND, lines -> {
                 String[] words = lines.get(0).split(" ", 2);
                 return new WalEpochStart(new NodeId(words[0]), Long.parseLong(words[1]));
             });

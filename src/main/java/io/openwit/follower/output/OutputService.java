@@ -8,19 +8,19 @@ import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.FollowerDescription;
-import io.openwit.follower.ReportedPosition;
+import io.openwit.follower.ReportedFollowerPosition;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.archive.ArchiveSettings;
-import io.openwit.follower.deadletter.DeadLetterRoute;
 import io.openwit.follower.deadletter.DeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
+import io.openwit.follower.deadletter.RedriveTarget;
 import io.openwit.follower.handoff.BacklogSkipper;
 import io.openwit.follower.handoff.BatchDelivery;
 import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.HandoffSettings;
-import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.flight.FlightDelivery;
 import io.openwit.follower.handoff.flight.FlightHandoff;
@@ -38,7 +38,7 @@ import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.ingest.IngestNode;
-import io.openwit.wire.flight.SenderEpoch;
+import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ import java.util.logging.Logger;
 import java.util.stream.Collectors;
 
 /// Sends rows to the outputs. Each has a follower of the WAL, a thread, a connection and dead letters of its own.
-public final class OutputService extends HandoffService {
+public final class OutputService extends RecipientDeliveryService {
     private static final Logger LOG = Logger.getLogger(OutputService.class.getName());
 
     /// The default of `max_lag_bytes` is this part of the WAL. At half of it, the largest tenant is throttled already.
@@ -124,8 +124,9 @@ public final class OutputService extends HandoffService {
     private Running open(OutputConfig config) throws IOException, InvalidConfigFileException {
         OutputDirectory directory = OutputDirectory.of(disk, wiring.directory().path(), config.name());
         FollowerCursor follower = node.wal().follower(directory.follower(), true);
-        Recipient.Output recipient =
-                new Recipient.Output(config.name(), config.address(), config.selection(), wiring.telemetry().metrics());
+        HandoffRecipient.Output recipient =
+                new HandoffRecipient.Output(config.name(), config.address(), config.selection(),
+                        wiring.telemetry().metrics());
         Optional<ClientTls> tls =
                 config.usesTls() ? Optional.of(wiring.tls().certificates().client(config.tls())) : Optional.empty();
         RecipientDeadLetters refused;
@@ -133,7 +134,7 @@ public final class OutputService extends HandoffService {
         Handoff handoff = switch (config.backend()) {
             case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> {
                 Supplier<OtlpEndpoint> current = withCurrentHeaders(config.name(), endpoint);
-                DeadLetterRoute.Otlp route = route(current, tls, recipient);
+                RedriveTarget.Otlp route = route(current, tls, recipient);
                 refused = deadLetters.open(config.name(), follower, directory.letters(), route);
                 connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
                 DeliveryBacklog<OtlpDelivery> backlog = backlog(follower, recipient, refused);
@@ -147,7 +148,7 @@ public final class OutputService extends HandoffService {
                 connector = () -> new FlightResender(flight, wiring.clocks());
                 DeliveryBacklog<FlightDelivery> backlog = backlog(follower, recipient, refused);
                 yield new Handoff(backlog,
-                        new FlightHandoff(flight, backlog, new SenderEpoch(node.node(), node.epoch())));
+                        new FlightHandoff(flight, backlog, new SenderEpochAnnouncement(node.node(), node.epoch())));
             }
         };
         recordGaps(config, directory, handoff);
@@ -163,20 +164,20 @@ public final class OutputService extends HandoffService {
         return () -> file.map(WatchedConfigFiles::current).orElse(started);
     }
 
-    private DeadLetterRoute.Otlp route(
-            Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, Recipient.Output recipient) {
-        return new DeadLetterRoute.Otlp(patience -> new OtlpResender(
+    private RedriveTarget.Otlp route(
+            Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, HandoffRecipient.Output recipient) {
+        return new RedriveTarget.Otlp(patience -> new OtlpResender(
                 current.get(), BackendClient.following(current, tls, wiring.clocks()), patience,
                 wiring.clocks(), wiring.random()).countingFor(recipient));
     }
 
-    private DeadLetterRoute route(HandoffConfig flight, Recipient.Output recipient) {
-        return new DeadLetterRoute.Flight(
+    private RedriveTarget route(HandoffConfig flight, HandoffRecipient.Output recipient) {
+        return new RedriveTarget.Flight(
                 _ -> flight, wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
-                deadLetter -> recipient.count(deadLetter.signal(), Recipient.Result.SENT, deadLetter.rows()));
+                deadLetter -> recipient.count(deadLetter.signal(), HandoffRecipient.Result.SENT, deadLetter.rows()));
     }
 
-    private <D extends BatchDelivery> DeliveryBacklog<D> backlog(FollowerCursor follower, Recipient recipient,
+    private <D extends BatchDelivery> DeliveryBacklog<D> backlog(FollowerCursor follower, HandoffRecipient recipient,
             RecipientDeadLetters refused) {
         return new DeliveryBacklog<>(
                 follower, recipient, Handoff.MAX_WINDOW / configs.size(), refused.letters(), deadLetters.writer(),
@@ -273,12 +274,14 @@ public final class OutputService extends HandoffService {
 
     /// Adds the positions that all outputs have passed.
     @Override
-    public List<ReportedPosition> positions() {
-        List<ReportedPosition> watched = new ArrayList<>(super.positions());
+    public List<ReportedFollowerPosition> positions() {
+        List<ReportedFollowerPosition> watched = new ArrayList<>(super.positions());
         if (!outputs.isEmpty()) {
-            watched.add(new ReportedPosition(ReportedPosition.ALL_OUTPUTS, () -> least(Handoff::storedBytes)));
-            watched.add(new ReportedPosition(
-                    ReportedPosition.sent(ReportedPosition.ALL_OUTPUTS), () -> least(Handoff::sentBytes)));
+            watched.add(new ReportedFollowerPosition(ReportedFollowerPosition.ALL_OUTPUTS,
+                    () -> least(Handoff::storedBytes)));
+            watched.add(new ReportedFollowerPosition(
+                    ReportedFollowerPosition.sent(ReportedFollowerPosition.ALL_OUTPUTS),
+                    () -> least(Handoff::sentBytes)));
         }
         return watched;
     }

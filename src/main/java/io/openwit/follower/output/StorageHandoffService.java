@@ -7,23 +7,23 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.follower.FollowerDescription;
-import io.openwit.follower.ReportedPosition;
+import io.openwit.follower.ReportedFollowerPosition;
 import io.openwit.follower.archive.ArchiveSettings;
-import io.openwit.follower.deadletter.DeadLetterRoute;
 import io.openwit.follower.deadletter.DeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
-import io.openwit.follower.handoff.BatchDestinations;
-import io.openwit.follower.handoff.Destination;
-import io.openwit.follower.handoff.EndpointHistory;
+import io.openwit.follower.deadletter.RedriveTarget;
+import io.openwit.follower.handoff.BatchEndpointRouter;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.handoff.LocalStorageConnection;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
+import io.openwit.follower.handoff.StorageEndpointHistory;
 import io.openwit.follower.handoff.flight.EpochAnnouncer;
 import io.openwit.follower.handoff.flight.FlightHandoff;
 import io.openwit.follower.handoff.flight.FlightResender;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
@@ -41,7 +41,7 @@ import java.util.logging.Logger;
 
 /// Sends batches to storage. Each endpoint has a follower of the WAL, a thread and a connection. All endpoints share
 /// the dead letters.
-public final class StorageHandoffService extends HandoffService {
+public final class StorageHandoffService extends RecipientDeliveryService {
     private static final Logger LOG = Logger.getLogger(StorageHandoffService.class.getName());
 
     /// Limits how long an endpoint may take to tell an epoch. The clock gives one in its place.
@@ -51,8 +51,8 @@ public final class StorageHandoffService extends HandoffService {
 
     private final IngestNode node;
     private final Target target;
-    private final BatchDestinations destinations;
-    private final EndpointHistory history;
+    private final BatchEndpointRouter destinations;
+    private final StorageEndpointHistory history;
     private final RecipientDeadLetters deadLetters;
 
     /// The batches before this position left the WAL while the handoff was switched off, so storage never gets them.
@@ -63,10 +63,10 @@ public final class StorageHandoffService extends HandoffService {
     /// The endpoints that batches go to.
     ///
     /// @param inside the only one of the endpoints, if it is in this process
-    public record Target(List<Destination> endpoints, Optional<LocalStorageConnection> inside) {}
+    public record Target(List<NamedStorageEndpoint> endpoints, Optional<LocalStorageConnection> inside) {}
 
     /// One endpoint with the way to it, and its handoff.
-    public record Sender(Destination to, HandoffConfig config, Handoff handoff) {}
+    public record Sender(NamedStorageEndpoint to, HandoffConfig config, Handoff handoff) {}
 
     /// Opens the followers. Nothing is sent before [#takeOver].
     ///
@@ -87,18 +87,18 @@ public final class StorageHandoffService extends HandoffService {
         this.node = node;
         this.target = target;
         Path archive = wiring.directory().resolve("archive");
-        Optional<EndpointHistory> earlier = readHistory(disk, archive, directory);
-        boolean wasOn = node.wal().followers().positions().keySet().stream().anyMatch(Destination::isFollower);
+        Optional<StorageEndpointHistory> earlier = readHistory(disk, archive, directory);
+        boolean wasOn = node.wal().followers().positions().keySet().stream().anyMatch(NamedStorageEndpoint::isFollower);
         firstForStorage = wasOn ? WalPosition.BEGINNING : node.wal().oldest();
-        destinations = BatchDestinations.open(disk, directory, node.wal(), target.endpoints());
-        history = earlier.orElse(EndpointHistory.NONE).with(node.node(), node.epoch(), destinations);
+        destinations = BatchEndpointRouter.open(disk, directory, node.wal(), target.endpoints());
+        history = earlier.orElse(StorageEndpointHistory.NONE).with(node.node(), node.epoch(), destinations);
         if (earlier.isPresent() && (wiring.get(ArchiveSettings.ARCHIVE_ENABLED) || disk.exists(archive))) {
             writeHistory(disk, archive);
         }
-        deadLetters = dead.openForStorage(new DeadLetterRoute.Flight(
+        deadLetters = dead.openForStorage(new RedriveTarget.Flight(
                 deadLetter -> config(endpointOf(deadLetter)), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
                 _ -> {}));
-        for (Destination to : destinations.endpoints()) {
+        for (NamedStorageEndpoint to : destinations.endpoints()) {
             if (!destinations.isPresent(to)) {
                 if (wiring.config().isIsolated()) {
                     throw new IOException("--isolated cannot cut off " + to + ", a Flight server of an earlier"
@@ -126,9 +126,9 @@ public final class StorageHandoffService extends HandoffService {
     }
 
     /// @return empty if the archive cannot be read, which stops no node
-    private Optional<EndpointHistory> readHistory(Disk disk, Path archive, Path wal) {
+    private Optional<StorageEndpointHistory> readHistory(Disk disk, Path archive, Path wal) {
         try {
-            return Optional.of(EndpointHistory.before(disk, archive, wal, node.node(), node.epoch()));
+            return Optional.of(StorageEndpointHistory.before(disk, archive, wal, node.node(), node.epoch()));
         } catch (IOException e) {
             LOG.warning(NOT_RECORDED + FailureText.of(e));
             return Optional.empty();
@@ -148,7 +148,7 @@ public final class StorageHandoffService extends HandoffService {
     /// [#EPOCH_TIMEOUT].
     public static List<OptionalLong> epochs(Wiring wiring, Target target, NodeId node) throws InterruptedException {
         List<FutureTask<OptionalLong>> asked = new ArrayList<>();
-        for (Destination to : target.endpoints()) {
+        for (NamedStorageEndpoint to : target.endpoints()) {
             HandoffConfig config = config(wiring, target, to, 1);
             FutureTask<OptionalLong> ask = new FutureTask<>(() -> EpochAnnouncer.ask(config, node, EPOCH_TIMEOUT));
             wiring.virtualThreads().execute(ask);
@@ -166,11 +166,11 @@ public final class StorageHandoffService extends HandoffService {
     }
 
     /// Divides the limits by the number of endpoints, so that memory does not grow with it.
-    private HandoffConfig config(Destination to) {
+    private HandoffConfig config(NamedStorageEndpoint to) {
         return config(wiring, target, to, destinations.endpoints().size());
     }
 
-    private static HandoffConfig config(Wiring wiring, Target target, Destination to, int endpoints) {
+    private static HandoffConfig config(Wiring wiring, Target target, NamedStorageEndpoint to, int endpoints) {
         // An endpoint of an earlier configuration may still have undelivered batches. It is not in this process.
         Optional<LocalStorageConnection> inside = target.inside().filter(_ -> target.endpoints().contains(to));
         return HandoffSettings.toStorage(wiring, to, endpoints, inside);
@@ -178,7 +178,7 @@ public final class StorageHandoffService extends HandoffService {
 
     /// The endpoint that has rejected the dead letter, also if it has moved, or the tenant's present endpoint if that
     /// one is gone.
-    private Destination endpointOf(BatchDeadLetter deadLetter) {
+    private NamedStorageEndpoint endpointOf(BatchDeadLetter deadLetter) {
         Optional<FlightEndpoint> address = history.lastAddressOf(deadLetter.endpoint());
         return destinations.endpoints().stream()
                 .filter(to -> address.filter(to.endpoint()::isAt).isPresent())
@@ -190,7 +190,7 @@ public final class StorageHandoffService extends HandoffService {
         List<Alarm> failures = List.of(
                 Alarm.STALE_SENDER, Alarm.HANDOFF_CANNOT_READ, Alarm.STORAGE_UNREACHABLE, Alarm.STORAGE_SLOW,
                 Alarm.BATCH_REFUSED);
-        String receiver = follower.equals(Destination.ONLY) ? "Storage" : "Storage at " + address;
+        String receiver = follower.equals(NamedStorageEndpoint.ONLY) ? "Storage" : "Storage at " + address;
         return new FollowerDescription(follower, FollowerDescription.HANDOFF, receiver, address, true, failures,
                 address);
     }
@@ -203,23 +203,23 @@ public final class StorageHandoffService extends HandoffService {
     }
 
     /// The configured endpoints, and those that still have undelivered batches.
-    public List<Destination> endpoints() {
+    public List<NamedStorageEndpoint> endpoints() {
         return destinations.endpoints();
     }
 
     /// Empty if the batch goes to no endpoint.
-    public Optional<Destination> endpointOf(Frame frame) {
+    public Optional<NamedStorageEndpoint> endpointOf(Frame frame) {
         return Optional.of(destinations.of(frame)).filter(to -> destinations.goesTo(to, frame));
     }
 
     /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
-    public WalCopyReplayTarget replayTo(Destination earlier) {
-        Destination to = earlier.among(endpoints()).orElse(earlier);
-        return WalCopyReplayTarget.of(OutputSelection.ALL, () -> new FlightResender(config(to), wiring.clocks()),
+    public WalCopyReplayTarget replayTo(NamedStorageEndpoint earlier) {
+        NamedStorageEndpoint to = earlier.among(endpoints()).orElse(earlier);
+        return WalCopyReplayTarget.of(OutputRowSelection.ALL, () -> new FlightResender(config(to), wiring.clocks()),
                 deadLetters.letters());
     }
 
-    public EndpointHistory history() {
+    public StorageEndpointHistory history() {
         return history;
     }
 
@@ -234,7 +234,7 @@ public final class StorageHandoffService extends HandoffService {
     /// The name of the follower that brings the batch to storage, or that of all outputs if there is none.
     public String followerOf(Frame frame) {
         return frame.position().compareTo(firstForStorage) < 0
-                ? ReportedPosition.ALL_OUTPUTS
+                ? ReportedFollowerPosition.ALL_OUTPUTS
                 : destinations.of(frame).follower();
     }
 }

@@ -3,7 +3,7 @@ package io.openwit.follower.output;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.follower.handoff.DeadLetterCodec;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.util.Optional;
 ///
 /// @param answered the batches that it has taken in earlier replays, for a recipient that would store them again
 public record WalCopyReplayTarget(ResendTarget way, Optional<ResendCheckpoint> answered, RejectedRows rejections) {
-    static WalCopyReplayTarget of(OutputSelection selection, ResendTarget.Connector connector,
+    static WalCopyReplayTarget of(OutputRowSelection selection, ResendTarget.Connector connector,
             BatchDeadLetterStore deadLetters) {
         return new WalCopyReplayTarget(new ResendTarget(selection, connector), Optional.empty(),
                 (deadLetter, sealed) -> {

@@ -5,11 +5,11 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.handoff.BatchToResend;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.SelectedRows;
 import io.openwit.follower.handoff.UndeliveredWalBatches;
 import io.openwit.follower.handoff.otlp.OutputProgressFile;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendTarget;
@@ -47,17 +47,18 @@ public final class WalReplay implements BatchSource {
     /// Where a batch goes, and which of its rows.
     private record Way(ResendTarget to, BitSet rows) {}
 
-    /// The [UndeliveredWalBatches], divided among the endpoints that an operator names as [Destination#among] says.
-    public static WalReplay toStorage(Disk disk, WalVerifier wal, Map<Destination, ResendTarget> endpoints)
+    /// The [UndeliveredWalBatches], divided among the endpoints that an operator names as [NamedStorageEndpoint#among]
+    /// says.
+    public static WalReplay toStorage(Disk disk, WalVerifier wal, Map<NamedStorageEndpoint, ResendTarget> endpoints)
             throws IOException {
         UndeliveredWalBatches undelivered = UndeliveredWalBatches.read(disk, wal, List.copyOf(endpoints.keySet()));
-        Set<Destination> unnamed = new HashSet<>();
+        Set<NamedStorageEndpoint> unnamed = new HashSet<>();
         return new WalReplay(wal, undelivered.first(), endpoints.values(), (batch, resend) -> {
-            Destination owner = undelivered.undeliveredTo(batch).orElse(null);
+            NamedStorageEndpoint owner = undelivered.undeliveredTo(batch).orElse(null);
             if (owner == null || !resend.wants(batch.id())) {
                 return Optional.empty();
             }
-            Optional<Destination> named = owner.among(endpoints.keySet(), undelivered::isOneOfSeveral);
+            Optional<NamedStorageEndpoint> named = owner.among(endpoints.keySet(), undelivered::isOneOfSeveral);
             if (named.isEmpty() && unnamed.add(owner)) {
                 resend.undelivered("the batches of the node's Flight server " + owner + " are not sent: add --endpoint "
                         + owner.name() + "=grpc://HOST:PORT");
@@ -148,7 +149,7 @@ public final class WalReplay implements BatchSource {
             Optional<GatewayBatchName> origin =
                     header.origin().map(name -> new GatewayBatchName(name, batch.duplicates()));
             try {
-                SelectedRows rows = resend.filter().of(header.signal(), sealed, its.rows, OutputSelection.ALL);
+                SelectedRows rows = resend.filter().of(header.signal(), sealed, its.rows, OutputRowSelection.ALL);
                 BatchToResend kept = new BatchToResend(
                         batch.id(), origin, header.tenant(), header.signal(), rows.count(), rows.sealed());
                 resend.send(its.to, kept, rows.sealed().remaining());

@@ -3,7 +3,7 @@ package io.openwit.follower.resend;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.handoff.BatchToResend;
-import io.openwit.follower.handoff.DuplicateRowFilter;
+import io.openwit.follower.handoff.FrameDuplicateRemover;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.Resender.RowResults;
@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
 public final class Resend {
     private final Optional<ResendCheckpoint> state;
     private final Listener listener;
-    private final DuplicateRowFilter filter = new DuplicateRowFilter();
+    private final FrameDuplicateRemover filter = new FrameDuplicateRemover();
     private final Map<ResendTarget, Resender> connections = new LinkedHashMap<>();
 
     /// A source that reads a place twice finds the same damage again.
@@ -107,7 +107,7 @@ public final class Resend {
     }
 
     /// Lets the source remove duplicates within the same limit of memory.
-    public DuplicateRowFilter filter() {
+    public FrameDuplicateRemover filter() {
         return filter;
     }
 

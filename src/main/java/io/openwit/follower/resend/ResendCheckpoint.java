@@ -2,7 +2,7 @@ package io.openwit.follower.resend;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
@@ -128,7 +128,7 @@ public final class ResendCheckpoint implements Closeable {
     }
 
     private static String withChecksum(String text) {
-        return text + CHECKSUM + Integer.toHexString(Crc32cMath.of(ByteBuffer.wrap(text.getBytes(US_ASCII))));
+        return text + CHECKSUM + Integer.toHexString(Crc32cCombiner.of(ByteBuffer.wrap(text.getBytes(US_ASCII))));
     }
 
     public Path path() {

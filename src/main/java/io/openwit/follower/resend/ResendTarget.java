@@ -4,25 +4,25 @@ import io.openwit.base.model.Clocks;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.flight.FlightResender;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import java.io.IOException;
 
 /// A storage endpoint or an output that gets batches again.
 ///
 /// @param selection the rows that it gets
 /// @param connector called when the first batch is sent
-public record ResendTarget(OutputSelection selection, Connector connector) {
+public record ResendTarget(OutputRowSelection selection, Connector connector) {
     public interface Connector {
         Resender connect() throws IOException;
     }
 
     public static ResendTarget storage(HandoffConfig endpoint, Clocks clocks) {
-        return new ResendTarget(OutputSelection.ALL, () -> new FlightResender(endpoint, clocks));
+        return new ResendTarget(OutputRowSelection.ALL, () -> new FlightResender(endpoint, clocks));
     }
 
     /// A recipient to which no way leads. It fails if a batch must go to it.
     public static ResendTarget closed(String why) {
-        return new ResendTarget(OutputSelection.ALL, () -> {
+        return new ResendTarget(OutputRowSelection.ALL, () -> {
             throw new IOException(why);
         });
     }

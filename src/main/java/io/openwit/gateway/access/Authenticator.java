@@ -5,8 +5,8 @@ import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.gateway.access.Authentication.Known;
-import io.openwit.gateway.access.Authentication.Refused;
+import io.openwit.gateway.access.AuthenticationResult.Known;
+import io.openwit.gateway.access.AuthenticationResult.Refused;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -20,7 +20,7 @@ public final class Authenticator {
     private static final String CERTIFICATE = "client certificate";
 
     private static final Set<Signal> ALL_SIGNALS = Set.of(Signal.values());
-    private final @Nullable Tokens tokens;
+    private final @Nullable TokenLookup tokens;
     private final String tokenHeader;
     private final Optional<String> tenantHeader;
 
@@ -28,21 +28,21 @@ public final class Authenticator {
     private record Wanted(TenantId tenant, String header) {}
 
     /// @param tokens null if authentication is switched off
-    public Authenticator(@Nullable Tokens tokens, ConfigValues keys) {
+    public Authenticator(@Nullable TokenLookup tokens, ConfigValues keys) {
         this.tokens = tokens;
         tokenHeader = keys.get(AccessSettings.TOKEN_HEADER).toLowerCase(Locale.ROOT);
         tenantHeader = keys.get(AccessSettings.TENANT_HEADER).map(name -> name.toLowerCase(Locale.ROOT));
     }
 
     /// @param signal null if the client has not named it yet
-    public Authentication authenticate(ClientInfo peer, @Nullable Signal signal) {
+    public AuthenticationResult authenticate(UnauthenticatedClient peer, @Nullable Signal signal) {
         Wanted wanted;
         try {
             wanted = wanted(peer);
         } catch (IllegalArgumentException e) {
             return refused(Refusal.MALFORMED, String.valueOf(e.getMessage()));
         }
-        Tokens known = tokens;
+        TokenLookup known = tokens;
         if (known == null) {
             return new Known(new Caller(wanted == null ? TenantId.DEFAULT : wanted.tenant, "anonymous", ALL_SIGNALS));
         }
@@ -67,7 +67,7 @@ public final class Authenticator {
     /// Null if the client names no tenant.
     ///
     /// @throws IllegalArgumentException a name is invalid, or two headers differ; the message has no value of them
-    private @Nullable Wanted wanted(ClientInfo peer) {
+    private @Nullable Wanted wanted(UnauthenticatedClient peer) {
         Wanted wanted = named(peer.header().apply(TENANT_HEADER), "X-OpenWit-Tenant");
         if (tenantHeader.isPresent()) {
             wanted = agreed(wanted, named(peer.header().apply(tenantHeader.get()), tenantHeader.get()));
@@ -94,8 +94,8 @@ public final class Authenticator {
         }
     }
 
-    private static Authentication certified(
-            Tokens known, String name, @Nullable Wanted wanted, @Nullable Signal signal) {
+    private static AuthenticationResult certified(
+            TokenLookup known, String name, @Nullable Wanted wanted, @Nullable Signal signal) {
         if (name.isEmpty()) {
             return refused(
                     Refusal.UNAUTHENTICATED,
@@ -111,7 +111,7 @@ public final class Authenticator {
     }
 
     /// @param wanted null if the client names no tenant
-    private static Authentication admitted(Caller caller, @Nullable Wanted wanted, @Nullable Signal signal) {
+    private static AuthenticationResult admitted(Caller caller, @Nullable Wanted wanted, @Nullable Signal signal) {
         String credential = caller.name().equals(CERTIFICATE) ? "certificate" : "token";
         if (wanted != null && !wanted.tenant.equals(caller.tenant())) {
             return refused(

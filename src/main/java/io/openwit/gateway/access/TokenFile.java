@@ -23,9 +23,9 @@ import java.util.Set;
 
 /// A tokens file, which is read again when it changes. If the new file is invalid or has no list of tokens, the
 /// previous tokens stay valid, and the alarm `tokens-file` is raised. Thread-safe.
-public final class TokenFile implements Tokens {
+public final class TokenFile implements TokenLookup {
     private final Clocks clocks;
-    private final WatchedConfigFiles<TokenSet> file;
+    private final WatchedConfigFiles<TokensAndQuotas> file;
 
     /// @throws InvalidConfigFileException the file cannot be read or is invalid
     public static TokenFile open(Path file, Clocks clocks, Telemetry telemetry)
@@ -41,11 +41,11 @@ public final class TokenFile implements Tokens {
     }
 
     /// Reads a tokens file once.
-    public static TokenSet read(Path file) throws InvalidConfigFileException {
+    public static TokensAndQuotas read(Path file) throws InvalidConfigFileException {
         return tokens(file, WatchedConfigFiles.read(file), Optional.empty());
     }
 
-    private TokenFile(WatchedConfigFiles<TokenSet> file, Clocks clocks) {
+    private TokenFile(WatchedConfigFiles<TokensAndQuotas> file, Clocks clocks) {
         this.file = file;
         this.clocks = clocks;
     }
@@ -79,9 +79,9 @@ public final class TokenFile implements Tokens {
         return file.current().quotas();
     }
 
-    private static TokenSet tokens(Path file, byte[] content, Optional<TokenSet> before)
+    private static TokensAndQuotas tokens(Path file, byte[] content, Optional<TokensAndQuotas> before)
             throws InvalidConfigFileException {
-        TokenSet found;
+        TokensAndQuotas found;
         try {
             found = TokensFileParser.parse(file, UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString());
         } catch (CharacterCodingException e) {

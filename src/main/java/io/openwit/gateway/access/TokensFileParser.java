@@ -44,7 +44,7 @@ public final class TokensFileParser {
 
     /// @param file for messages
     /// @throws InvalidConfigFileException the text is invalid; the exception has all mistakes
-    public static TokenSet parse(Path file, String text) throws InvalidConfigFileException {
+    public static TokensAndQuotas parse(Path file, String text) throws InvalidConfigFileException {
         YamlStructureReader form = new YamlStructureReader(file);
         YamlValue document = form.document(text);
         Map<String, Field> sections =
@@ -54,7 +54,7 @@ public final class TokensFileParser {
         Field tokens = sections.get("tokens");
         List<Token> found = tokens == null || tokens.value() instanceof Empty ? null : tokens(form, tokens.value());
         form.failIfMistaken();
-        return new TokenSet(found, quotasOfTenants);
+        return new TokensAndQuotas(found, quotasOfTenants);
     }
 
     private static List<Token> tokens(YamlStructureReader form, YamlValue value) {

@@ -1,10 +1,10 @@
 package io.openwit.gateway.limits;
 
-import io.openwit.wire.columnar.foreign.ForeignRows;
-import io.openwit.wire.encoding.NoRoomException;
+import io.openwit.wire.columnar.foreign.ForeignArrowStreamReader;
+import io.openwit.wire.encoding.NoBufferMemoryException;
 
 /// Takes permits for the rows of an Arrow request while they are being translated. Owned by one worker.
-public final class ArrowMemoryPermits implements ForeignRows.Memory {
+public final class ArrowMemoryPermits implements ForeignArrowStreamReader.Memory {
     private final MemoryPermits permits;
     private long takenBytes;
 
@@ -15,12 +15,12 @@ public final class ArrowMemoryPermits implements ForeignRows.Memory {
         this.permits = permits;
     }
 
-    /// @throws NoRoomException the buffer for requests is full
+    /// @throws NoBufferMemoryException the buffer for requests is full
     @Override
     public void take(long bytes) {
         if (!permits.takeBytes(bytes)) {
             refusedBytes = takenBytes + bytes;
-            throw new NoRoomException(0);
+            throw new NoBufferMemoryException(0);
         }
         takenBytes += bytes;
     }

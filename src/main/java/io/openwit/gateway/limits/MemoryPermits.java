@@ -1,6 +1,6 @@
 package io.openwit.gateway.limits;
 
-import io.openwit.base.fairness.FairShares;
+import io.openwit.base.fairness.TenantCapacityLimiter;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.TenantId;
@@ -38,8 +38,8 @@ public final class MemoryPermits {
     private final AtomicInteger usedRequests = new AtomicInteger();
     private final AtomicLong drainedBytes = new AtomicLong();
     private final AtomicLong shortages = new AtomicLong();
-    private final FairShares sharesOfBytes;
-    private final FairShares sharesOfRequests;
+    private final TenantCapacityLimiter sharesOfBytes;
+    private final TenantCapacityLimiter sharesOfRequests;
 
     // The measured rate. Guarded by `this`.
     private long sampledNanos;
@@ -52,8 +52,8 @@ public final class MemoryPermits {
         this.clocks = clocks;
         this.metrics = metrics;
         this.jitter = jitter;
-        sharesOfBytes = new FairShares(clocks);
-        sharesOfRequests = new FairShares(clocks);
+        sharesOfBytes = new TenantCapacityLimiter(clocks);
+        sharesOfRequests = new TenantCapacityLimiter(clocks);
         sampledNanos = clocks.monotonicNanos();
         metrics.memoryPermitsBytes.labelValues("limit").set(maxBytes);
         metrics.memoryPermitsBytes.labelValues("used").set(0);

@@ -73,7 +73,7 @@ public final class TenantQuotaUsage {
     }
 
     /// Counts a connection for the tenant, unless the tenant has too many.
-    public @Nullable Throttled connect(CountedConnection connection, String source) {
+    public @Nullable Throttled connect(QuotaCountedConnection connection, String source) {
         return connection.count(this)
                 ? null
                 : reached(source, "connections", quota.connections(), CONNECTION_WAIT_NANOS);

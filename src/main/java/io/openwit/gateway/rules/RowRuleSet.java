@@ -2,9 +2,9 @@ package io.openwit.gateway.rules;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.TenantSchema;
+import io.openwit.wire.rules.TenantAttributeSchema;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /// The rules for rows in one version of the configuration. Immutable.
-public final class RowRuleSet implements TenantRules {
-    private final List<TenantSchema> schemas;
+public final class RowRuleSet implements RowRuleSupplier {
+    private final List<TenantAttributeSchema> schemas;
     private final boolean rejectConflicts;
-    private final Normalisation normalisation;
+    private final AttributeNormalisation normalisation;
 
     /// The rules of tenants that have a schema of their own, by signal.
     private final Map<Signal, Map<TenantId, RowRules>> ofTenants = new EnumMap<>(Signal.class);
@@ -26,7 +26,8 @@ public final class RowRuleSet implements TenantRules {
     /// @param schemas the first one that matches a tenant and signal applies
     /// @param rejectConflicts as in [RowRules]
     /// @param normalisation for all tenants
-    public RowRuleSet(List<TenantSchema> schemas, boolean rejectConflicts, Normalisation normalisation) {
+    public RowRuleSet(List<TenantAttributeSchema> schemas, boolean rejectConflicts,
+            AttributeNormalisation normalisation) {
         this.schemas = List.copyOf(schemas);
         this.rejectConflicts = rejectConflicts;
         this.normalisation = normalisation;
@@ -35,7 +36,7 @@ public final class RowRuleSet implements TenantRules {
             ofOthers.put(signal, withoutSchema());
         }
         // From the last to the first, so that the first one counts.
-        for (TenantSchema entry : this.schemas.reversed()) {
+        for (TenantAttributeSchema entry : this.schemas.reversed()) {
             RowRules rules = new RowRules(Optional.of(entry.schema()), rejectConflicts, normalisation);
             Map<TenantId, RowRules> tenants = ofTenants.getOrDefault(entry.signal(), Map.of());
             if (entry.tenant().isPresent()) {
@@ -48,7 +49,7 @@ public final class RowRuleSet implements TenantRules {
     }
 
     private RowRules withoutSchema() {
-        return !rejectConflicts && normalisation.equals(Normalisation.NONE)
+        return !rejectConflicts && normalisation.equals(AttributeNormalisation.NONE)
                 ? RowRules.NONE
                 : new RowRules(Optional.empty(), rejectConflicts, normalisation);
     }

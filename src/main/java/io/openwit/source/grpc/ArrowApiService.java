@@ -10,16 +10,16 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.Outcome.Throttled;
-import io.openwit.base.net.BorrowedMessage;
 import io.openwit.base.net.GrpcMarshalling;
+import io.openwit.base.net.ReusedBufferGrpcMessage;
 import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.gateway.Gateway;
-import io.openwit.gateway.access.Authentication;
+import io.openwit.gateway.access.AuthenticationResult;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.access.ClientInfo;
-import io.openwit.source.SourceRejections;
-import io.openwit.wire.otlp.answer.OtlpAnswers;
+import io.openwit.gateway.access.UnauthenticatedClient;
+import io.openwit.source.SourceRejectionCounter;
+import io.openwit.wire.otlp.answer.OtlpResponseEncoder;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import java.io.InputStream;
 import java.util.Set;
@@ -34,11 +34,11 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
     private static final Status STOPPING = Status.UNAVAILABLE.withDescription("the server is stopping");
 
     private final Gateway gateway;
-    private final SourceRejections rejections;
+    private final SourceRejectionCounter rejections;
     private final Set<ArrowClientStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean stopping;
 
-    ArrowApiService(Gateway gateway, SourceRejections rejections) {
+    ArrowApiService(Gateway gateway, SourceRejectionCounter rejections) {
         this.gateway = gateway;
         this.rejections = rejections;
     }
@@ -46,8 +46,8 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
     ServerServiceDefinition definition() {
         // A request is gRPC's own stream over its buffers, which is open only while `onMessage` runs.
         MethodDescriptor<InputStream, byte[]> append = MethodDescriptor
-                .newBuilder(BorrowedMessage.MARSHALLER,
-                        GrpcMarshalling.<byte[]>sending(all -> new BorrowedMessage(all, 0, all.length)))
+                .newBuilder(ReusedBufferGrpcMessage.MARSHALLER,
+                        GrpcMarshalling.<byte[]>sending(all -> new ReusedBufferGrpcMessage(all, 0, all.length)))
                 .setFullMethodName(GrpcMethod.APPEND_ROWS.fullName())
                 .setType(MethodType.BIDI_STREAMING)
                 .build();
@@ -56,7 +56,7 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
 
     @Override
     public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, byte[]> call, Metadata headers) {
-        ClientInfo peer = new ClientInfo(
+        UnauthenticatedClient peer = new UnauthenticatedClient(
                 SOURCE,
                 String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
                 ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)),
@@ -65,16 +65,16 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
             // This trace is sent only if the client is refused. Each request of an open stream has its own.
             RequestTrace trace = gateway.trace(SOURCE, peer.header());
             return switch (gateway.authenticate(peer, null, trace)) {
-                case Authentication.Known known -> {
+                case AuthenticationResult.Known known -> {
                     Throttled overQuota =
                             gateway.count(known.caller(), () -> GrpcConnectionSetup.of(call), SOURCE);
                     yield overQuota == null
                             ? open(call, peer, known.caller())
-                            : refuse(call, OtlpAnswers.status(overQuota));
+                            : refuse(call, OtlpResponseEncoder.status(overQuota));
                 }
-                case Authentication.Refused refused -> {
+                case AuthenticationResult.Refused refused -> {
                     trace.end(refused.outcome());
-                    yield refuse(call, OtlpAnswers.status(refused.outcome()));
+                    yield refuse(call, OtlpResponseEncoder.status(refused.outcome()));
                 }
             };
         } catch (RuntimeException | Error e) {
@@ -87,9 +87,9 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
         return new ServerCall.Listener<>() {};
     }
 
-    private ArrowClientStream open(ServerCall<InputStream, byte[]> call, ClientInfo peer, Caller caller) {
+    private ArrowClientStream open(ServerCall<InputStream, byte[]> call, UnauthenticatedClient peer, Caller caller) {
         ArrowClientStream stream =
-                new ArrowClientStream(call, gateway, peer, caller, MessageSizeLimiter.current(), rejections,
+                new ArrowClientStream(call, gateway, peer, caller, GrpcMessageSizeLimiter.current(), rejections,
                         streams::remove);
         streams.add(stream);
         stream.begin();

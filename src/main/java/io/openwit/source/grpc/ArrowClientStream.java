@@ -11,20 +11,20 @@ import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.RequestTrace;
-import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.PendingAnswer;
-import io.openwit.gateway.access.Authentication;
+import io.openwit.gateway.RequestEncoding;
+import io.openwit.gateway.access.AuthenticationResult;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.access.ClientInfo;
+import io.openwit.gateway.access.UnauthenticatedClient;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.source.SourceRejections;
+import io.openwit.source.SourceRejectionCounter;
 import io.openwit.wire.bulk.ArrowClientRequest;
 import io.openwit.wire.bulk.OrderedResponseStream;
 import io.openwit.wire.bulk.OrderedResponseStream.Slot;
-import io.openwit.wire.otlp.answer.OtlpAnswers;
+import io.openwit.wire.otlp.answer.OtlpResponseEncoder;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,8 +40,10 @@ import org.jspecify.annotations.Nullable;
 /// in the order of arrival.
 ///
 /// gRPC calls the methods of the listener one after the other, each on a virtual thread. The gateway's threads send the
-/// answers. The methods of [MessageSizeLimiter.Excess] run on the connection's thread.
-final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]> implements MessageSizeLimiter.Excess {
+/// answers. The methods of [GrpcMessageSizeLimiter.Excess] run on the connection's thread.
+final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
+        implements
+            GrpcMessageSizeLimiter.Excess {
     /// While requests with this many bytes have no answer, the next one is not read. The permits of the gateway limit
     /// the requests of all streams together.
     static final long MAX_BYTES_IN_FLIGHT = 16 << 20;
@@ -58,10 +60,10 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
             "the token of this stream has expired or was removed; open a new stream with a valid one");
 
     private final Gateway gateway;
-    private final ClientInfo peer;
+    private final UnauthenticatedClient peer;
     private final String streamKey;
-    private final MessageSizeLimiter limiter;
-    private final SourceRejections rejections;
+    private final GrpcMessageSizeLimiter limiter;
+    private final SourceRejectionCounter rejections;
     private final Consumer<ArrowClientStream> onEnd;
     private final AtomicLong bytesInFlight = new AtomicLong();
     private final AtomicInteger requestsInFlight = new AtomicInteger();
@@ -87,10 +89,10 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
     ArrowClientStream(
             ServerCall<InputStream, byte[]> call,
             Gateway gateway,
-            ClientInfo peer,
+            UnauthenticatedClient peer,
             Caller caller,
-            MessageSizeLimiter limiter,
-            SourceRejections rejections,
+            GrpcMessageSizeLimiter limiter,
+            SourceRejectionCounter rejections,
             Consumer<ArrowClientStream> onEnd) {
         super(call);
         this.gateway = gateway;
@@ -139,8 +141,8 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
             return;
         }
         switch (gateway.checkAgain(peer)) {
-            case Authentication.Known known -> caller = known.caller();
-            case Authentication.Refused _ -> {
+            case AuthenticationResult.Known known -> caller = known.caller();
+            case AuthenticationResult.Refused _ -> {
                 isRevoked = true;
                 finish(REVOKED);
             }
@@ -195,7 +197,8 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
         bytesInFlight.addAndGet(bytes);
         String key = request.idempotencyKey().isEmpty() ? streamKey : request.idempotencyKey();
         PendingAnswer pending = gateway.submit(
-                new ExportRequest(from, signal, Encoding.ARROW, body, key, ArrowApiService.SOURCE).traced(turn.trace));
+                new ExportRequest(from, signal, RequestEncoding.ARROW, body, key, ArrowApiService.SOURCE)
+                        .traced(turn.trace));
         unanswered.add(pending);
         if (isOver) {
             pending.undelivered();
@@ -220,7 +223,7 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
                     Refusal.MALFORMED, "the field signal must be SIGNAL_LOGS, SIGNAL_TRACES or SIGNAL_METRICS");
         }
         // The gateway counts the refusal and writes it to the audit file.
-        return gateway.authenticate(peer, signal) instanceof Authentication.Refused(Rejected rejected)
+        return gateway.authenticate(peer, signal) instanceof AuthenticationResult.Refused(Rejected rejected)
                 ? rejected
                 : refused(Refusal.FORBIDDEN, "the token may send " + signal.label() + " only on a new stream");
     }
@@ -239,7 +242,7 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
     private void settle(Turn turn, Outcome outcome, Runnable onSent) {
         // An Arrow client has only one thing to do in both cases: to send the request again later.
         Outcome told = outcome instanceof Unavailable(String detail, _)
-                ? new Throttled(false, OtlpAnswers.RETRY_DELAY, detail)
+                ? new Throttled(false, OtlpResponseEncoder.RETRY_DELAY, detail)
                 : outcome;
         turn.trace.end(outcome);
         answer(turn.slot, ArrowClientRequest.response(told), () -> {
@@ -260,7 +263,7 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
     @Override
     public void tooMuchAtOnce() {
         rejections.of(caller.tenant()).count("overload");
-        fail(MessageSizeLimiter.TOO_MUCH_AT_ONCE);
+        fail(GrpcMessageSizeLimiter.TOO_MUCH_AT_ONCE);
     }
 
     private void fail(RpcStatus refusal) {

@@ -13,8 +13,8 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import io.openwit.base.tls.ServerTls;
-import io.openwit.gateway.access.ClientInfo;
-import io.openwit.gateway.limits.CountedConnection;
+import io.openwit.gateway.access.UnauthenticatedClient;
+import io.openwit.gateway.limits.QuotaCountedConnection;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -26,10 +26,10 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
     private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
 
     private final Http2ConnectionHandler http2;
-    private final ExportCall.Source source;
-    private final CountedConnection counted;
+    private final GrpcExportCall.Source source;
+    private final QuotaCountedConnection counted;
     private final GrpcConnectionLimit.Slot slot;
-    private final IntObjectMap<ExportCall> calls = new IntObjectHashMap<>();
+    private final IntObjectMap<GrpcExportCall> calls = new IntObjectHashMap<>();
 
     /// Null before the first call.
     private @Nullable Client client;
@@ -38,11 +38,11 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
 
     /// What all calls of the connection share.
     private record Client(
-            String address, Optional<String> certificateName, ExportResponseWriter answers, DelayedPingAcks pings,
+            String address, Optional<String> certificateName, GrpcExportResponseWriter answers, DelayedPingAcks pings,
             GrpcCallTimeouts timer) {}
 
     private ExportFrameInterceptor(
-            Http2ConnectionHandler http2, ExportCall.Source source, CountedConnection counted,
+            Http2ConnectionHandler http2, GrpcExportCall.Source source, QuotaCountedConnection counted,
             GrpcConnectionLimit.Slot slot) {
         super(http2.decoder().frameListener());
         this.http2 = http2;
@@ -52,14 +52,14 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
     }
 
     static void addTo(
-            Http2ConnectionHandler http2, ExportCall.Source source, CountedConnection counted,
+            Http2ConnectionHandler http2, GrpcExportCall.Source source, QuotaCountedConnection counted,
             GrpcConnectionLimit.Slot slot) {
         ExportFrameInterceptor streams = new ExportFrameInterceptor(http2, source, counted, slot);
         http2.decoder().frameListener(streams);
         http2.connection().addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {
-                ExportCall call = streams.calls.remove(stream.id());
+                GrpcExportCall call = streams.calls.remove(stream.id());
                 if (call != null) {
                     call.closed();
                 }
@@ -72,9 +72,9 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
     public void onHeadersRead(
             ChannelHandlerContext context, int id, Http2Headers headers, int dependency, short weight,
             boolean isExclusive, int padding, boolean ends) throws Http2Exception {
-        ExportCallHeaders head = id > lastStream ? ExportCallHeaders.of(headers) : null;
+        GrpcExportCallHeaders head = id > lastStream ? GrpcExportCallHeaders.of(headers) : null;
         lastStream = Math.max(lastStream, id);
-        ExportCall call = head == null ? calls.get(id) : begin(context, id, head);
+        GrpcExportCall call = head == null ? calls.get(id) : begin(context, id, head);
         if (call == null) {
             super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, ends);
         } else if (ends) {
@@ -82,13 +82,15 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
         }
     }
 
-    private ExportCall begin(ChannelHandlerContext context, int id, ExportCallHeaders head) throws Http2Exception {
+    private GrpcExportCall begin(ChannelHandlerContext context, int id, GrpcExportCallHeaders head)
+            throws Http2Exception {
         if (client == null) {
             client = firstCall(context);
         }
-        ExportCall call = new ExportCall(source, client.answers, client.timer, id, head);
+        GrpcExportCall call = new GrpcExportCall(source, client.answers, client.timer, id, head);
         calls.put(id, call);
-        call.begin(new ClientInfo(OtlpGrpcServer.SOURCE, client.address, client.certificateName, head::header),
+        call.begin(
+                new UnauthenticatedClient(OtlpGrpcServer.SOURCE, client.address, client.certificateName, head::header),
                 counted);
         return call;
     }
@@ -104,7 +106,7 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
         return new Client(
                 String.valueOf(context.channel().remoteAddress()),
                 ServerTls.clientName(tls == null ? null : tls.engine().getSession()),
-                new ExportResponseWriter(http2, context, pings),
+                new GrpcExportResponseWriter(http2, context, pings),
                 pings,
                 timer);
     }
@@ -138,7 +140,7 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
             throws Http2Exception {
         slot.use();
         int bytes = data.readableBytes();
-        ExportCall call = calls.get(id);
+        GrpcExportCall call = calls.get(id);
         if (call == null) {
             // gRPC keeps the buffer, which is only borrowed from [SharedReadBuffer].
             ByteBuf copy = context.alloc().buffer(bytes).writeBytes(data);

@@ -4,7 +4,7 @@ import io.grpc.Codec;
 import io.grpc.Decompressor;
 import io.grpc.DecompressorRegistry;
 import io.grpc.KnownLength;
-import io.openwit.base.disk.BlockInputStream;
+import io.openwit.base.disk.BulkReadInputStream;
 import io.openwit.gateway.limits.BufferPool;
 import io.openwit.source.Compression;
 import java.io.IOException;
@@ -62,8 +62,8 @@ final class GrpcCompressions {
             if (!(in instanceof KnownLength) || !compression.isFasterWhole() || length > Compression.MAX_WHOLE_BYTES) {
                 return new Limited(compression.decompress(in), maxMessageBytes, () -> {});
             }
-            // The array takes the place of gRPC's buffers, which [MessageSizeLimiter] counts until the message has been
-            // read.
+            // The array takes the place of gRPC's buffers, which [GrpcMessageSizeLimiter] counts until the message has
+            // been read.
             byte[] packed = arrays.room(length);
             try (in) {
                 in.readNBytes(packed, 0, length);
@@ -72,7 +72,7 @@ final class GrpcCompressions {
         }
     }
 
-    private static final class Limited extends BlockInputStream {
+    private static final class Limited extends BulkReadInputStream {
         private final InputStream in;
         private final int maxBytes;
         private final Runnable release;
@@ -97,7 +97,7 @@ final class GrpcCompressions {
             int read = in.read(out, offset, count);
             bytesRead += Math.max(read, 0);
             if (bytesRead > maxBytes) {
-                throw MessageSizeLimiter.tooLarge(maxBytes);
+                throw GrpcMessageSizeLimiter.tooLarge(maxBytes);
             }
             return read;
         }

@@ -8,23 +8,23 @@ import io.grpc.netty.ProtocolNegotiationEvent;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.openwit.gateway.limits.CountedConnection;
+import io.openwit.gateway.limits.QuotaCountedConnection;
 import java.util.Objects;
 
 /// Sets up a new connection: puts [ExportFrameInterceptor] before gRPC's listener of frames, and gives both the same
-/// [CountedConnection] for the quotas of tenants. Then it leaves the pipeline.
+/// [QuotaCountedConnection] for the quotas of tenants. Then it leaves the pipeline.
 final class GrpcConnectionSetup extends ChannelInboundHandlerAdapter {
-    private static final Attributes.Key<CountedConnection> COUNTED = Attributes.Key.create("openwit-connection");
+    private static final Attributes.Key<QuotaCountedConnection> COUNTED = Attributes.Key.create("openwit-connection");
 
     private final GrpcHttp2ConnectionHandler http2;
     private final ChannelHandler negotiation;
-    private final ExportCall.Source source;
+    private final GrpcExportCall.Source source;
     private final GrpcConnectionLimit open;
     private final boolean hasTls;
-    private final CountedConnection counted = new CountedConnection();
+    private final QuotaCountedConnection counted = new QuotaCountedConnection();
 
     GrpcConnectionSetup(
-            GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, ExportCall.Source source,
+            GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, GrpcExportCall.Source source,
             GrpcConnectionLimit open,
             boolean hasTls) {
         this.http2 = http2;
@@ -35,7 +35,7 @@ final class GrpcConnectionSetup extends ChannelInboundHandlerAdapter {
     }
 
     /// The connection on which a call came.
-    static CountedConnection of(ServerCall<?, ?> call) {
+    static QuotaCountedConnection of(ServerCall<?, ?> call) {
         return Objects.requireNonNull(call.getAttributes().get(COUNTED), "the connection is not counted");
     }
 

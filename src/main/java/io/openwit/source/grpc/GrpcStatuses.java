@@ -6,7 +6,7 @@ import io.grpc.Status;
 import io.grpc.internal.TransportFrameUtil;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
-import io.openwit.wire.otlp.answer.OtlpAnswers;
+import io.openwit.wire.otlp.answer.OtlpResponseEncoder;
 import io.openwit.wire.otlp.answer.RpcStatus;
 
 /// Turns refusals into gRPC statuses. The trailers hold the whole `google.rpc.Status`, because clients look for
@@ -23,7 +23,7 @@ final class GrpcStatuses {
 
     static Metadata trailers(RpcStatus refusal) {
         Metadata trailers = new Metadata();
-        trailers.put(DETAILS, OtlpAnswers.statusProtobuf(refusal));
+        trailers.put(DETAILS, OtlpResponseEncoder.statusProtobuf(refusal));
         return trailers;
     }
 

@@ -25,7 +25,7 @@ import io.openwit.base.tls.ServerTls;
 import io.openwit.gateway.Gateway;
 import io.openwit.source.BodyReader;
 import io.openwit.source.OtlpSource;
-import io.openwit.source.SourceRejections;
+import io.openwit.source.SourceRejectionCounter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -77,26 +77,26 @@ public final class OtlpGrpcServer implements OtlpSource {
     private final GrpcLoops loops = new GrpcLoops();
     private final Server server;
     private final ArrowApiService arrowApi;
-    private final HealthService health;
+    private final GrpcHealthService health;
 
     /// @param virtualThreads runs the calls besides `Export`, and the decompression of large messages
     /// @param tls empty for a source without TLS
     public OtlpGrpcServer(
             Config config, Optional<ServerTls> tls, Gateway gateway, Telemetry telemetry, Executor virtualThreads) {
-        this(config, tls, gateway, telemetry, virtualThreads, MessageSizeLimiter.MAX_NANOS);
+        this(config, tls, gateway, telemetry, virtualThreads, GrpcMessageSizeLimiter.MAX_NANOS);
     }
 
-    /// @param patienceNanos as in [ExportCall.Source]
+    /// @param patienceNanos as in [GrpcExportCall.Source]
     OtlpGrpcServer(
             Config config,
             Optional<ServerTls> tls, Gateway gateway, Telemetry telemetry, Executor virtualThreads,
             long patienceNanos) {
         address = new HostPort(config.get(GrpcSettings.GRPC_BIND), config.get(GrpcSettings.GRPC_PORT));
         int maxMessageBytes = Math.toIntExact(config.get(GrpcSettings.GRPC_MAX_MESSAGE));
-        ExportCall.Source exports = new ExportCall.Source(
+        GrpcExportCall.Source exports = new GrpcExportCall.Source(
                 gateway,
                 new BodyReader(maxMessageBytes),
-                new SourceRejections(SOURCE, telemetry.metrics()),
+                new SourceRejectionCounter(SOURCE, telemetry.metrics()),
                 virtualThreads,
                 patienceNanos);
         ServerCredentials credentials = ServerTls.forGrpc(tls, SOURCE, telemetry.audit());
@@ -106,9 +106,9 @@ public final class OtlpGrpcServer implements OtlpSource {
                 GrpcServerLimits.around(credentials,
                         (http2, next) -> new GrpcConnectionSetup(http2, next, exports, open, tls.isPresent())))
                 .executor(virtualThreads)
-                // [MessageSizeLimiter] limits the size of each message, and of all messages together.
+                // [GrpcMessageSizeLimiter] limits the size of each message, and of all messages together.
                 .maxInboundMessageSize(Integer.MAX_VALUE)
-                .addStreamTracerFactory(new MessageSizeLimiter.Factory(maxMessageBytes, maxMessageBytes))
+                .addStreamTracerFactory(new GrpcMessageSizeLimiter.Factory(maxMessageBytes, maxMessageBytes))
                 .flowControlWindow(FLOW_CONTROL_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                 .maxRstFramesPerWindow(GrpcServerLimits.MAX_RESETS, GrpcServerLimits.RESETS_WINDOW_SECONDS)
@@ -121,8 +121,9 @@ public final class OtlpGrpcServer implements OtlpSource {
                 .maxConnectionAgeGrace(MAX_AGE_GRACE_SECONDS, SECONDS)
                 .decompressorRegistry(GrpcCompressions.decompressors(maxMessageBytes));
         loops.serve(builder);
-        arrowApi = new ArrowApiService(gateway, new SourceRejections(ArrowApiService.SOURCE, telemetry.metrics()));
-        health = new HealthService(Stream.concat(
+        arrowApi =
+                new ArrowApiService(gateway, new SourceRejectionCounter(ArrowApiService.SOURCE, telemetry.metrics()));
+        health = new GrpcHealthService(Stream.concat(
                 Arrays.stream(Signal.values()).map(signal -> GrpcMethod.export(signal).service()),
                 Stream.of(GrpcMethod.APPEND_ROWS.service()))
                 .toList());

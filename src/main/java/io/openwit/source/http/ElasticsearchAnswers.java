@@ -8,7 +8,7 @@ import static java.util.stream.Collectors.joining;
 import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
 import io.openwit.wire.elasticsearch.ElasticsearchTranscoder.Action;
 import io.openwit.wire.encoding.TextTruncator;
-import io.openwit.wire.otlp.answer.OtlpAnswers;
+import io.openwit.wire.otlp.answer.OtlpResponseEncoder;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import java.util.List;
 
@@ -83,8 +83,8 @@ final class ElasticsearchAnswers {
     }
 
     private static void appendNames(Action action, StringBuilder json) {
-        OtlpAnswers.quote(json.append("{\"_index\":"), action.index());
-        OtlpAnswers.quote(json.append(",\"_id\":"), action.id());
+        OtlpResponseEncoder.quote(json.append("{\"_index\":"), action.index());
+        OtlpResponseEncoder.quote(json.append(",\"_id\":"), action.id());
         json.append(',');
     }
 
@@ -95,7 +95,7 @@ final class ElasticsearchAnswers {
 
     private static String quoted(String text) {
         StringBuilder json = new StringBuilder();
-        OtlpAnswers.quote(json, text);
+        OtlpResponseEncoder.quote(json, text);
         return json.toString();
     }
 }

@@ -5,7 +5,7 @@ import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.openwit.base.model.HttpPathDescription;
 import io.openwit.base.model.Signal;
-import io.openwit.gateway.Encoding;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader.Packing;
 import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The bulk and document APIs of Elasticsearch below `/es`, and the requests that shippers make before they send.
-final class ElasticsearchProtocol extends HttpProtocol {
+final class ElasticsearchProtocol extends HttpIngestProtocol {
     private static final String ROOT = "/es";
 
     /// An index, a type or an id. The names of Elasticsearch's own APIs begin with an underscore.
@@ -116,7 +116,8 @@ final class ElasticsearchProtocol extends HttpProtocol {
         if (!BULK.matcher(path).matches()) {
             ElasticsearchTranscoder single =
                     ElasticsearchTranscoder.ofDocument(part(DOCUMENT, path, "$1"), part(DOCUMENT, path, "$2"));
-            return new Plan(Encoding.FOREIGN, single, declared, true, _ -> ElasticsearchAnswers.document(single));
+            return new Plan(RequestEncoding.FOREIGN, single, declared, true,
+                    _ -> ElasticsearchAnswers.document(single));
         }
         // Fluent Bit sends stored documents again after `"errors":true`, and after an answer beyond 512,000 bytes.
         boolean isFluentBit = head.isFrom("Fluent-Bit") || head.isFrom("aws-fluent-bit-plugin");
@@ -125,14 +126,14 @@ final class ElasticsearchProtocol extends HttpProtocol {
         // After a 503 this helper ends for good, and with it pino-elasticsearch. It does retry throttled items.
         boolean retriesOnlyItems = JAVASCRIPT_HELPER.matcher(head.headers().get("x-elastic-client-meta", "")).find();
         return new Plan(
-                Encoding.FOREIGN, bulk, declared, true,
+                RequestEncoding.FOREIGN, bulk, declared, true,
                 accepted -> isFluentBit ? ElasticsearchAnswers.NO_ITEMS
                         : ElasticsearchAnswers.items(bulk, accepted.rejected() > 0),
                 retriesOnlyItems ? ElasticsearchProtocol::eachThrottled : _ -> Optional.empty());
     }
 
     private static String part(Pattern pattern, String path, String group) {
-        return RequestTarget.text(pattern.matcher(path).replaceFirst(group));
+        return RequestPathParser.text(pattern.matcher(path).replaceFirst(group));
     }
 
     private static Optional<HttpAnswer> eachThrottled(RequestBody body) {

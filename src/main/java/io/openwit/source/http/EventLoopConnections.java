@@ -37,11 +37,11 @@ final class EventLoopConnections {
     private final HttpExportHandler exports;
     private final Clocks clocks;
     private final BooleanSupplier isCrowded;
-    private final PartialFrameLimit partialFrameLimit;
+    private final PartialFrameMemoryLimit partialFrameLimit;
     private final long requestNanos;
     private final long idleNanos;
     private final Http1AnswerEncoder answers;
-    private final Set<ClientConnection> connections = new HashSet<>();
+    private final Set<AcceptedHttpConnection> connections = new HashSet<>();
     private @Nullable ByteBuf readBuffer;
     private int lingeringStreams;
 
@@ -49,7 +49,7 @@ final class EventLoopConnections {
     EventLoopConnections(
             Config config,
             Duration idleTimeout, HttpExportHandler exports, Clocks clocks, BooleanSupplier isCrowded,
-            PartialFrameLimit partialFrameLimit) {
+            PartialFrameMemoryLimit partialFrameLimit) {
         this.partialFrameLimit = partialFrameLimit;
         this.exports = exports;
         this.clocks = clocks;
@@ -66,7 +66,7 @@ final class EventLoopConnections {
         loop.scheduleWithFixedDelay(this::check, nanos, nanos, NANOSECONDS);
     }
 
-    void add(ClientConnection connection) {
+    void add(AcceptedHttpConnection connection) {
         connections.add(connection);
         connection.channel().closeFuture().addListener(_ -> {
             connections.remove(connection);
@@ -80,7 +80,7 @@ final class EventLoopConnections {
         long maxQuiet = exports.isClosing()
                 ? CLOSING_IDLE_NANOS
                 : isCrowded.getAsBoolean() ? CROWDED_IDLE_NANOS : idleNanos;
-        for (ClientConnection connection : List.copyOf(connections)) {
+        for (AcceptedHttpConnection connection : List.copyOf(connections)) {
             try {
                 connection.check(now, Math.min(maxQuiet, idleNanos));
             } catch (RuntimeException | Error e) {
@@ -109,7 +109,7 @@ final class EventLoopConnections {
         lingeringStreams--;
     }
 
-    PartialFrameLimit partialFrameLimit() {
+    PartialFrameMemoryLimit partialFrameLimit() {
         return partialFrameLimit;
     }
 

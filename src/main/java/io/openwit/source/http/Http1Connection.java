@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
 /// It serves one request at a time, and reads the next when the answer has been written. While a request waits for its
 /// outcome, the connection is still read until the first bytes of another request arrive. So a client that leaves is
 /// noticed before it retries: by its reset, or by a [ClosedConnectionProbe].
-final class Http1Connection extends ChannelInboundHandlerAdapter implements ClientConnection.Protocol {
+final class Http1Connection extends ChannelInboundHandlerAdapter implements AcceptedHttpConnection.Protocol {
     /// Bytes of one read of a chunked body. They may include pipelined requests, which are kept.
     private static final int CHUNKED_READ_BYTES = 16 << 10;
 
-    private final ClientConnection client;
+    private final AcceptedHttpConnection client;
     private final SocketChannel channel;
     private final @Nullable SslHandler tls;
     private final Http1Parser parser = new Http1Parser();
@@ -49,7 +49,7 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Clie
     private boolean isClosing;
 
     /// @param tls null without TLS
-    Http1Connection(ClientConnection client, @Nullable SslHandler tls) {
+    Http1Connection(AcceptedHttpConnection client, @Nullable SslHandler tls) {
         this.client = client;
         this.tls = tls;
         channel = client.channel();
@@ -58,7 +58,7 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Clie
         }
     }
 
-    ClientConnection client() {
+    AcceptedHttpConnection client() {
         return client;
     }
 

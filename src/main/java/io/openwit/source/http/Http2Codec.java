@@ -8,7 +8,7 @@ import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2Settings;
-import io.openwit.base.net.HeaderSizeLimiter;
+import io.openwit.base.net.Http2HeaderSizeLimiter;
 
 /// Netty's codec of HTTP/2 with the limits of the source.
 final class Http2Codec extends Http2ConnectionHandler {
@@ -28,15 +28,15 @@ final class Http2Codec extends Http2ConnectionHandler {
     /// Most acknowledgements and resets that wait for a client that does not read.
     private static final int MAX_QUEUED_CONTROL_FRAMES = 2 * MAX_STREAMS;
 
-    private final ClientConnection client;
+    private final AcceptedHttpConnection client;
 
-    static Http2Codec of(ClientConnection client, Http2FrameListener listener) {
+    static Http2Codec of(AcceptedHttpConnection client, Http2FrameListener listener) {
         return new Builder(client, listener).build();
     }
 
     private Http2Codec(
             Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings,
-            ClientConnection client) {
+            AcceptedHttpConnection client) {
         super(decoder, encoder, settings);
         setCumulator(client.partialFrames());
         this.client = client;
@@ -68,15 +68,15 @@ final class Http2Codec extends Http2ConnectionHandler {
     }
 
     private static final class Builder extends AbstractHttp2ConnectionHandlerBuilder<Http2Codec, Builder> {
-        private final ClientConnection client;
+        private final AcceptedHttpConnection client;
 
-        Builder(ClientConnection client, Http2FrameListener listener) {
+        Builder(AcceptedHttpConnection client, Http2FrameListener listener) {
             this.client = client;
             server(true);
             initialSettings(new Http2Settings()
                     .maxConcurrentStreams(MAX_STREAMS)
                     .initialWindowSize(STREAM_WINDOW_BYTES)
-                    .maxHeaderListSize(HeaderSizeLimiter.ANNOUNCED_BYTES));
+                    .maxHeaderListSize(Http2HeaderSizeLimiter.ANNOUNCED_BYTES));
             frameListener(listener);
             decoderEnforceMaxRstFramesPerWindow(MAX_RESETS_PER_SECOND, 1);
             encoderEnforceMaxRstFramesPerWindow(MAX_OWN_RESETS_PER_SECOND, 1);

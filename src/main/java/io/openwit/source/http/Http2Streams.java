@@ -30,12 +30,12 @@ import org.jspecify.annotations.Nullable;
 /// HTTP/2 on one connection: each stream is an exchange. Only the event loop of the connection uses it.
 ///
 /// The bytes of a body are copied or discarded as they arrive, so the windows take no memory.
-final class Http2Streams extends Http2EventAdapter implements ClientConnection.Protocol {
-    private final ClientConnection client;
+final class Http2Streams extends Http2EventAdapter implements AcceptedHttpConnection.Protocol {
+    private final AcceptedHttpConnection client;
     private final Http2Codec codec;
     private final Map<Integer, Exchange> exchanges = new HashMap<>();
 
-    Http2Streams(ClientConnection client) {
+    Http2Streams(AcceptedHttpConnection client) {
         this.client = client;
         codec = Http2Codec.of(client, this);
         codec.connection().addListener(this);

@@ -16,9 +16,9 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
-import io.openwit.gateway.Encoding;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.wire.encoding.TextTruncator;
-import io.openwit.wire.otlp.answer.OtlpAnswers;
+import io.openwit.wire.otlp.answer.OtlpResponseEncoder;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
 import java.util.LinkedHashMap;
@@ -41,16 +41,16 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
     static final String TEXT_TYPE = "text/plain";
 
     /// The content types of requests. Lines of JSON have no registered type, so each client has its own.
-    static final Map<String, Encoding> ENCODINGS = Map.of(
-            PROTOBUF_TYPE, Encoding.PROTOBUF,
-            JSON_TYPE, Encoding.JSON,
-            NDJSON_TYPE, Encoding.NDJSON,
-            "application/ndjson", Encoding.NDJSON,
-            "application/jsonl", Encoding.NDJSON,
-            "application/x-jsonl", Encoding.NDJSON,
-            "application/jsonlines", Encoding.NDJSON,
-            "application/x-jsonlines", Encoding.NDJSON,
-            TEXT_TYPE, Encoding.TEXT);
+    static final Map<String, RequestEncoding> ENCODINGS = Map.of(
+            PROTOBUF_TYPE, RequestEncoding.PROTOBUF,
+            JSON_TYPE, RequestEncoding.JSON,
+            NDJSON_TYPE, RequestEncoding.NDJSON,
+            "application/ndjson", RequestEncoding.NDJSON,
+            "application/jsonl", RequestEncoding.NDJSON,
+            "application/x-jsonl", RequestEncoding.NDJSON,
+            "application/jsonlines", RequestEncoding.NDJSON,
+            "application/x-jsonlines", RequestEncoding.NDJSON,
+            TEXT_TYPE, RequestEncoding.TEXT);
 
     static final HttpResponseStatus TOO_LARGE = new HttpResponseStatus(413, "Payload Too Large");
     static final String USE_IMPORT = "; to load a large file, use openwit import";
@@ -70,20 +70,21 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
             case Accepted accepted -> accepted(accepted, signal, json);
             case Rejected(Refusal refusal, String detail) -> {
                 Rejected told = new Rejected(refusal, refusal == Refusal.TOO_LARGE ? detail + USE_IMPORT : detail);
-                yield refusal(status(refusal), OtlpAnswers.status(told), json);
+                yield refusal(status(refusal), OtlpResponseEncoder.status(told), json);
             }
             case Throttled throttled ->
                 refusal(
                         throttled.overQuota() ? TOO_MANY_REQUESTS : SERVICE_UNAVAILABLE,
-                        OtlpAnswers.status(throttled),
+                        OtlpResponseEncoder.status(throttled),
                         json);
-            case Unavailable unavailable -> refusal(SERVICE_UNAVAILABLE, OtlpAnswers.status(unavailable), json);
+            case Unavailable unavailable -> refusal(SERVICE_UNAVAILABLE, OtlpResponseEncoder.status(unavailable), json);
         };
     }
 
     private static HttpAnswer accepted(Accepted accepted, Signal signal, boolean json) {
         HttpAnswer usual = json ? ACCEPTED_JSON : ACCEPTED;
-        byte[] body = json ? OtlpAnswers.responseJson(signal, accepted) : OtlpAnswers.responseProtobuf(accepted);
+        byte[] body = json ? OtlpResponseEncoder.responseJson(signal, accepted)
+                : OtlpResponseEncoder.responseProtobuf(accepted);
         return body.length == usual.body.length ? usual : ok(usual.type, body);
     }
 
@@ -136,7 +137,7 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
         if (status.equals(UNAUTHORIZED)) {
             headers.put("WWW-Authenticate", "Bearer");
         }
-        byte[] body = json ? OtlpAnswers.statusJson(refusal) : OtlpAnswers.statusProtobuf(refusal);
+        byte[] body = json ? OtlpResponseEncoder.statusJson(refusal) : OtlpResponseEncoder.statusProtobuf(refusal);
         return new HttpAnswer(status, json ? JSON_TYPE : PROTOBUF_TYPE, body, headers, false);
     }
 

@@ -5,8 +5,8 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.DryRun;
 import io.openwit.gateway.DryRunJson;
+import io.openwit.gateway.DryRunTooLargeException;
 import io.openwit.gateway.ExportRequest;
-import io.openwit.gateway.TooLargeToShowException;
 import io.openwit.gateway.limits.RequestBody;
 
 /// Answers requests with what would be stored. The answer is JSON for every encoding, because people read it.
@@ -29,7 +29,7 @@ record HttpDryRuns(DryRun dryRun, HttpRejections rejections) {
             return dryRun.run(
                     request.caller().tenant(), request::tried, body.array(), body.length(), _ -> {},
                     result -> shown(request.signal(), result));
-        } catch (TooLargeToShowException e) {
+        } catch (DryRunTooLargeException e) {
             return rejections.tooLarge(String.valueOf(e.getMessage()), true);
         }
     }

@@ -15,7 +15,7 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
     /// Exporters with default settings wait no longer than this.
     static final long LINGER_NANOS = 10_000_000_000L;
 
-    private final ClientConnection client;
+    private final AcceptedHttpConnection client;
     private Map<String, String> moreHeaders = Map.of();
     private UnaryOperator<HttpAnswer> adaptation = UnaryOperator.identity();
 
@@ -30,7 +30,7 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
     private boolean hasEnded;
     private boolean isAnswered;
 
-    HttpExchange(ClientConnection client) {
+    HttpExchange(AcceptedHttpConnection client) {
         this.client = client;
         sinceNanos = client.activeNanos();
     }
@@ -41,7 +41,7 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
     /// Ends an exchange whose client has not sent the rest of a refused body, or has not read the answer, in time.
     abstract void cut();
 
-    final ClientConnection client() {
+    final AcceptedHttpConnection client() {
         return client;
     }
 

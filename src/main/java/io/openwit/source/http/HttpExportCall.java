@@ -7,10 +7,10 @@ import io.netty.buffer.ByteBuf;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Throttled;
-import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.PendingAnswer;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.source.BodyReader;
 import io.openwit.source.CorruptBodyException;
@@ -38,7 +38,7 @@ final class HttpExportCall {
     private final Source source;
     private final HttpExchange exchange;
     private final ExportRequest request;
-    private final HttpProtocol.Plan plan;
+    private final HttpIngestProtocol.Plan plan;
     private final Charset charset;
     private final boolean isDryRun;
     private final boolean json;
@@ -70,7 +70,7 @@ final class HttpExportCall {
             Source source,
             HttpExchange exchange,
             ExportRequest request,
-            HttpProtocol.Plan plan,
+            HttpIngestProtocol.Plan plan,
             Charset charset,
             boolean isDryRun,
             Duration throttleWait) {
@@ -81,7 +81,7 @@ final class HttpExportCall {
         this.plan = plan;
         this.charset = charset;
         this.isDryRun = isDryRun;
-        json = request.encoding() != Encoding.PROTOBUF;
+        json = request.encoding() != RequestEncoding.PROTOBUF;
     }
 
     /// Whether more of the body is awaited. Only then may [#content], [#end] and [#stalled] be called.

@@ -10,20 +10,20 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.util.AsciiString;
-import io.openwit.base.fairness.FairShares;
+import io.openwit.base.fairness.TenantCapacityLimiter;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
-import io.openwit.gateway.access.Authentication;
+import io.openwit.gateway.access.AuthenticationResult;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.access.ClientInfo;
+import io.openwit.gateway.access.UnauthenticatedClient;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader;
-import io.openwit.source.SourceRejections;
+import io.openwit.source.SourceRejectionCounter;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
 import java.nio.charset.Charset;
@@ -37,7 +37,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the paths of all [HttpProtocol]s: checks the head of each request, and refuses the request or lets a
+/// Serves the paths of all [HttpIngestProtocol]s: checks the head of each request, and refuses the request or lets a
 /// [HttpExportCall] receive its body. Thread-safe; it never blocks an event loop.
 final class HttpExportHandler {
     /// The label of this source in metrics.
@@ -50,7 +50,7 @@ final class HttpExportHandler {
     private static final Set<String> UNASKED_TYPES =
             Set.of("", HttpAnswer.TEXT_TYPE, "application/x-www-form-urlencoded", "multipart/form-data");
 
-    private final List<HttpProtocol> protocols;
+    private final List<HttpIngestProtocol> protocols;
 
     /// The usual targets, which need no parsing.
     private final Map<String, Target> usual = new HashMap<>();
@@ -64,22 +64,22 @@ final class HttpExportHandler {
     private final Duration throttleWait;
     private final HttpExportCall.Source source;
     private final Semaphore slots;
-    private final FairShares shares;
+    private final TenantCapacityLimiter shares;
     private volatile boolean closing;
 
-    private record Target(HttpProtocol protocol, String path) {}
+    private record Target(HttpIngestProtocol protocol, String path) {}
 
     HttpExportHandler(Config config, Gateway gateway, Telemetry telemetry, Executor virtualThreads) {
-        protocols = HttpProtocol.all(config);
-        for (HttpProtocol protocol : protocols) {
+        protocols = HttpIngestProtocol.all(config);
+        for (HttpIngestProtocol protocol : protocols) {
             protocol.paths().forEach(each -> usual.put(each.path(), new Target(protocol, each.path())));
         }
-        noSuchPath = new RpcStatus(Code.NOT_FOUND, "no such path: " + HttpProtocol.whereToPost(protocols));
+        noSuchPath = new RpcStatus(Code.NOT_FOUND, "no such path: " + HttpIngestProtocol.whereToPost(protocols));
         maxRequests = config.get(HttpSettings.HTTP_MAX_REQUESTS);
         throttleWait = Duration.ofMillis(config.get(HttpSettings.THROTTLE_WAIT_MS));
         this.gateway = gateway;
         cors = new CorsPolicy(config.get(HttpSettings.HTTP_ALLOWED_ORIGINS));
-        rejections = new HttpRejections(new SourceRejections(SOURCE, telemetry.metrics()));
+        rejections = new HttpRejections(new SourceRejectionCounter(SOURCE, telemetry.metrics()));
         slots = new Semaphore(maxRequests);
         shares = gateway.newShares();
         source = new HttpExportCall.Source(
@@ -118,7 +118,7 @@ final class HttpExportHandler {
     private @Nullable HttpAnswer route(HttpExchange exchange, RequestHead head) {
         Target target = usual.get(head.target());
         if (target == null) {
-            Optional<String> path = RequestTarget.path(head.target());
+            Optional<String> path = RequestPathParser.path(head.target());
             if (path.isEmpty()) {
                 countUnknown(head);
                 return HttpAnswer.notHttp(BAD_REQUEST);
@@ -173,7 +173,7 @@ final class HttpExportHandler {
 
     private @Nullable HttpAnswer takeSlot(HttpExchange exchange, RequestHead head, Target target, boolean json) {
         Signal signal = target.protocol.signal();
-        ClientInfo peer = target.protocol.peer(exchange.client().peer(head));
+        UnauthenticatedClient peer = target.protocol.peer(exchange.client().peer(head));
         exchange.trace(gateway.trace(SOURCE, peer.header()));
         if (closing) {
             return rejections.unavailable("stopping", "the server is stopping", json).closing();
@@ -184,8 +184,8 @@ final class HttpExportHandler {
         HttpAnswer refusal;
         try {
             refusal = switch (gateway.authenticate(peer, signal, exchange.trace())) {
-                case Authentication.Refused refused -> HttpAnswer.of(refused.outcome(), signal, json);
-                case Authentication.Known(Caller caller) -> takeShare(exchange, head, target, caller, json);
+                case AuthenticationResult.Refused refused -> HttpAnswer.of(refused.outcome(), signal, json);
+                case AuthenticationResult.Known(Caller caller) -> takeShare(exchange, head, target, caller, json);
             };
         } catch (BodyRejectedException e) {
             refusal = HttpAnswer.of(e.outcome(), signal, json);
@@ -221,10 +221,10 @@ final class HttpExportHandler {
                     .unsupported("Content-Encoding must be one of " + ContentEncodings.NAMES + ", identity", json)
                     .with(Map.of("Accept-Encoding", ContentEncodings.NAMES));
         }
-        HttpProtocol.Plan plan;
+        HttpIngestProtocol.Plan plan;
         try {
             plan = target.protocol.plan(head, target.path, packing);
-        } catch (HttpProtocol.UnsupportedTypeException e) {
+        } catch (HttpIngestProtocol.UnsupportedTypeException e) {
             return rejections.of(caller).unsupported(String.valueOf(e.getMessage()), true);
         }
         if (head.length() > source.bodies().maxBytes()) {

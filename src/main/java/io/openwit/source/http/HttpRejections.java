@@ -7,12 +7,12 @@ import static io.netty.handler.codec.http.HttpResponseStatus.UNSUPPORTED_MEDIA_T
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.access.Caller;
-import io.openwit.source.SourceRejections;
+import io.openwit.source.SourceRejectionCounter;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
 
 /// The source's own refusals as answers of HTTP. Thread-safe.
-record HttpRejections(SourceRejections counts) {
+record HttpRejections(SourceRejectionCounter counts) {
     /// The refusals of one client's requests.
     HttpRejections of(Caller caller) {
         return new HttpRejections(counts.of(caller.tenant()));
@@ -39,7 +39,7 @@ record HttpRejections(SourceRejections counts) {
     }
 
     HttpAnswer unavailable(String reason, String what, boolean json) {
-        return refusal(reason, SERVICE_UNAVAILABLE, SourceRejections.retryLater(what), json);
+        return refusal(reason, SERVICE_UNAVAILABLE, SourceRejectionCounter.retryLater(what), json);
     }
 
     HttpAnswer refusal(String reason, HttpResponseStatus status, RpcStatus refusal, boolean json) {

@@ -4,13 +4,13 @@ import static io.netty.handler.codec.http.HttpResponseStatus.OK;
 
 import io.openwit.base.model.HttpPathDescription;
 import io.openwit.base.model.Signal;
-import io.openwit.gateway.Encoding;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.source.BodyReader.Packing;
 import io.openwit.source.Compression;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loki.LokiJsonTranscoder;
-import io.openwit.wire.loki.LokiTranscoder;
+import io.openwit.wire.loki.LokiProtobufTranscoder;
 import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.Transcoder;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// Loki's push, in protobuf and JSON.
 ///
 /// Source: Loki's HTTP API, "Ingest logs".
-final class LokiProtocol extends HttpProtocol {
+final class LokiProtocol extends HttpIngestProtocol {
     private static final String PUSH = "/loki/api/v1/push";
     private static final String READY = "/ready";
 
@@ -61,19 +61,20 @@ final class LokiProtocol extends HttpProtocol {
     Plan plan(RequestHead head, String path, Packing declared) {
         if (head.contentType().equals(HttpAnswer.JSON_TYPE)) {
             Transcoder json = LokiJsonTranscoder::toProtobuf;
-            return new Plan(Encoding.FOREIGN, json, declared, true, HttpAnswer::withoutPartialSuccess);
+            return new Plan(RequestEncoding.FOREIGN, json, declared, true, HttpAnswer::withoutPartialSuccess);
         }
         // Protobuf is in snappy once, whether the client declares that or not.
         boolean isWrapped = !declared.equals(Packing.PLAIN) && declared.compression() != Compression.SNAPPY_FRAMED;
         Packing packing = new Packing(isWrapped ? declared.compression() : Compression.IDENTITY, false, true);
-        return new Plan(Encoding.FOREIGN, LokiProtocol::anyToProtobuf, packing, false,
+        return new Plan(RequestEncoding.FOREIGN, LokiProtocol::anyToProtobuf, packing, false,
                 HttpAnswer::withoutPartialSuccess);
     }
 
     /// No push in protobuf begins with a brace.
     private static void anyToProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
             throws MalformedRequestException {
-        Transcoder transcoder = length > 0 && body[0] == '{' ? LokiJsonTranscoder::toProtobuf : new LokiTranscoder();
+        Transcoder transcoder =
+                length > 0 && body[0] == '{' ? LokiJsonTranscoder::toProtobuf : new LokiProtobufTranscoder();
         transcoder.toProtobuf(body, length, rules, out, result);
     }
 }

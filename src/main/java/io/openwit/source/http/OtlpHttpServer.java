@@ -18,7 +18,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.base.tls.NettyTls;
+import io.openwit.base.tls.NettyServerTls;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.gateway.Gateway;
 import io.openwit.source.OtlpSource;
@@ -53,7 +53,7 @@ public final class OtlpHttpServer implements OtlpSource {
     private final Clocks clocks;
     private final Executor virtualThreads;
     private final HttpExportHandler exports;
-    private final ConnectionLimit limit;
+    private final HttpConnectionLimit limit;
     private volatile @Nullable EventLoopGroup loops;
 
     /// Accepts connections. A busy loop would accept only 16 in each of its rounds, and a storm of clients would wait.
@@ -84,7 +84,7 @@ public final class OtlpHttpServer implements OtlpSource {
         this.clocks = clocks;
         this.virtualThreads = virtualThreads;
         exports = new HttpExportHandler(config, gateway, telemetry, virtualThreads);
-        limit = new ConnectionLimit(maxConnections, telemetry);
+        limit = new HttpConnectionLimit(maxConnections, telemetry);
     }
 
     @Override
@@ -120,20 +120,20 @@ public final class OtlpHttpServer implements OtlpSource {
     private ChannelHandler connections(MultiThreadIoEventLoopGroup group) {
         Map<EventExecutor, EventLoopConnections> byLoop = new HashMap<>();
         for (EventExecutor executor : group) {
-            PartialFrameLimit partialFrames =
-                    new PartialFrameLimit(PartialFrameLimit.SOURCE_BYTES / group.executorCount());
+            PartialFrameMemoryLimit partialFrames =
+                    new PartialFrameMemoryLimit(PartialFrameMemoryLimit.SOURCE_BYTES / group.executorCount());
             EventLoopConnections loop =
                     new EventLoopConnections(config, idleTimeout, exports, clocks, limit::isReached, partialFrames);
             loop.checkOn(executor);
             byLoop.put(executor, loop);
         }
-        Optional<NettyTls> encryption =
+        Optional<NettyServerTls> encryption =
                 tls.map(source -> source.forNetty(HttpExportHandler.SOURCE, telemetry.audit(), virtualThreads));
         return new ChannelInitializer<SocketChannel>() {
             @Override
             protected void initChannel(SocketChannel channel) {
                 EventLoopConnections loop = Objects.requireNonNull(byLoop.get(channel.eventLoop()));
-                ClientConnection client = new ClientConnection(channel, loop);
+                AcceptedHttpConnection client = new AcceptedHttpConnection(channel, loop);
                 loop.add(client);
                 open.add(channel);
                 channel.closeFuture().addListener(_ -> open.remove(channel));

@@ -2,15 +2,15 @@ package io.openwit.source.http;
 
 import io.openwit.base.model.HttpPathDescription;
 import io.openwit.base.model.Signal;
-import io.openwit.gateway.Encoding;
-import io.openwit.gateway.access.ClientInfo;
+import io.openwit.gateway.RequestEncoding;
+import io.openwit.gateway.access.UnauthenticatedClient;
 import io.openwit.source.BodyReader.Packing;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// OTLP/HTTP for one signal. The path of logs takes log lines too.
-final class OtlpProtocol extends HttpProtocol {
+final class OtlpProtocol extends HttpIngestProtocol {
     private static final String HEADERS =
             "`X-OpenWit-Tenant`, `X-Scope-OrgID` or the header of `security.tenant_header` names the tenant if no token"
                     + " does. With `Idempotency-Key`, a request with the same key and content is stored once."
@@ -79,13 +79,13 @@ final class OtlpProtocol extends HttpProtocol {
     }
 
     @Override
-    ClientInfo peer(ClientInfo client) {
+    UnauthenticatedClient peer(UnauthenticatedClient client) {
         return client;
     }
 
     @Override
     Plan plan(RequestHead head, String asked, Packing declared) throws UnsupportedTypeException {
-        Encoding encoding = HttpAnswer.ENCODINGS.get(head.contentType());
+        RequestEncoding encoding = HttpAnswer.ENCODINGS.get(head.contentType());
         if (encoding == null) {
             String types = signal == Signal.LOGS
                     ? ", " + HttpAnswer.JSON_TYPE + ", " + HttpAnswer.NDJSON_TYPE + " or " + HttpAnswer.TEXT_TYPE
@@ -95,12 +95,12 @@ final class OtlpProtocol extends HttpProtocol {
         if (!reads(encoding)) {
             throw new UnsupportedTypeException(head.contentType() + " is for logs: POST it to /v1/logs");
         }
-        boolean isText = encoding != Encoding.PROTOBUF;
+        boolean isText = encoding != RequestEncoding.PROTOBUF;
         return new Plan(encoding, null, declared, isText, accepted -> HttpAnswer.of(accepted, signal, isText));
     }
 
-    private boolean reads(Encoding encoding) {
-        return signal == Signal.LOGS || encoding == Encoding.PROTOBUF || encoding == Encoding.JSON;
+    private boolean reads(RequestEncoding encoding) {
+        return signal == Signal.LOGS || encoding == RequestEncoding.PROTOBUF || encoding == RequestEncoding.JSON;
     }
 
     /// OTLP obliges its clients to retry.

@@ -6,7 +6,7 @@ import static io.netty.handler.codec.http.HttpResponseStatus.OK;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.openwit.base.model.HttpPathDescription;
 import io.openwit.base.model.Signal;
-import io.openwit.gateway.Encoding;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.source.BodyReader.Packing;
 import io.openwit.wire.prometheus.RemoteWriteTranscoder;
 import io.openwit.wire.prometheus.WrittenSampleCounter.Counts;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// Prometheus remote write 1.0 and 2.0.
 ///
 /// Source: the specification of remote write 2.0; `remotewrite/client.go` of vmagent.
-final class RemoteWriteProtocol extends HttpProtocol {
+final class RemoteWriteProtocol extends HttpIngestProtocol {
     private static final List<String> PATHS = List.of("/api/v1/write", "/api/v1/push");
     private static final Pattern PROTO = Pattern.compile("(?i);\\s*proto\\s*=\\s*\"?([^;\"\\s]*)");
     private static final String V1 = "prometheus.WriteRequest";
@@ -70,7 +70,7 @@ final class RemoteWriteProtocol extends HttpProtocol {
         // After a 400, vmagent sends the same samples again, and gives up zstd for good.
         boolean mayFail = !isVmagent(head);
         Packing packing = declared.equals(Packing.PLAIN) ? Packing.SNAPPY : declared;
-        return new Plan(Encoding.FOREIGN, transcoder, packing, false, accepted -> {
+        return new Plan(RequestEncoding.FOREIGN, transcoder, packing, false, accepted -> {
             HttpAnswer answer = mayFail ? HttpAnswer.withoutPartialSuccess(accepted) : HttpAnswer.NO_CONTENT;
             return answer.with(headers(transcoder.counts()));
         });

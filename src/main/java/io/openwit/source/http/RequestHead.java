@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
-import io.openwit.base.net.HeaderSizeLimiter;
+import io.openwit.base.net.Http2HeaderSizeLimiter;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param length of the body; -1 if it is unknown
 record RequestHead(String method, String target, HttpHeaders headers, long length) {
     /// Most bytes of the request line and the headers together.
-    static final int MAX_BYTES = HeaderSizeLimiter.MAX_BYTES;
+    static final int MAX_BYTES = Http2HeaderSizeLimiter.MAX_BYTES;
 
     private static final String USUAL_CHARSET = "charset=utf-8";
     private static final Pattern CHARSET = Pattern.compile("(?i);\\s*charset\\s*=\\s*[\"']?([^;,\"']+)");

@@ -17,7 +17,7 @@ final class UnknownPathLog {
 
     void log(RequestHead head) {
         // The query and the user in an absolute target may hold a token.
-        String path = printable(RequestTarget.local(head.target()).split("[?;#]", 2)[0]);
+        String path = printable(RequestPathParser.local(head.target()).split("[?;#]", 2)[0]);
         if (!head.onlyReads() && isFirst(path)) {
             LOG.warning("request to an unknown path refused: path=" + path + " client="
                     + printable(head.headers().get("user-agent", "unknown")));

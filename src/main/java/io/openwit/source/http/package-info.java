@@ -1,5 +1,5 @@
 /// The HTTP source. It passes bodies to the gateway as raw bytes, and turns outcomes into HTTP answers. Each protocol
-/// is a [HttpProtocol].
+/// is a [HttpIngestProtocol].
 @NullMarked
 package io.openwit.source.http;
 

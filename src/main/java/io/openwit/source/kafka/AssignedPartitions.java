@@ -26,10 +26,10 @@ final class AssignedPartitions {
     private final KafkaClient client;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Map<Partition, PartitionReader> readers = new TreeMap<>();
+    private final Map<KafkaPartition, PartitionReadState> readers = new TreeMap<>();
 
     /// The partitions with an alarm, and why they cannot be read. The alarm ends when a partition is read again.
-    private final Map<Partition, String> unreadable = new TreeMap<>();
+    private final Map<KafkaPartition, String> unreadable = new TreeMap<>();
 
     AssignedPartitions(KafkaClient client, Clocks clocks, Telemetry telemetry) {
         this.client = client;
@@ -37,15 +37,15 @@ final class AssignedPartitions {
         this.telemetry = telemetry;
     }
 
-    void begin(PartitionReader reader) {
+    void begin(PartitionReadState reader) {
         readers.put(reader.partition(), reader);
         telemetry.metrics().kafkaPartitions.set(readers.size());
     }
 
     /// @return the state of the partition; null if it was not read
     @Nullable
-    PartitionReader remove(Partition partition) {
-        PartitionReader reader = readers.remove(partition);
+    PartitionReadState remove(KafkaPartition partition) {
+        PartitionReadState reader = readers.remove(partition);
         telemetry.metrics().kafkaPartitions.set(readers.size());
         telemetry.metrics().kafkaLag.remove(partition.topic(), Integer.toString(partition.number()));
         telemetry.alarms().clear(Alarm.KAFKA_PARTITION_STOPPED, partition.toString());
@@ -55,24 +55,24 @@ final class AssignedPartitions {
 
     /// @return null if the partition is not read, or not yet
     @Nullable
-    PartitionReader find(Partition partition) {
+    PartitionReadState find(KafkaPartition partition) {
         return readers.get(partition);
     }
 
     /// @return null if the partition is paused or not read, so that its records do not count
     @Nullable
-    PartitionReader findReading(Partition partition) {
-        PartitionReader reader = readers.get(partition);
+    PartitionReadState findReading(KafkaPartition partition) {
+        PartitionReadState reader = readers.get(partition);
         return reader == null || reader.paused() ? null : reader;
     }
 
-    Collection<PartitionReader> all() {
+    Collection<PartitionReadState> all() {
         return readers.values();
     }
 
     // --- pauses
 
-    void pause(PartitionReader reader, Duration time, String why) {
+    void pause(PartitionReadState reader, Duration time, String why) {
         if (readers.get(reader.partition()) != reader) {
             return; // the partition has been revoked or placed anew
         }
@@ -90,9 +90,9 @@ final class AssignedPartitions {
     /// Resumes the partitions whose pause is over.
     ///
     /// @param hasRoom whether more records of a partition can be submitted
-    void goOn(Predicate<PartitionReader> hasRoom) {
+    void goOn(Predicate<PartitionReadState> hasRoom) {
         long now = clocks.monotonicNanos();
-        for (PartitionReader reader : readers.values()) {
+        for (PartitionReadState reader : readers.values()) {
             if (reader.isDue(now) && hasRoom.test(reader)) {
                 goOn(reader);
             }
@@ -100,13 +100,13 @@ final class AssignedPartitions {
     }
 
     /// Makes the client drop what it has fetched of a partition and fetch it again, unless the partition is paused.
-    void fetchAgain(PartitionReader reader) {
+    void fetchAgain(PartitionReadState reader) {
         if (!reader.paused()) {
             goOn(reader);
         }
     }
 
-    private void goOn(PartitionReader reader) {
+    private void goOn(PartitionReadState reader) {
         try {
             long from = reader.toRead();
             client.resume(reader.partition(), from);
@@ -118,8 +118,8 @@ final class AssignedPartitions {
     }
 
     /// Stops a partition at a record until the operator has dealt with it.
-    void stop(PartitionReader reader, long offset, String reason) {
-        Partition partition = reader.partition();
+    void stop(PartitionReadState reader, long offset, String reason) {
+        KafkaPartition partition = reader.partition();
         client.pause(partition);
         reader.stop("on_error: stop: " + reason, clocks.wallNanos());
         readable(partition);
@@ -132,8 +132,8 @@ final class AssignedPartitions {
     // --- trouble with reading
 
     /// Pauses a partition that cannot be read, and tries it again later.
-    void unreadable(PartitionReader reader, @Nullable String why) {
-        Partition partition = reader.partition();
+    void unreadable(PartitionReadState reader, @Nullable String why) {
+        KafkaPartition partition = reader.partition();
         pause(reader, UNREADABLE_PAUSE, "it cannot be read: " + why);
         unreadable.put(partition, partition + " cannot be read: " + why);
         telemetry.alarms()
@@ -145,8 +145,8 @@ final class AssignedPartitions {
     /// Clears the alarms of partitions that can be read again, even if no record comes.
     void lookAtUnreadable() {
         long now = clocks.monotonicNanos();
-        for (Partition partition : Set.copyOf(unreadable.keySet())) {
-            PartitionReader reader = findReading(partition);
+        for (KafkaPartition partition : Set.copyOf(unreadable.keySet())) {
+            PartitionReadState reader = findReading(partition);
             if (reader != null
                     && reader.damagedBatch() == null
                     && now - reader.resumedNanos() >= QUIET_NANOS
@@ -156,7 +156,7 @@ final class AssignedPartitions {
         }
     }
 
-    void readable(Partition partition) {
+    void readable(KafkaPartition partition) {
         if (!unreadable.isEmpty() && unreadable.remove(partition) != null) {
             telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString());
         }
@@ -171,7 +171,7 @@ final class AssignedPartitions {
     // --- status
 
     /// @param end empty if it is not known, which removes the lag
-    void showLag(PartitionReader reader, OptionalLong end) {
+    void showLag(PartitionReadState reader, OptionalLong end) {
         String[] labels = {reader.partition().topic(), Integer.toString(reader.partition().number())};
         end.ifPresentOrElse(
                 its -> telemetry.metrics().kafkaLag.labelValues(labels).set(Math.max(0, its - reader.next())),

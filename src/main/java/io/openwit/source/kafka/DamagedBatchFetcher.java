@@ -31,8 +31,8 @@ final class DamagedBatchFetcher {
     /// Handles a partition whose next batch is damaged.
     ///
     /// @param batch as in [KafkaClient.Receiver#damaged]
-    void add(PartitionReader reader, long batch, String why) {
-        DamagedKafkaBatch damaged = reader.damagedBatch();
+    void add(PartitionReadState reader, long batch, String why) {
+        DamagedBatchEndFinder damaged = reader.damagedBatch();
         if (damaged != null) {
             damaged.damaged(batch);
             goOn(reader, damaged);
@@ -45,10 +45,10 @@ final class DamagedBatchFetcher {
         }
     }
 
-    private void goPast(PartitionReader reader, long batch, String why) {
+    private void goPast(PartitionReadState reader, long batch, String why) {
         try {
             Range range = requireNonNull(client.ranges(List.of(reader.partition())).get(reader.partition()));
-            DamagedKafkaBatch damaged = new DamagedKafkaBatch(batch, why, reader.next(), range.end());
+            DamagedBatchEndFinder damaged = new DamagedBatchEndFinder(batch, why, reader.next(), range.end());
             reader.search(damaged);
             goOn(reader, damaged);
         } catch (KafkaFailure e) {
@@ -59,8 +59,8 @@ final class DamagedBatchFetcher {
     /// Notes that a record has come.
     ///
     /// @return whether the record only helps to find the end of a damaged batch, and is read again later
-    boolean hear(PartitionReader reader) {
-        DamagedKafkaBatch damaged = reader.damagedBatch();
+    boolean hear(PartitionReadState reader) {
+        DamagedBatchEndFinder damaged = reader.damagedBatch();
         if (damaged == null) {
             return false;
         }
@@ -72,14 +72,14 @@ final class DamagedBatchFetcher {
     /// Treats silence like a record, because nothing comes after the last batch.
     void step() {
         long now = clocks.monotonicNanos();
-        for (PartitionReader reader : partitions.all()) {
+        for (PartitionReadState reader : partitions.all()) {
             if (reader.damagedBatch() != null && !reader.paused() && now - reader.resumedNanos() >= SILENCE_NANOS) {
                 hear(reader);
             }
         }
     }
 
-    private void goOn(PartitionReader reader, DamagedKafkaBatch damaged) {
+    private void goOn(PartitionReadState reader, DamagedBatchEndFinder damaged) {
         if (damaged.isFound()) {
             reader.lose(damaged);
             partitions.readable(reader.partition());

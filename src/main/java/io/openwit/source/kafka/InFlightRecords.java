@@ -22,7 +22,7 @@ final class InFlightRecords {
     private long records;
 
     /// The gateway's answer to a record.
-    record Answer(PartitionReader reader, long offset, int bytes, Outcome outcome) {}
+    record Answer(PartitionReadState reader, long offset, int bytes, Outcome outcome) {}
 
     /// @param maxBytes the last record may exceed it
     InFlightRecords(Gateway gateway, long maxBytes) {
@@ -31,7 +31,7 @@ final class InFlightRecords {
     }
 
     /// @param request its body is closed when the gateway has answered
-    void submit(PartitionReader reader, long offset, ExportRequest request) {
+    void submit(PartitionReadState reader, long offset, ExportRequest request) {
         int length = request.body().length();
         CompletableFuture<Outcome> answer = gateway.submit(request).outcome();
         reader.submitted(offset, length);
@@ -60,14 +60,14 @@ final class InFlightRecords {
     /// Whether a partition has to pause.
     ///
     /// @param partitions the number of partitions
-    boolean isFull(PartitionReader reader, int partitions) {
+    boolean isFull(PartitionReadState reader, int partitions) {
         long share = maxBytes / 2 / partitions;
         return bytes >= maxBytes || reader.bytesInFlight() >= share && bytes >= maxBytes - share * (partitions - 1);
     }
 
     /// Whether a paused partition may resume. Its limit is lower than that of [#isFull], because each resume costs a
     /// fetch.
-    boolean hasRoom(PartitionReader reader, int partitions) {
+    boolean hasRoom(PartitionReadState reader, int partitions) {
         return bytes < maxBytes / 4 || bytes < maxBytes && reader.bytesInFlight() < maxBytes / 4 / partitions;
     }
 }

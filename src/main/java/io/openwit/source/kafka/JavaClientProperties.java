@@ -2,7 +2,7 @@ package io.openwit.source.kafka;
 
 import io.openwit.base.model.FailureText;
 import io.openwit.base.reload.InvalidConfigFileException;
-import io.openwit.base.tls.Pkcs8;
+import io.openwit.base.tls.Pkcs8Converter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -123,7 +123,7 @@ final class JavaClientProperties {
     /// librdkafka reads the older formats of OpenSSL too, but Apache's client does not.
     private static String inPkcs8(String key, Map<String, String> properties) throws KafkaFailure {
         try {
-            return Pkcs8.of(key, Path.of(properties.getOrDefault("ssl.key.location", "ssl.key.pem")));
+            return Pkcs8Converter.of(key, Path.of(properties.getOrDefault("ssl.key.location", "ssl.key.pem")));
         } catch (InvalidConfigFileException e) {
             throw new KafkaFailure("Apache's Java client cannot use the key: " + e.getMessage(), e);
         }

@@ -127,7 +127,7 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
+    public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
         // Acts one survey late, so that [RecreatedTopicWatch] has committed the start of the new topic by then.
         isOutdated = hasRecreatedTopic;
         return queries.survey(topics, own).thenApply(survey -> {
@@ -178,7 +178,7 @@ final class JavaKafkaClient implements KafkaClient {
             to.revoked(consumer.assignment().stream().map(JavaKafkaClient::own).toList(), true);
             throw end;
         } catch (TopicAuthorizationException e) {
-            List<Partition> forbidden = consumer.assignment().stream()
+            List<KafkaPartition> forbidden = consumer.assignment().stream()
                     .filter(partition -> e.unauthorizedTopics().contains(partition.topic()))
                     .map(JavaKafkaClient::own)
                     .toList();
@@ -249,8 +249,8 @@ final class JavaKafkaClient implements KafkaClient {
 
     private record Lent(ConsumerRecord<ByteBuffer, ByteBuffer> record) implements KafkaRecord {
         @Override
-        public Partition partition() {
-            return new Partition(record.topic(), record.partition());
+        public KafkaPartition partition() {
+            return new KafkaPartition(record.topic(), record.partition());
         }
 
         @Override
@@ -316,12 +316,12 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public void pause(Partition partition) {
+    public void pause(KafkaPartition partition) {
         consumer.pause(Set.of(theirs(partition)));
     }
 
     @Override
-    public void resume(Partition partition, long offset) throws KafkaFailure {
+    public void resume(KafkaPartition partition, long offset) throws KafkaFailure {
         try {
             consumer.seek(theirs(partition), offset);
             consumer.resume(Set.of(theirs(partition)));
@@ -331,7 +331,7 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
+    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         progress.forEach(
                 (partition, its) -> offsets.put(theirs(partition), new OffsetAndMetadata(its.next(), its.behind())));
@@ -360,8 +360,9 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public Map<Partition, CommittedProgress> committed(Collection<Partition> partitions) throws KafkaFailure {
-        Map<Partition, CommittedProgress> committed = new HashMap<>();
+    public Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions)
+            throws KafkaFailure {
+        Map<KafkaPartition, CommittedPartitionProgress> committed = new HashMap<>();
         ask(() -> consumer.committed(theirs(partitions), ANSWER_LIMIT)).forEach((partition, next) -> {
             if (next != null) {
                 committed.put(own(partition), progress(next));
@@ -371,9 +372,9 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
+    public Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> partitions) throws KafkaFailure {
         Set<TopicPartition> theirs = theirs(partitions);
-        Map<Partition, Range> ranges = new HashMap<>();
+        Map<KafkaPartition, Range> ranges = new HashMap<>();
         Map<TopicPartition, Long> firsts = ask(() -> consumer.beginningOffsets(theirs, ANSWER_LIMIT));
         Map<TopicPartition, Long> ends = ask(() -> consumer.endOffsets(theirs, ANSWER_LIMIT));
         for (TopicPartition partition : theirs) {
@@ -383,8 +384,8 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public Map<Partition, Long> highWatermarks(Collection<Partition> partitions) throws KafkaFailure {
-        Map<Partition, Long> ends = queries.highWatermarks(partitions)
+    public Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) throws KafkaFailure {
+        Map<KafkaPartition, Long> ends = queries.highWatermarks(partitions)
                 .completeOnTimeout(Map.of(), ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         if (ends.size() < partitions.size()) {
@@ -395,12 +396,12 @@ final class JavaKafkaClient implements KafkaClient {
 
     /// This client reports a trouble at each fetch.
     @Override
-    public boolean readsAgain(Partition partition) {
+    public boolean readsAgain(KafkaPartition partition) {
         return true;
     }
 
     @Override
-    public OptionalLong end(Partition partition) {
+    public OptionalLong end(KafkaPartition partition) {
         TopicPartition its = theirs(partition);
         try {
             OptionalLong lag = consumer.currentLag(its);
@@ -424,19 +425,19 @@ final class JavaKafkaClient implements KafkaClient {
         queries.close();
     }
 
-    private static CommittedProgress progress(OffsetAndMetadata next) {
-        return new CommittedProgress(next.offset(), next.metadata());
+    private static CommittedPartitionProgress progress(OffsetAndMetadata next) {
+        return new CommittedPartitionProgress(next.offset(), next.metadata());
     }
 
-    private static Partition own(TopicPartition partition) {
-        return new Partition(partition.topic(), partition.partition());
+    private static KafkaPartition own(TopicPartition partition) {
+        return new KafkaPartition(partition.topic(), partition.partition());
     }
 
-    private static Set<TopicPartition> theirs(Collection<Partition> partitions) {
+    private static Set<TopicPartition> theirs(Collection<KafkaPartition> partitions) {
         return partitions.stream().map(JavaKafkaClient::theirs).collect(Collectors.toSet());
     }
 
-    static TopicPartition theirs(Partition partition) {
+    static TopicPartition theirs(KafkaPartition partition) {
         return new TopicPartition(partition.topic(), partition.number());
     }
 

@@ -104,13 +104,13 @@ final class KafkaAdminQueries implements AutoCloseable {
     /// Asks for the high watermark of each partition. Does not wait.
     ///
     /// @return completes without the partitions whose leader gave no answer
-    CompletableFuture<Map<Partition, Long>> highWatermarks(Collection<Partition> partitions) {
+    CompletableFuture<Map<KafkaPartition, Long>> highWatermarks(Collection<KafkaPartition> partitions) {
         Admin admin = admin();
         return admin == null ? CompletableFuture.completedFuture(Map.of()) : highWatermarks(admin, partitions);
     }
 
-    private static CompletableFuture<Map<Partition, Long>> highWatermarks(
-            Admin admin, Collection<Partition> partitions) {
+    private static CompletableFuture<Map<KafkaPartition, Long>> highWatermarks(
+            Admin admin, Collection<KafkaPartition> partitions) {
         if (partitions.isEmpty()) {
             return CompletableFuture.completedFuture(Map.of());
         }
@@ -122,38 +122,38 @@ final class KafkaAdminQueries implements AutoCloseable {
     }
 
     /// Answers [KafkaClient#survey]. The later steps run on the admin client's thread.
-    CompletableFuture<BrokerSurvey> survey(Pattern subscription, Set<Partition> own) {
+    CompletableFuture<BrokerTopicMetadata> survey(Pattern subscription, Set<KafkaPartition> own) {
         Admin admin = admin();
         if (admin == null) {
-            return CompletableFuture.completedFuture(BrokerSurvey.NONE);
+            return CompletableFuture.completedFuture(BrokerTopicMetadata.NONE);
         }
-        CompletableFuture<Predicate<Partition>> isUnassigned = unassigned(admin);
+        CompletableFuture<Predicate<KafkaPartition>> isUnassigned = unassigned(admin);
         return admin.listTopics(new ListTopicsOptions().timeoutMs(SURVEY_LIMIT_MILLIS)).names()
                 .toCompletionStage().toCompletableFuture()
                 .thenCompose(names -> describe(admin, names.stream().filter(subscription.asMatchPredicate()).toList()))
                 .thenCompose(topics -> {
                     Map<String, String> ids = new HashMap<>();
                     topics.forEach((name, topic) -> ids.put(name, topic.topicId().toString()));
-                    Map<Partition, Optional<String>> leaders = leaders(topics.values());
+                    Map<KafkaPartition, Optional<String>> leaders = leaders(topics.values());
                     // A partition without a leader would delay the answers for the others.
-                    List<Partition> led =
+                    List<KafkaPartition> led =
                             own.stream().filter(its -> leaders.getOrDefault(its, Optional.empty()).isPresent())
                                     .toList();
-                    return highWatermarks(admin, led).thenCombine(isUnassigned, (ends, test) -> new BrokerSurvey(
+                    return highWatermarks(admin, led).thenCombine(isUnassigned, (ends, test) -> new BrokerTopicMetadata(
                             ids, leaders, ends, leaders.keySet().stream().filter(test).collect(toSet())));
                 })
-                .exceptionally(_ -> BrokerSurvey.NONE);
+                .exceptionally(_ -> BrokerTopicMetadata.NONE);
     }
 
     /// Completes with a test for partitions that no member of the group has. No partition passes if the group's
     /// coordinator gives no answer.
-    private CompletableFuture<Predicate<Partition>> unassigned(Admin admin) {
+    private CompletableFuture<Predicate<KafkaPartition>> unassigned(Admin admin) {
         String group = properties.getOrDefault("group.id", "");
         return admin
                 .describeConsumerGroups(
                         List.of(group), new DescribeConsumerGroupsOptions().timeoutMs(SURVEY_LIMIT_MILLIS))
                 .all().toCompletionStage().toCompletableFuture()
-                .<Predicate<Partition>>thenApply(groups -> {
+                .<Predicate<KafkaPartition>>thenApply(groups -> {
                     Set<TopicPartition> assigned = groups.values().stream()
                             .flatMap(its -> its.members().stream())
                             .flatMap(member -> member.assignment().topicPartitions().stream())
@@ -168,10 +168,10 @@ final class KafkaAdminQueries implements AutoCloseable {
         return gather(topics, admin.describeTopics(topics, options).topicNameValues()::get, (topic, _) -> topic);
     }
 
-    private static Map<Partition, Optional<String>> leaders(Collection<TopicDescription> topics) {
-        Map<Partition, Optional<String>> leaders = new HashMap<>();
+    private static Map<KafkaPartition, Optional<String>> leaders(Collection<TopicDescription> topics) {
+        Map<KafkaPartition, Optional<String>> leaders = new HashMap<>();
         topics.forEach(topic -> topic.partitions().forEach(partition -> leaders.put(
-                new Partition(topic.name(), partition.partition()),
+                new KafkaPartition(topic.name(), partition.partition()),
                 Optional.ofNullable(partition.leader())
                         .filter(leader -> !leader.isEmpty())
                         .map(leader -> "broker " + leader.id() + " at " + leader.host() + ":" + leader.port()))));

@@ -30,8 +30,8 @@ public interface KafkaClient extends AutoCloseable {
     /// Asks the brokers about all subscribed topics and about the group. Does not wait.
     ///
     /// @param own the partitions whose ends are wanted
-    /// @return never fails; completes with [BrokerSurvey#NONE] if the brokers do not answer
-    CompletableFuture<BrokerSurvey> survey(Set<Partition> own);
+    /// @return never fails; completes with [BrokerTopicMetadata#NONE] if the brokers do not answer
+    CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own);
 
     /// Whether the consumer has joined its group, with or without partitions, and has not lost its place since.
     boolean isMember();
@@ -44,45 +44,46 @@ public interface KafkaClient extends AutoCloseable {
     void poll(Duration limit, Receiver to) throws KafkaFailure;
 
     /// Stops the records of a partition until [#resume].
-    void pause(Partition partition);
+    void pause(KafkaPartition partition);
 
     /// Lets the records of a partition come again, from `offset` on.
-    void resume(Partition partition, long offset) throws KafkaFailure;
+    void resume(KafkaPartition partition, long offset) throws KafkaFailure;
 
     /// Commits the progress of each partition.
     ///
     /// @param wait whether to return only when the broker has confirmed it; otherwise a later poll calls
     ///     [Receiver#committed] or [Receiver#notCommitted]
-    void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure;
+    void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure;
 
     /// Asks for the progress that was committed last. One request asks for all partitions, as it may wait behind a
     /// fetch that the broker holds back.
     ///
     /// @return without the partitions of which nothing was ever committed
-    Map<Partition, CommittedProgress> committed(Collection<Partition> partitions) throws KafkaFailure;
+    Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions)
+            throws KafkaFailure;
 
     /// Asks which records of each partition this client may read. One request, as in [#committed].
     ///
     /// With `isolation.level: read_committed`, the default, a range ends where the oldest open transaction begins: at
     /// the last stable offset. The partition goes on behind it, up to the high watermark, and the group may have
     /// committed an offset there.
-    Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure;
+    Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> partitions) throws KafkaFailure;
 
     /// Asks where each partition ends, whatever the isolation level. One request, as in [#committed].
     ///
     /// @return for each partition the offset behind its last replicated record
     /// @throws KafkaFailure the leader of a partition gives no answer
-    Map<Partition, Long> highWatermarks(Collection<Partition> partitions) throws KafkaFailure;
+    Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) throws KafkaFailure;
 
     /// Whether a partition can be read again after [Receiver#unreadable]. The caller asks some seconds after [#resume],
     /// as a client may report a trouble only once.
-    boolean readsAgain(Partition partition);
+    boolean readsAgain(KafkaPartition partition);
 
     /// The partition's end as the last fetch gave it, however long ago. Does not wait. With `read_committed`, Apache's
     /// client gives the last stable offset instead of the high watermark.
     ///
     /// @return empty while the client has heard nothing of the partition
-    OptionalLong end(Partition partition);
+    OptionalLong end(KafkaPartition partition);
 
     /// Leaves the group. The next owner of a partition reads again what was not committed.
     @Override
@@ -107,33 +108,33 @@ public interface KafkaClient extends AutoCloseable {
 
         /// The partition has no record for consumers between the last one, or [KafkaClient#resume], and `offset`.
         /// Called at least at the end of a partition, where control records and aborted transactions may stand.
-        void reached(Partition partition, long offset);
+        void reached(KafkaPartition partition, long offset);
 
         /// The group has assigned the partition to this consumer. No record of it comes until [KafkaClient#resume].
-        void assigned(Partition partition);
+        void assigned(KafkaPartition partition);
 
         /// The group takes partitions away. This consumer can still commit during the call.
         ///
         /// @param lost whether the partitions have another owner already, so that a commit fails
-        void revoked(Collection<Partition> partitions, boolean lost);
+        void revoked(Collection<KafkaPartition> partitions, boolean lost);
 
         /// The broker has confirmed a commit.
-        void committed(Partition partition, CommittedProgress progress);
+        void committed(KafkaPartition partition, CommittedPartitionProgress progress);
 
         /// A commit has failed.
         void notCommitted(KafkaFailure why);
 
         /// The next records of the partition cannot be read at this time. No record of it comes until
         /// [KafkaClient#resume].
-        void unreadable(Partition partition, @Nullable String why);
+        void unreadable(KafkaPartition partition, @Nullable String why);
 
         /// The next records of the partition have a wrong checksum. No record of it comes until [KafkaClient#resume].
         ///
         /// @param batch the first offset of the damaged batch; negative if the client does not tell it
-        void damaged(Partition partition, long batch, String why);
+        void damaged(KafkaPartition partition, long batch, String why);
 
         /// The broker does not have the offset that the client asked for. No record of the partition comes until
         /// [KafkaClient#resume].
-        void outOfRange(Partition partition);
+        void outOfRange(KafkaPartition partition);
     }
 }

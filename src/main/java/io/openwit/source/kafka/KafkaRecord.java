@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A record that a client lends. It is valid until [KafkaClient.Receiver#record] returns.
 public interface KafkaRecord {
-    Partition partition();
+    KafkaPartition partition();
 
     long offset();
 

@@ -27,8 +27,8 @@ public final class KafkaSettings {
             "ingestion.kafka.topics", TABLE, List.of(),
             "topics to read: {pattern, format, signal, tenant, from_header, on_error}; format is otlp_proto,"
                     + " otlp_json, ndjson or text; on_error is dead_letter or stop");
-    public static final ConfigKey<KafkaClients> KAFKA_CLIENT = SECTION.key(
-            "ingestion.kafka.client", choice(KafkaClients.class), KafkaClients.AUTO,
+    public static final ConfigKey<KafkaClientOpener> KAFKA_CLIENT = SECTION.key(
+            "ingestion.kafka.client", choice(KafkaClientOpener.class), KafkaClientOpener.AUTO,
             "librdkafka, java, or auto: librdkafka if its library is installed, otherwise java");
     public static final ConfigKey<OffsetReset> KAFKA_OFFSET_RESET = SECTION.key(
             "ingestion.kafka.auto_offset_reset", choice(OffsetReset.class), OffsetReset.EARLIEST,

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// [#record] checks whether a record is new, and [#take] submits it to the gateway, which answers on its own threads.
 /// [#hear] settles the record. If the gateway had no room, the partition pauses and reads the record again, because
-/// nothing keeps its bytes. A rejected record is read again, too, to become a dead letter ([RejectedRecords]).
+/// nothing keeps its bytes. A rejected record is read again, too, to become a dead letter ([RejectedRecordWriter]).
 ///
 /// Records are settled in any order, but committed in the order of their offsets. A record that is read again after a
 /// crash is dropped as a duplicate, because topic, partition and offset identify it.
@@ -75,11 +75,11 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private final Gateway gateway;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final BrokerHealth brokers;
+    private final BrokerHealthChecker brokers;
     private final AssignedPartitions partitions;
     private final StartOffsetChooser startOffsets;
     private final DamagedBatchFetcher damagedBatches;
-    private final RejectedRecords rejectedRecords;
+    private final RejectedRecordWriter rejectedRecords;
     private final InFlightRecords inFlight;
     private final OffsetCommitter commits;
     private final RecreatedTopicWatch recreatedTopics;
@@ -116,11 +116,11 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         this.clocks = clocks;
         this.telemetry = telemetry;
         LostRecordAlarm lost = new LostRecordAlarm(telemetry);
-        brokers = new BrokerHealth(client, topics, clocks, telemetry);
+        brokers = new BrokerHealthChecker(client, topics, clocks, telemetry);
         partitions = new AssignedPartitions(client, clocks, telemetry);
         startOffsets = new StartOffsetChooser(keys, topics, client, lost, clocks, telemetry);
         damagedBatches = new DamagedBatchFetcher(client, partitions, lost, clocks);
-        rejectedRecords = new RejectedRecords(partitions, gateway, deadLetters, clocks, telemetry, virtualThreads);
+        rejectedRecords = new RejectedRecordWriter(partitions, gateway, deadLetters, clocks, telemetry, virtualThreads);
         inFlight = new InFlightRecords(gateway, keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE);
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
         nextStatusNanos = clocks.monotonicNanos();
@@ -198,7 +198,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     /// Whether a partition is paused, so that its records wait in Kafka.
     private boolean isHeldBack() {
-        return partitions.all().stream().anyMatch(PartitionReader::paused);
+        return partitions.all().stream().anyMatch(PartitionReadState::paused);
     }
 
     private void showStatus(long now) {
@@ -217,7 +217,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     @Override
     public void record(KafkaRecord record) {
         telemetry.loopTimes().enter(State.BUSY);
-        PartitionReader reader = partitions.findReading(record.partition());
+        PartitionReadState reader = partitions.findReading(record.partition());
         if (reader == null) {
             return; // the record is read again when the partition resumes
         }
@@ -246,14 +246,14 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void reached(Partition partition, long offset) {
-        PartitionReader reader = partitions.findReading(partition);
+    public void reached(KafkaPartition partition, long offset) {
+        PartitionReadState reader = partitions.findReading(partition);
         if (reader != null && reader.damagedBatch() == null) {
             reader.reached(offset);
         }
     }
 
-    private void sort(PartitionReader reader, KafkaRecord record) {
+    private void sort(PartitionReadState reader, KafkaRecord record) {
         long offset = record.offset();
         switch (reader.stateOf(offset)) {
             case SETTLED, IN_FLIGHT -> {
@@ -270,7 +270,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         }
     }
 
-    private void take(PartitionReader reader, KafkaRecord record) {
+    private void take(PartitionReadState reader, KafkaRecord record) {
         long offset = record.offset();
         ByteBuffer value = record.value();
         if (value == null || !value.hasRemaining()) {
@@ -308,9 +308,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         }
     }
 
-    private void submit(PartitionReader reader, KafkaRecord record, TopicMapping.Stream stream, RequestBody body) {
+    private void submit(PartitionReadState reader, KafkaRecord record, TopicMapping.Stream stream, RequestBody body) {
         long offset = record.offset();
-        Partition partition = reader.partition();
+        KafkaPartition partition = reader.partition();
         SourceRange place = new SourceRange(partition.topic(), partition.number(), offset, offset);
         // A record that has failed before gets a batch of its own, so that no record is rejected because of another.
         boolean apart = reader.hasFailed(offset);
@@ -322,7 +322,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         inFlight.takeAnswers(answer -> hear(answer.reader(), answer.offset(), answer.outcome()));
     }
 
-    private void hear(PartitionReader reader, long offset, Outcome outcome) {
+    private void hear(PartitionReadState reader, long offset, Outcome outcome) {
         switch (outcome) {
             case Accepted accepted -> settle(reader, offset, "accepted");
             case Rejected rejected -> {
@@ -343,7 +343,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     /// Tries a record again on which our own code has failed. After [#MAX_TRIES] the record counts as rejected.
-    private void hearMistake(PartitionReader reader, long offset, Throwable mistake) {
+    private void hearMistake(PartitionReadState reader, long offset, Throwable mistake) {
         int tries = reader.failed(offset);
         if (tries == 1 && mistake != loggedMistake) {
             loggedMistake = mistake;
@@ -359,14 +359,14 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         partitions.pause(reader, UNAVAILABLE_PAUSE, reason);
     }
 
-    private void settle(PartitionReader reader, long offset, String result) {
+    private void settle(PartitionReadState reader, long offset, String result) {
         telemetry.metrics().kafkaRecords.labelValues(reader.partition().topic(), result).inc();
         reader.settled(offset);
     }
 
     private void holdOrGoOn() {
         int count = partitions.all().size();
-        for (PartitionReader reader : partitions.all()) {
+        for (PartitionReadState reader : partitions.all()) {
             if (inFlight.isFull(reader, count)) {
                 partitions.pause(reader, Duration.ZERO, FULL);
             }
@@ -377,21 +377,21 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     // --- partitions
 
     @Override
-    public void assigned(Partition partition) {
+    public void assigned(KafkaPartition partition) {
         rebalanced = true;
         startOffsets.add(partition);
         watch.assigned(partition);
     }
 
     @Override
-    public void revoked(Collection<Partition> gone, boolean lost) {
+    public void revoked(Collection<KafkaPartition> gone, boolean lost) {
         rebalanced = true;
         hearAnswers();
         rejectedRecords.keepAll(DEAD_LETTERS_LIMIT);
         gone.forEach(startOffsets::remove);
         recreatedTopics.forget(gone);
         watch.revoked(gone);
-        List<PartitionReader> readers = gone.stream().map(partitions::remove).filter(Objects::nonNull).toList();
+        List<PartitionReadState> readers = gone.stream().map(partitions::remove).filter(Objects::nonNull).toList();
         readers.forEach(startOffsets::left);
         LOG.log(Level.INFO, "partitions revoked: {0}", gone);
         if (lost) {
@@ -410,8 +410,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void committed(Partition partition, CommittedProgress progress) {
-        PartitionReader reader = partitions.find(partition);
+    public void committed(KafkaPartition partition, CommittedPartitionProgress progress) {
+        PartitionReadState reader = partitions.find(partition);
         if (reader != null) {
             commits.confirmed(reader, progress);
         }
@@ -423,24 +423,24 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void unreadable(Partition partition, @Nullable String why) {
-        PartitionReader reader = partitions.findReading(partition);
+    public void unreadable(KafkaPartition partition, @Nullable String why) {
+        PartitionReadState reader = partitions.findReading(partition);
         if (reader != null) {
             partitions.unreadable(reader, why);
         }
     }
 
     @Override
-    public void damaged(Partition partition, long batch, String why) {
-        PartitionReader reader = partitions.findReading(partition);
+    public void damaged(KafkaPartition partition, long batch, String why) {
+        PartitionReadState reader = partitions.findReading(partition);
         if (reader != null) {
             damagedBatches.add(reader, batch, why);
         }
     }
 
     @Override
-    public void outOfRange(Partition partition) {
-        PartitionReader reader = partitions.findReading(partition);
+    public void outOfRange(KafkaPartition partition) {
+        PartitionReadState reader = partitions.findReading(partition);
         if (reader != null) {
             partitions.remove(partition);
             startOffsets.left(reader);

@@ -47,11 +47,11 @@ final class LibrdkafkaClient implements KafkaClient {
     private final MemorySegment client;
 
     /// The assigned partitions that the library reads, paused or not.
-    private final Set<Partition> taken = new HashSet<>();
+    private final Set<KafkaPartition> taken = new HashSet<>();
 
     /// Partitions with an error, until a record or the end of the partition comes. The library reports an error only
     /// once.
-    private final Set<Partition> troubled = new HashSet<>();
+    private final Set<KafkaPartition> troubled = new HashSet<>();
 
     /// Receiver of the current or last poll. Rebalances and commits during [#close] are reported to it, too.
     private @Nullable Receiver receiver;
@@ -84,7 +84,7 @@ final class LibrdkafkaClient implements KafkaClient {
             int error = (int) library.pollConsumer.call(client);
             check(error, "rd_kafka_poll_set_consumer");
             try (LibrdkafkaPartitionList list =
-                    list(List.of(new Partition(subscription, -1)), Librdkafka.OFFSET_INVALID)) {
+                    list(List.of(new KafkaPartition(subscription, -1)), Librdkafka.OFFSET_INVALID)) {
                 check((int) library.subscribe.call(client, list.handle), "subscribe to " + subscription);
             }
         } catch (KafkaFailure | RuntimeException | Error e) {
@@ -127,7 +127,7 @@ final class LibrdkafkaClient implements KafkaClient {
             int result = (int) library.set.call(
                     config, call.allocateFrom(name), call.allocateFrom(value), why, (long) ERROR_BYTES);
             // A library that does not know this property has the classic protocol only.
-            boolean isNeedless = result == Librdkafka.CONF_UNKNOWN && name.equals(KafkaClients.PROTOCOL);
+            boolean isNeedless = result == Librdkafka.CONF_UNKNOWN && name.equals(KafkaClientOpener.PROTOCOL);
             if (result != 0 && !isNeedless) {
                 throw new KafkaFailure(result == Librdkafka.CONF_UNKNOWN
                         ? "librdkafka does not know ingestion.kafka.properties." + name + ", "
@@ -149,7 +149,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private void rebalance(MemorySegment handle, int what, MemorySegment partitions, MemorySegment opaque) {
         rebalanced = true;
         try {
-            List<Partition> theirs =
+            List<KafkaPartition> theirs =
                     LibrdkafkaPartitionList.elements(partitions).stream().map(Element::partition).toList();
             Receiver to = receiver;
             if (what == Librdkafka.ASSIGN_PARTITIONS) {
@@ -250,9 +250,9 @@ final class LibrdkafkaClient implements KafkaClient {
     private void read(MemorySegment message, Receiver to) throws Throwable {
         int error = message.get(JAVA_INT, Librdkafka.MESSAGE_ERROR);
         MemorySegment topic = Librdkafka.pointer(message, Librdkafka.MESSAGE_TOPIC);
-        Partition partition = topic.address() == 0
-                ? new Partition("", -1)
-                : new Partition(
+        KafkaPartition partition = topic.address() == 0
+                ? new KafkaPartition("", -1)
+                : new KafkaPartition(
                         Librdkafka.text((MemorySegment) library.topicName.handle().invokeExact(topic)),
                         message.get(JAVA_INT, Librdkafka.MESSAGE_PARTITION));
         if (error == Librdkafka.PARTITION_EOF) {
@@ -297,7 +297,7 @@ final class LibrdkafkaClient implements KafkaClient {
     // --- partitions
 
     @Override
-    public void pause(Partition partition) {
+    public void pause(KafkaPartition partition) {
         if (!taken.contains(partition)) {
             return;
         }
@@ -308,7 +308,7 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
-    public void resume(Partition partition, long offset) throws KafkaFailure {
+    public void resume(KafkaPartition partition, long offset) throws KafkaFailure {
         if (!taken.contains(partition)) {
             take(List.of(partition), offset);
             return;
@@ -323,24 +323,25 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
-    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
+    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
         try (LibrdkafkaPartitionList list = new LibrdkafkaPartitionList(library, progress.keySet(), progress::get)) {
             check((int) library.commit.call(client, list.handle, wait ? 0 : 1), "commit");
         }
     }
 
     @Override
-    public Map<Partition, CommittedProgress> committed(Collection<Partition> partitions) throws KafkaFailure {
+    public Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions)
+            throws KafkaFailure {
         return ask(client, library.committed, partitions, Librdkafka.OFFSET_INVALID, "committed offsets").stream()
                 .filter(element -> element.offset() >= 0)
                 .collect(Collectors.toMap(Element::partition, Element::progress));
     }
 
     @Override
-    public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
+    public Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> partitions) throws KafkaFailure {
         Iterator<Element> firsts =
                 ask(client, library.offsetsForTimes, partitions, Librdkafka.EARLIEST, "first offsets").iterator();
-        Map<Partition, Range> ranges = new HashMap<>();
+        Map<KafkaPartition, Range> ranges = new HashMap<>();
         for (Element end : ask(client, library.offsetsForTimes, partitions, Librdkafka.LATEST, "last offsets")) {
             ranges.put(end.partition(), new Range(firsts.next().offset(), end.offset()));
         }
@@ -353,7 +354,7 @@ final class LibrdkafkaClient implements KafkaClient {
     ///
     /// Source: librdkafka's `CHANGELOG.md`, 1.8.0.
     @Override
-    public Map<Partition, Long> highWatermarks(Collection<Partition> partitions) throws KafkaFailure {
+    public Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) throws KafkaFailure {
         if (partitions.isEmpty()) {
             return Map.of();
         }
@@ -379,7 +380,7 @@ final class LibrdkafkaClient implements KafkaClient {
     /// @param what names the request in messages
     /// @return in the order of the partitions
     private List<Element> ask(
-            MemorySegment client, CFunction query, Collection<Partition> partitions, long offset, String what)
+            MemorySegment client, CFunction query, Collection<KafkaPartition> partitions, long offset, String what)
             throws KafkaFailure {
         if (partitions.isEmpty()) {
             return List.of();
@@ -395,12 +396,12 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
-    public boolean readsAgain(Partition partition) {
+    public boolean readsAgain(KafkaPartition partition) {
         return !troubled.contains(partition);
     }
 
     @Override
-    public OptionalLong end(Partition partition) {
+    public OptionalLong end(KafkaPartition partition) {
         try (Arena call = Arena.ofConfined()) {
             MemorySegment low = call.allocate(JAVA_LONG);
             MemorySegment high = call.allocate(JAVA_LONG);
@@ -422,7 +423,7 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
+    public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
         return queries.survey(topics, own);
     }
 
@@ -484,7 +485,7 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     /// Begins to read partitions, from this offset.
-    private void take(List<Partition> partitions, long offset) throws KafkaFailure {
+    private void take(List<KafkaPartition> partitions, long offset) throws KafkaFailure {
         try (LibrdkafkaPartitionList list = list(partitions, offset)) {
             check((MemorySegment) library.assignMore.call(client, list.handle));
             taken.addAll(partitions);
@@ -492,7 +493,7 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     /// Stops reading partitions.
-    private void leave(List<Partition> partitions) throws KafkaFailure {
+    private void leave(List<KafkaPartition> partitions) throws KafkaFailure {
         try (LibrdkafkaPartitionList list = list(partitions, Librdkafka.OFFSET_INVALID)) {
             partitions.forEach(taken::remove);
             partitions.forEach(troubled::remove);
@@ -502,7 +503,7 @@ final class LibrdkafkaClient implements KafkaClient {
         }
     }
 
-    private LibrdkafkaPartitionList list(Collection<Partition> partitions, long offset) {
+    private LibrdkafkaPartitionList list(Collection<KafkaPartition> partitions, long offset) {
         return new LibrdkafkaPartitionList(library, partitions, offset);
     }
 

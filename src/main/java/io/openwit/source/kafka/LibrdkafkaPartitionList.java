@@ -24,25 +24,25 @@ final class LibrdkafkaPartitionList implements AutoCloseable {
     private final Librdkafka library;
 
     /// @param error of this partition, or [Librdkafka#NO_ERROR]
-    record Element(Partition partition, CommittedProgress progress, int error) {
+    record Element(KafkaPartition partition, CommittedPartitionProgress progress, int error) {
         long offset() {
             return progress.next();
         }
     }
 
     /// A list in which all partitions have this offset.
-    LibrdkafkaPartitionList(Librdkafka library, Collection<Partition> partitions, long offset) {
-        this(library, partitions, _ -> new CommittedProgress(offset, ""));
+    LibrdkafkaPartitionList(Librdkafka library, Collection<KafkaPartition> partitions, long offset) {
+        this(library, partitions, _ -> new CommittedPartitionProgress(offset, ""));
     }
 
-    LibrdkafkaPartitionList(Librdkafka library, Collection<Partition> partitions,
-            Function<Partition, CommittedProgress> progress) {
+    LibrdkafkaPartitionList(Librdkafka library, Collection<KafkaPartition> partitions,
+            Function<KafkaPartition, CommittedPartitionProgress> progress) {
         this.library = library;
         handle = (MemorySegment) library.newList.call(partitions.size());
         partitions.forEach(partition -> add(partition, progress.apply(partition)));
     }
 
-    private void add(Partition partition, CommittedProgress progress) {
+    private void add(KafkaPartition partition, CommittedPartitionProgress progress) {
         try (Arena call = Arena.ofConfined()) {
             MemorySegment element = Librdkafka.at(
                     (MemorySegment) library.addToList.call(
@@ -81,7 +81,7 @@ final class LibrdkafkaPartitionList implements AutoCloseable {
     }
 
     private static Element element(MemorySegment at) {
-        Partition partition = new Partition(
+        KafkaPartition partition = new KafkaPartition(
                 Librdkafka.text(Librdkafka.pointer(at, Librdkafka.ELEMENT_TOPIC)),
                 at.get(JAVA_INT, Librdkafka.ELEMENT_PARTITION));
         MemorySegment text = Librdkafka.at(
@@ -90,7 +90,7 @@ final class LibrdkafkaPartitionList implements AutoCloseable {
         String behind = new String(text.toArray(JAVA_BYTE), US_ASCII);
         return new Element(
                 partition,
-                new CommittedProgress(at.get(JAVA_LONG, Librdkafka.ELEMENT_OFFSET), behind),
+                new CommittedPartitionProgress(at.get(JAVA_LONG, Librdkafka.ELEMENT_OFFSET), behind),
                 at.get(JAVA_INT, Librdkafka.ELEMENT_ERROR));
     }
 

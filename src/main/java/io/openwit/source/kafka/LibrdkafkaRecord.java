@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// A record in librdkafka's memory. Nothing is copied until a caller asks for it.
 ///
 /// @param message of the library; it is valid until the client destroys it
-record LibrdkafkaRecord(Librdkafka library, MemorySegment message, Partition partition) implements KafkaRecord {
+record LibrdkafkaRecord(Librdkafka library, MemorySegment message, KafkaPartition partition) implements KafkaRecord {
     @Override
     public long offset() {
         return message.get(JAVA_LONG, Librdkafka.MESSAGE_OFFSET);

@@ -16,7 +16,7 @@ final class LostRecordAlarm {
     private final Telemetry telemetry;
 
     /// The last loss of each partition.
-    private final Map<Partition, Range> losses = new HashMap<>();
+    private final Map<KafkaPartition, Range> losses = new HashMap<>();
 
     LostRecordAlarm(Telemetry telemetry) {
         this.telemetry = telemetry;
@@ -25,7 +25,7 @@ final class LostRecordAlarm {
     /// Reports lost records. If they directly follow the last loss of the partition, they extend it.
     ///
     /// @param last inclusive
-    void add(Partition partition, long first, long last, String why) {
+    void add(KafkaPartition partition, long first, long last, String why) {
         Range loss = losses.merge(partition, new Range(first, last + 1),
                 (before, now) -> before.end() == first ? new Range(before.first(), now.end()) : now);
         telemetry.metrics().kafkaRecordsLost.labelValues(partition.topic()).inc(last - first + 1);

@@ -31,7 +31,8 @@ final class OffsetCommitter {
 
     private boolean awaited;
 
-    /// Set when the brokers refuse texts as long as those of [CommittedProgress]. Later commits have only the offsets.
+    /// Set when the brokers refuse texts as long as those of [CommittedPartitionProgress]. Later commits have only the
+    /// offsets.
     private boolean brief;
 
     /// Why the last failed commit failed.
@@ -57,12 +58,12 @@ final class OffsetCommitter {
     /// Commits the progress that the broker has not confirmed yet.
     ///
     /// @param wait whether to return only when the broker has confirmed it
-    /// @throws Invariant.Broken a partition's progress fails [PartitionReader#checkCommit], and is not sent
-    void tell(Collection<PartitionReader> readers, boolean wait) throws KafkaFailure {
-        Map<PartitionReader, CommittedProgress> together = new HashMap<>();
+    /// @throws Invariant.Broken a partition's progress fails [PartitionReadState#checkCommit], and is not sent
+    void tell(Collection<PartitionReadState> readers, boolean wait) throws KafkaFailure {
+        Map<PartitionReadState, CommittedPartitionProgress> together = new HashMap<>();
         int chars = 0;
-        for (PartitionReader reader : readers) {
-            CommittedProgress progress = brief ? reader.progress().alone() : reader.progress();
+        for (PartitionReadState reader : readers) {
+            CommittedPartitionProgress progress = brief ? reader.progress().alone() : reader.progress();
             if (progress.equals(reader.committed())) {
                 continue;
             }
@@ -83,12 +84,12 @@ final class OffsetCommitter {
         }
     }
 
-    private void commit(Map<PartitionReader, CommittedProgress> readers, boolean wait) throws KafkaFailure {
+    private void commit(Map<PartitionReadState, CommittedPartitionProgress> readers, boolean wait) throws KafkaFailure {
         if (!awaited) {
             awaited = true;
             toldNanos = clocks.monotonicNanos();
         }
-        Map<Partition, CommittedProgress> news = new HashMap<>();
+        Map<KafkaPartition, CommittedPartitionProgress> news = new HashMap<>();
         readers.forEach((reader, progress) -> news.put(reader.partition(), progress));
         try {
             client.commit(news, wait);
@@ -107,7 +108,7 @@ final class OffsetCommitter {
     }
 
     /// Notes that the broker has confirmed the progress of a partition.
-    void confirmed(PartitionReader reader, CommittedProgress progress) {
+    void confirmed(PartitionReadState reader, CommittedPartitionProgress progress) {
         reader.committed(progress);
         if (awaited) {
             telemetry.metrics().kafkaCommitSeconds.observe((clocks.monotonicNanos() - toldNanos) / 1e9);

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 /// @param committed offset at which another member would continue; negative if nothing has been committed
 /// @param end the high watermark; empty if the partition's leader has not told it lately
 public record PartitionStatus(
-        Partition partition,
+        KafkaPartition partition,
         String rule,
         Optional<TenantId> tenant,
         long position,

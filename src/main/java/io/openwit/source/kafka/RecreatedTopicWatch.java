@@ -24,23 +24,23 @@ final class RecreatedTopicWatch {
     private final LostRecordAlarm lost;
 
     /// The topic's id for each assigned partition, once the brokers have given it.
-    private final Map<Partition, Known> ids = new HashMap<>();
+    private final Map<KafkaPartition, Known> ids = new HashMap<>();
 
     /// Ids that the brokers have given once, although the group has committed another id.
-    private final Map<Partition, TopicId> doubtful = new HashMap<>();
+    private final Map<KafkaPartition, TopicId> doubtful = new HashMap<>();
 
     /// Partitions that were restarted because their end showed that the topic is another one. They stay here until the
     /// brokers have confirmed it.
-    private final Set<Partition> readAnew = new HashSet<>();
+    private final Set<KafkaPartition> readAnew = new HashSet<>();
 
     /// The partitions of [#readAnew] when the ids were asked for.
-    private Set<Partition> readAnewBefore = Set.of();
+    private Set<KafkaPartition> readAnewBefore = Set.of();
 
     /// The unread records of each partition when the ids were asked for.
-    private Map<Partition, Range> asked = Map.of();
+    private Map<KafkaPartition, Range> asked = Map.of();
 
     /// The unread records of each partition when the last answered query was asked.
-    private Map<Partition, Range> known = Map.of();
+    private Map<KafkaPartition, Range> known = Map.of();
 
     /// The pending answer; null if no query is open.
     private @Nullable CompletableFuture<Map<String, TopicId>> answer;
@@ -64,7 +64,7 @@ final class RecreatedTopicWatch {
     }
 
     /// Forgets partitions that were revoked. Another member may read them before they come back.
-    void forget(Collection<Partition> gone) {
+    void forget(Collection<KafkaPartition> gone) {
         gone.forEach(ids::remove);
         gone.forEach(doubtful::remove);
         gone.forEach(readAnew::remove);
@@ -83,14 +83,14 @@ final class RecreatedTopicWatch {
         }
     }
 
-    private Set<Partition> assigned() {
-        Set<Partition> all = new HashSet<>(startOffsets.unplaced());
+    private Set<KafkaPartition> assigned() {
+        Set<KafkaPartition> all = new HashSet<>(startOffsets.unplaced());
         partitions.all().forEach(reader -> all.add(reader.partition()));
         return all;
     }
 
     private void ask(long now) {
-        Set<String> topics = assigned().stream().map(Partition::topic).collect(Collectors.toSet());
+        Set<String> topics = assigned().stream().map(KafkaPartition::topic).collect(Collectors.toSet());
         if (topics.isEmpty()) {
             return;
         }
@@ -105,13 +105,13 @@ final class RecreatedTopicWatch {
     private void hear(Map<String, TopicId> theirs) throws KafkaFailure {
         readAnew.addAll(startOffsets.takeReadAnew());
         compareWithLastRun(theirs);
-        Map<Partition, CommittedProgress> restarted = new HashMap<>();
-        for (Partition partition : assigned()) {
+        Map<KafkaPartition, CommittedPartitionProgress> restarted = new HashMap<>();
+        for (KafkaPartition partition : assigned()) {
             TopicId id = theirs.get(partition.topic());
             if (id == null) {
                 continue;
             }
-            PartitionReader reader = partitions.find(partition);
+            PartitionReadState reader = partitions.find(partition);
             Known its = lastKnown(partition, reader, id);
             if (its == null) {
                 continue;
@@ -125,7 +125,7 @@ final class RecreatedTopicWatch {
                 its = new Known(id, its.now);
                 if (!readAnew.remove(partition) && !isElsewhere) {
                     restart(partition, known.get(partition));
-                    restarted.put(partition, new CommittedProgress(0, "").in(id));
+                    restarted.put(partition, new CommittedPartitionProgress(0, "").in(id));
                 }
             }
             ids.put(partition, its);
@@ -150,14 +150,14 @@ final class RecreatedTopicWatch {
                     if (id != null && knownTopics.update(topic, id)
                             && readers.stream().noneMatch(reader -> id.equals(reader.topic()))) {
                         lost.addUnknown(topic, "was deleted and created again while this node did not read it");
-                        readers.stream().map(PartitionReader::partition).filter(startOffsets::hasSkipped)
+                        readers.stream().map(PartitionReadState::partition).filter(startOffsets::hasSkipped)
                                 .forEach(partition -> restart(partition, null));
                     }
                 });
         knownTopics.save();
     }
 
-    private void restart(Partition partition, @Nullable Range unread) {
+    private void restart(KafkaPartition partition, @Nullable Range unread) {
         client.pause(partition);
         partitions.remove(partition);
         startOffsets.restart(partition, unread);
@@ -165,7 +165,7 @@ final class RecreatedTopicWatch {
 
     /// The id that was known until now. For a partition that was just assigned, it is the id that the previous member
     /// committed. Null if the brokers contradict that id for the first time, because a broker may lag behind.
-    private @Nullable Known lastKnown(Partition partition, @Nullable PartitionReader reader, TopicId id) {
+    private @Nullable Known lastKnown(KafkaPartition partition, @Nullable PartitionReadState reader, TopicId id) {
         Known its = ids.get(partition);
         TopicId said = reader == null ? null : reader.topic();
         if (said == null || its != null && (said.equals(its.now) || said.equals(its.before))) {

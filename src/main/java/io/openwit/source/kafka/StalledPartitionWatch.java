@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// partition is being read if its first unsettled record advances, or if it is at an end that its leader has just told.
 /// The rule applies to the partitions of this node, and to those that no member of the group has.
 ///
-/// An end comes from a fetch or from a [BrokerSurvey], and expires. Without an end, a partition has no lag.
+/// An end comes from a fetch or from a [BrokerTopicMetadata], and expires. Without an end, a partition has no lag.
 final class StalledPartitionWatch {
     /// How long an end is valid, and how long a partition may lack evidence that it is being read.
     private static final long LIMIT_NANOS = 60_000_000_000L;
@@ -45,12 +45,12 @@ final class StalledPartitionWatch {
     private final Telemetry telemetry;
 
     /// All partitions of this node, including those that it has not begun to read.
-    private final Set<Partition> assigned = new HashSet<>();
+    private final Set<KafkaPartition> assigned = new HashSet<>();
 
-    private final Map<Partition, Evidence> watched = new TreeMap<>();
+    private final Map<KafkaPartition, Evidence> watched = new TreeMap<>();
 
-    /// The last survey; [BrokerSurvey#NONE] when it has expired.
-    private BrokerSurvey survey = BrokerSurvey.NONE;
+    /// The last survey; [BrokerTopicMetadata#NONE] when it has expired.
+    private BrokerTopicMetadata survey = BrokerTopicMetadata.NONE;
 
     private long surveyNanos;
     private long nextSurveyNanos;
@@ -59,7 +59,7 @@ final class StalledPartitionWatch {
     private boolean needsSurvey = true;
 
     /// The pending survey; null if there is none.
-    private @Nullable CompletableFuture<BrokerSurvey> answer;
+    private @Nullable CompletableFuture<BrokerTopicMetadata> answer;
 
     /// What is known of one partition. All times are monotonic.
     private static final class Evidence {
@@ -67,7 +67,7 @@ final class StalledPartitionWatch {
         private long readNanos;
 
         /// The state in which the partition was read at the last look; null before it has begun.
-        private @Nullable PartitionReader reader;
+        private @Nullable PartitionReadState reader;
 
         /// The first unsettled record at the last look.
         private long next = -1;
@@ -92,17 +92,17 @@ final class StalledPartitionWatch {
         this.telemetry = telemetry;
     }
 
-    void assigned(Partition partition) {
+    void assigned(KafkaPartition partition) {
         assigned.add(partition);
         needsSurvey = true;
     }
 
-    void revoked(Collection<Partition> gone) {
+    void revoked(Collection<KafkaPartition> gone) {
         gone.forEach(assigned::remove);
     }
 
     /// The partition's high watermark; empty if its leader has not told it lately.
-    OptionalLong end(Partition partition) {
+    OptionalLong end(KafkaPartition partition) {
         Evidence evidence = watched.get(partition);
         long end = Math.max(survey.ends().getOrDefault(partition, -1L), evidence == null ? -1 : evidence.fetchedEnd);
         return end < 0 ? OptionalLong.empty() : OptionalLong.of(end);
@@ -111,14 +111,14 @@ final class StalledPartitionWatch {
     /// Updates the lag and the alarm. Call this about once a second, also while the client fails.
     void look(long now) {
         updateSurvey(now);
-        Set<Partition> wanted = new HashSet<>(assigned);
+        Set<KafkaPartition> wanted = new HashSet<>(assigned);
         wanted.addAll(survey.unassigned());
         watched.keySet().retainAll(wanted);
         wanted.forEach(partition -> watched.computeIfAbsent(partition, _ -> new Evidence(now)));
 
-        Map<String, List<Partition>> stalled = new LinkedHashMap<>();
+        Map<String, List<KafkaPartition>> stalled = new LinkedHashMap<>();
         watched.forEach((partition, evidence) -> {
-            PartitionReader reader = partitions.find(partition);
+            PartitionReadState reader = partitions.find(partition);
             if (now - evidence.fetchedNanos >= LIMIT_NANOS) {
                 evidence.fetchedEnd = -1;
             }
@@ -133,7 +133,7 @@ final class StalledPartitionWatch {
         telemetry.alarms().set(Alarm.KAFKA_PARTITION_STALLED, "", describe(stalled));
     }
 
-    private boolean hasOtherAlarm(Partition partition) {
+    private boolean hasOtherAlarm(KafkaPartition partition) {
         return telemetry.alarms().isRaised(Alarm.KAFKA_UNREACHABLE, "")
                 || MORE_EXACT.stream().anyMatch(its -> telemetry.alarms().isRaised(its, partition.toString()));
     }
@@ -144,7 +144,7 @@ final class StalledPartitionWatch {
             surveyNanos = now;
             answer = null;
         } else if (now - surveyNanos >= LIMIT_NANOS) {
-            survey = BrokerSurvey.NONE;
+            survey = BrokerTopicMetadata.NONE;
         }
         if (answer == null && (needsSurvey || now - nextSurveyNanos >= 0)) {
             needsSurvey = false;
@@ -153,12 +153,12 @@ final class StalledPartitionWatch {
         }
     }
 
-    private void gather(PartitionReader reader, Evidence evidence, long now) {
-        Partition partition = reader.partition();
+    private void gather(PartitionReadState reader, Evidence evidence, long now) {
+        KafkaPartition partition = reader.partition();
         if (evidence.reader != null && evidence.reader != reader) {
             // The topic was recreated or the partition truncated, so the known ends are wrong.
             evidence.fetchedEnd = -1;
-            survey = BrokerSurvey.NONE;
+            survey = BrokerTopicMetadata.NONE;
             needsSurvey = true;
         }
         evidence.reader = reader;
@@ -182,7 +182,7 @@ final class StalledPartitionWatch {
         }
     }
 
-    private String cause(Partition partition, @Nullable PartitionReader reader) {
+    private String cause(KafkaPartition partition, @Nullable PartitionReadState reader) {
         if (!assigned.contains(partition)) {
             return "not assigned to any member of the group";
         }
@@ -201,15 +201,15 @@ final class StalledPartitionWatch {
     }
 
     /// One line for each cause; empty if no partition is stalled.
-    private static Optional<String> describe(Map<String, List<Partition>> stalled) {
+    private static Optional<String> describe(Map<String, List<KafkaPartition>> stalled) {
         return stalled.entrySet().stream()
                 .limit(MAX_NAMED)
                 .map(line -> names(line.getValue()) + ": not read for a minute or longer: " + line.getKey())
                 .reduce((above, below) -> above + "\n" + below);
     }
 
-    private static String names(List<Partition> all) {
-        return all.stream().limit(MAX_NAMED).map(Partition::toString).collect(Collectors.joining(", "))
+    private static String names(List<KafkaPartition> all) {
+        return all.stream().limit(MAX_NAMED).map(KafkaPartition::toString).collect(Collectors.joining(", "))
                 + (all.size() > MAX_NAMED ? " and " + (all.size() - MAX_NAMED) + " more" : "");
     }
 

@@ -26,10 +26,10 @@ final class StartOffsetChooser {
     private static final Logger LOG = Logger.getLogger(StartOffsetChooser.class.getName());
 
     /// Progress of a partition whose committed offset has to be looked up.
-    private static final CommittedProgress NOT_KNOWN = new CommittedProgress(-1, "");
+    private static final CommittedPartitionProgress NOT_KNOWN = new CommittedPartitionProgress(-1, "");
 
     /// Progress of a partition that is read from its first record, whatever the group has committed.
-    private static final CommittedProgress BEGINNING = new CommittedProgress(-2, "");
+    private static final CommittedPartitionProgress BEGINNING = new CommittedPartitionProgress(-2, "");
 
     private static final long PAUSE_NANOS = 1_000_000_000L;
 
@@ -48,21 +48,21 @@ final class StartOffsetChooser {
     private final Telemetry telemetry;
 
     /// Assigned partitions that the node does not read yet, with the progress known of each.
-    private final Map<Partition, CommittedProgress> unplaced = new TreeMap<>();
+    private final Map<KafkaPartition, CommittedPartitionProgress> unplaced = new TreeMap<>();
 
     /// Records that were not settled when the node stopped reading a partition. They are lost if its topic is
     /// recreated.
-    private final Map<Partition, Range> unread = new HashMap<>();
+    private final Map<KafkaPartition, Range> unread = new HashMap<>();
 
     /// Partitions that were restarted since the last [#takeReadAnew], because they ended before the committed offset.
-    private final Set<Partition> readAnew = new HashSet<>();
+    private final Set<KafkaPartition> readAnew = new HashSet<>();
 
     /// Partitions without a committed offset that began after their first record, because `auto_offset_reset` is
     /// `latest`.
-    private final Set<Partition> skipped = new HashSet<>();
+    private final Set<KafkaPartition> skipped = new HashSet<>();
 
     /// Partitions whose last lookup failed.
-    private final Map<Partition, Retry> retries = new HashMap<>();
+    private final Map<KafkaPartition, Retry> retries = new HashMap<>();
 
     /// Size of the next lookup. It halves after a failure, so that a partition without an answer is soon looked up
     /// alone.
@@ -84,7 +84,7 @@ final class StartOffsetChooser {
     }
 
     /// Adds a partition that the group has just assigned.
-    void add(Partition partition) {
+    void add(KafkaPartition partition) {
         if (ruleOf(partition).isPresent()) {
             unplaced.put(partition, NOT_KNOWN);
         } else {
@@ -93,12 +93,12 @@ final class StartOffsetChooser {
     }
 
     /// Adds a partition whose next record the broker does not have.
-    void add(Partition partition, CommittedProgress known) {
+    void add(KafkaPartition partition, CommittedPartitionProgress known) {
         unplaced.put(partition, known);
     }
 
     /// Remembers what was not read of a partition that the node reads no more.
-    void left(PartitionReader reader) {
+    void left(PartitionReadState reader) {
         skipped.remove(reader.partition());
         if (reader.committed() != null) {
             reader.unread().ifPresent(range -> unread.put(reader.partition(), range));
@@ -107,8 +107,8 @@ final class StartOffsetChooser {
 
     /// Reads a partition again from `offset`, because the brokers have lost its end and given the offsets to new
     /// records.
-    void goBack(PartitionReader reader, long offset) {
-        Partition partition = reader.partition();
+    void goBack(PartitionReadState reader, long offset) {
+        KafkaPartition partition = reader.partition();
         LOG.log(Level.WARNING, "the brokers have lost the end of a partition: {0} read again from={1}", new Object[] {
             partition, Long.toString(offset)
         });
@@ -117,13 +117,13 @@ final class StartOffsetChooser {
             String why = "the brokers have lost the partition's end; some of these records may be stored nevertheless";
             lost.add(partition, unsettled, reader.position() - 1, why);
         }
-        unplaced.put(partition, new CommittedProgress(offset, "").in(reader.topic()));
+        unplaced.put(partition, new CommittedPartitionProgress(offset, "").in(reader.topic()));
     }
 
     /// Reads a partition of a recreated topic from its beginning, whatever the group has committed.
     ///
     /// @param before records of the old topic that were not read when it was last seen; null for none
-    void restart(Partition partition, @Nullable Range before) {
+    void restart(KafkaPartition partition, @Nullable Range before) {
         LOG.warning("the topic was deleted and created again, and is read from its beginning: " + partition);
         if (before != null) {
             String why = "the topic was created again; some of these records may have been read";
@@ -134,24 +134,24 @@ final class StartOffsetChooser {
     }
 
     /// Partitions that were restarted since the last call, because they ended before the committed offset.
-    Set<Partition> takeReadAnew() {
-        Set<Partition> taken = Set.copyOf(readAnew);
+    Set<KafkaPartition> takeReadAnew() {
+        Set<KafkaPartition> taken = Set.copyOf(readAnew);
         readAnew.clear();
         return taken;
     }
 
-    boolean hasSkipped(Partition partition) {
+    boolean hasSkipped(KafkaPartition partition) {
         return skipped.contains(partition);
     }
 
-    void remove(Partition partition) {
+    void remove(KafkaPartition partition) {
         unplaced.remove(partition);
         retries.remove(partition);
         telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString());
     }
 
     /// Assigned partitions that the node does not read yet.
-    Set<Partition> unplaced() {
+    Set<KafkaPartition> unplaced() {
         return unplaced.keySet();
     }
 
@@ -160,7 +160,7 @@ final class StartOffsetChooser {
         return unplaced.entrySet().stream().map(entry -> status(entry.getKey(), entry.getValue())).toList();
     }
 
-    private PartitionStatus status(Partition partition, CommittedProgress known) {
+    private PartitionStatus status(KafkaPartition partition, CommittedPartitionProgress known) {
         Optional<TopicMapping> rule = ruleOf(partition);
         return new PartitionStatus(
                 partition,
@@ -172,7 +172,7 @@ final class StartOffsetChooser {
                 Optional.empty());
     }
 
-    private Optional<TopicMapping> ruleOf(Partition partition) {
+    private Optional<TopicMapping> ruleOf(KafkaPartition partition) {
         return topics.stream().filter(each -> each.matches(partition.topic())).findFirst();
     }
 
@@ -180,28 +180,28 @@ final class StartOffsetChooser {
     /// and a partition that fails alone is tried again later. So it delays the others by one timeout at most.
     ///
     /// @param begun takes each partition that the node reads from this call on
-    void place(Consumer<PartitionReader> begun) {
-        List<Partition> due = due();
+    void place(Consumer<PartitionReadState> begun) {
+        List<KafkaPartition> due = due();
         if (due.isEmpty()) {
             return;
         }
         long began = clocks.monotonicNanos();
         try {
-            Map<Partition, Range> ranges = client.ranges(due);
-            Map<Partition, CommittedProgress> committed =
+            Map<KafkaPartition, Range> ranges = client.ranges(due);
+            Map<KafkaPartition, CommittedPartitionProgress> committed =
                     client.committed(due.stream().filter(partition -> known(partition).equals(NOT_KNOWN)).toList());
             // An open transaction hides the records behind it, so only the high watermark tells whether a partition has
             // shrunk.
-            Map<Partition, Long> ends = client.highWatermarks(due.stream()
+            Map<KafkaPartition, Long> ends = client.highWatermarks(due.stream()
                     .filter(each -> {
-                        CommittedProgress known = committed.getOrDefault(each, known(each));
+                        CommittedPartitionProgress known = committed.getOrDefault(each, known(each));
                         return known.end() > requireNonNull(ranges.get(each)).end();
                     })
                     .toList());
-            for (Partition partition : due) {
+            for (KafkaPartition partition : due) {
                 Range range = requireNonNull(ranges.get(partition));
                 long end = ends.getOrDefault(partition, range.end());
-                PartitionReader reader = begin(partition, range, end, committed.get(partition));
+                PartitionReadState reader = begin(partition, range, end, committed.get(partition));
                 if (retries.containsKey(partition)) {
                     retries.clear(); // the same broker may answer for the others again
                 }
@@ -217,12 +217,12 @@ final class StartOffsetChooser {
         }
     }
 
-    private CommittedProgress known(Partition partition) {
+    private CommittedPartitionProgress known(KafkaPartition partition) {
         return unplaced.getOrDefault(partition, NOT_KNOWN);
     }
 
     /// The partitions of the next lookup.
-    private List<Partition> due() {
+    private List<KafkaPartition> due() {
         long now = clocks.monotonicNanos();
         return unplaced.keySet().stream()
                 .filter(each -> !(retries.get(each) instanceof Retry retry) || now - retry.nanos >= 0)
@@ -231,7 +231,7 @@ final class StartOffsetChooser {
     }
 
     /// The first failure may be no more than a rebalance. The pause grows with each further one.
-    private void later(Partition partition, KafkaFailure why, long nanos) {
+    private void later(KafkaPartition partition, KafkaFailure why, long nanos) {
         Retry before = retries.remove(partition);
         int failures = before == null ? 1 : before.failures + 1;
         long pause = Math.max(PAUSE_NANOS, Math.min(failures, MAX_PAUSE_FACTOR) * nanos * (retries.size() + 1));
@@ -245,9 +245,10 @@ final class StartOffsetChooser {
     ///
     /// @param range records that this client may read
     /// @param end the high watermark, which may be behind that range
-    private PartitionReader begin(Partition partition, Range range, long end, @Nullable CommittedProgress committed)
+    private PartitionReadState begin(KafkaPartition partition, Range range, long end,
+            @Nullable CommittedPartitionProgress committed)
             throws KafkaFailure {
-        CommittedProgress known = committed == null ? known(partition) : committed;
+        CommittedPartitionProgress known = committed == null ? known(partition) : committed;
         boolean fromFirst = fromEarliest || known.equals(BEGINNING);
         boolean isKnown = known.next() >= 0;
         long wanted = known.next();
@@ -275,8 +276,8 @@ final class StartOffsetChooser {
         }
         LOG.log(Level.INFO, "partition assigned: {0} from={1}", new Object[] {partition, begin});
         boolean holds = isKnown && !hasShrunk;
-        CommittedProgress progress = holds ? known : new CommittedProgress(begin, "");
-        return new PartitionReader(
+        CommittedPartitionProgress progress = holds ? known : new CommittedPartitionProgress(begin, "");
+        return new PartitionReadState(
                 partition, ruleOf(partition).orElseThrow(), begin, progress, holds && committed != null);
     }
 }

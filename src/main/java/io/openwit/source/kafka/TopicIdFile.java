@@ -1,6 +1,6 @@
 package io.openwit.source.kafka;
 
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.FailureText;
 import io.openwit.source.kafka.KafkaClient.TopicId;
@@ -13,7 +13,7 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.logging.Logger;
 
-/// Keeps the ids of the topics that this node has read, in a [ChecksummedText] with lines of `TOPIC TOPIC_ID
+/// Keeps the ids of the topics that this node has read, in a [ChecksummedTextFormat] with lines of `TOPIC TOPIC_ID
 /// CLUSTER_ID`. The brokers delete a group's offsets together with their topic, so only this file tells a recreated
 /// topic from a new one after a restart. Not thread-safe.
 ///
@@ -40,7 +40,7 @@ public final class TopicIdFile {
         this.disk = disk;
         file = directory.resolve(KIND);
         try {
-            ChecksummedText.read(disk, file, KIND, TopicIdFile::parse).ifPresent(ids::putAll);
+            ChecksummedTextFormat.read(disk, file, KIND, TopicIdFile::parse).ifPresent(ids::putAll);
         } catch (IOException e) {
             complain(e);
         }
@@ -78,7 +78,7 @@ public final class TopicIdFile {
                 .map(each -> each.getKey() + " " + each.getValue().topic() + " " + each.getValue().cluster())
                 .toList();
         try {
-            disk.replace(file, ChecksummedText.encode(KIND, lines));
+            disk.replace(file, ChecksummedTextFormat.encode(KIND, lines));
             isSaved = true;
         } catch (IOException e) {
             complain(e);

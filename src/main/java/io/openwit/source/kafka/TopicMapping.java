@@ -30,7 +30,7 @@ public final class TopicMapping {
 
     private final String pattern;
     private final Pattern regex;
-    private final PayloadFormat format;
+    private final KafkaPayloadFormat format;
     private final @Nullable Signal signal;
     private final @Nullable TenantId tenant;
     private final boolean fromHeader;
@@ -46,7 +46,7 @@ public final class TopicMapping {
     /// @throws IllegalArgumentException the rule leaves a record's signal open, or the pattern cannot be a topic's name
     public TopicMapping(
             String pattern,
-            PayloadFormat format,
+            KafkaPayloadFormat format,
             @Nullable Signal signal,
             @Nullable TenantId tenant,
             boolean fromHeader,
@@ -91,7 +91,7 @@ public final class TopicMapping {
     }
 
     public boolean isText() {
-        return format == PayloadFormat.TEXT;
+        return format == KafkaPayloadFormat.TEXT;
     }
 
     boolean stopsOnError() {

@@ -15,7 +15,7 @@ import java.util.Optional;
 /// @param peers used only with a lake
 public record StorageConfig(
         Config keys, Path dir, long sqlMemoryBytes, RetentionConfig retention, Limits limits, Optional<ServerTls> tls,
-        PeerConfig peers) {
+        QueryPeerConfig peers) {
     /// The limits that have no key.
     ///
     /// @param flushBytes size, as sent, at which a staging file is closed

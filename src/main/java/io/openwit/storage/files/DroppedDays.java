@@ -16,14 +16,14 @@ import java.util.TreeMap;
 /// 2026-01-06                                     first kept day of tenants without days of their own
 /// today 2026-01-10 5                             the last trusted day, and the general days
 /// days acme 30                                   a tenant's own days
-/// size acme 2026-01-03 SIZE 2026-01-10 1048576   a tenant's [SizeLimitCutoff]
+/// size acme 2026-01-03 SIZE 2026-01-10 1048576   a tenant's [RetentionSizeCutoff]
 /// ```
 ///
 /// Earlier releases write and read only the first line.
 ///
 /// @param today the last day on which the clock was trusted
 /// @param days the retention that was applied on that day
-public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, SizeLimitCutoff> cuts) {
+public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, RetentionSizeCutoff> cuts) {
     public static final DroppedDays NONE = new DroppedDays(LocalDate.EPOCH, RetentionDays.UNLIMITED, Map.of());
 
     public DroppedDays {
@@ -33,7 +33,7 @@ public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, Siz
     /// [LocalDate#MIN] if no day of the tenant is dropped.
     public LocalDate firstKept(TenantId tenant) {
         LocalDate byDays = firstKept(today, days.of(tenant));
-        SizeLimitCutoff cut = cuts.get(tenant);
+        RetentionSizeCutoff cut = cuts.get(tenant);
         return cut != null && cut.firstKept().isAfter(byDays) ? cut.firstKept() : byDays;
     }
 
@@ -50,9 +50,9 @@ public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, Siz
     /// Why the days before [#firstKept(TenantId)] are dropped.
     ///
     /// @param day one of these days
-    public DropReason reason(TenantId tenant, LocalDate day) {
-        SizeLimitCutoff cut = cuts.get(tenant);
-        return cut == null || day.isBefore(firstKept(today, days.of(tenant))) ? DropReason.DAYS : cut.reason();
+    public RetentionDropReason reason(TenantId tenant, LocalDate day) {
+        RetentionSizeCutoff cut = cuts.get(tenant);
+        return cut == null || day.isBefore(firstKept(today, days.of(tenant))) ? RetentionDropReason.DAYS : cut.reason();
     }
 
     boolean isEmpty() {
@@ -62,25 +62,25 @@ public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, Siz
     /// What stays dropped after a start with this configuration. A longer retention or a higher limit applies at once,
     /// so that the correction of a mistyped value saves what is not yet deleted.
     DroppedDays under(RetentionConfig config) {
-        Map<TenantId, SizeLimitCutoff> holding = new HashMap<>(cuts);
+        Map<TenantId, RetentionSizeCutoff> holding = new HashMap<>(cuts);
         holding.entrySet().removeIf(cut -> !cut.getValue().holds(cut.getKey(), config));
         return new DroppedDays(today, days.atLeast(config.days()), holding);
     }
 
     DroppedDays asOf(LocalDate day, RetentionDays configured) {
-        Map<TenantId, SizeLimitCutoff> current = new HashMap<>(cuts);
+        Map<TenantId, RetentionSizeCutoff> current = new HashMap<>(cuts);
         current.replaceAll((tenant, cut) -> cut.asOf(day));
         return new DroppedDays(day, configured, current);
     }
 
-    DroppedDays with(Map<TenantId, SizeLimitCutoff> further) {
-        Map<TenantId, SizeLimitCutoff> all = new HashMap<>(cuts);
+    DroppedDays with(Map<TenantId, RetentionSizeCutoff> further) {
+        Map<TenantId, RetentionSizeCutoff> all = new HashMap<>(cuts);
         all.putAll(further);
         return new DroppedDays(today, days, all);
     }
 
     DroppedDays withoutCut(TenantId tenant) {
-        Map<TenantId, SizeLimitCutoff> others = new HashMap<>(cuts);
+        Map<TenantId, RetentionSizeCutoff> others = new HashMap<>(cuts);
         others.remove(tenant);
         return new DroppedDays(today, days, others);
     }
@@ -100,7 +100,7 @@ public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, Siz
         int general = configuredDays;
         LocalDate today = LocalDate.parse(lines.get(0)).plusDays(Math.max(0, general - 1));
         Map<TenantId, Integer> ofTenants = new HashMap<>();
-        Map<TenantId, SizeLimitCutoff> cuts = new HashMap<>();
+        Map<TenantId, RetentionSizeCutoff> cuts = new HashMap<>();
         for (String line : lines.subList(1, lines.size())) {
             String[] words = line.split(" ", -1);
             switch (words[0]) {
@@ -109,9 +109,9 @@ public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, Siz
                     general = Integer.parseInt(words[2]);
                 }
                 case "days" -> ofTenants.put(new TenantId(words[1]), Integer.parseInt(words[2]));
-                case "size" -> cuts.put(new TenantId(words[1]), new SizeLimitCutoff(
+                case "size" -> cuts.put(new TenantId(words[1]), new RetentionSizeCutoff(
                         LocalDate.parse(words[2]),
-                        DropReason.valueOf(words[3]),
+                        RetentionDropReason.valueOf(words[3]),
                         LocalDate.parse(words[4]),
                         Long.parseLong(words[5])));
                 default -> throw new IllegalArgumentException("a line begins with " + words[0]);

@@ -39,7 +39,7 @@ public record ExpectedFileMarkers(Disk disk, Path root) {
         disk.syncDirectory(StorageLayout.directoryOf(mark(file)));
     }
 
-    /// Marks a file without a force, and ignores a failure. [ParquetFiles#markAll] adds missing marks later.
+    /// Marks a file without a force, and ignores a failure. [ParquetFileFinder#markAll] adds missing marks later.
     public void addLoosely(Path file) {
         try {
             if (!has(file)) {

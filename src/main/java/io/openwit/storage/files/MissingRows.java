@@ -32,9 +32,10 @@ public record MissingRows(Alarm alarm, String finding, SortedMap<DayPartition, O
         return new MissingRows(alarm, finding, new TreeMap<>(Map.of(partition, batches)), false);
     }
 
-    public static MissingRows of(Alarm alarm, String finding, Collection<StagedBatch> lost, boolean isAnywhere) {
+    public static MissingRows of(Alarm alarm, String finding, Collection<StagedBatchLocation> lost,
+            boolean isAnywhere) {
         SortedMap<DayPartition, Optional<BatchIdRanges>> batches = new TreeMap<>();
-        for (StagedBatch batch : lost) {
+        for (StagedBatchLocation batch : lost) {
             BatchIdRanges ranges =
                     batches.computeIfAbsent(batch.partition(), absent -> Optional.of(new BatchIdRanges()))
                             .orElseThrow();

@@ -2,14 +2,14 @@ package io.openwit.storage.files;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Clocks;
-import io.openwit.storage.parquet.FileChecksums;
+import io.openwit.storage.parquet.ParquetConsistencyCheck;
+import io.openwit.storage.parquet.ParquetFileChecksums;
 import io.openwit.storage.parquet.ParquetFooter;
-import io.openwit.storage.parquet.ParquetPageCheck;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -20,9 +20,9 @@ import java.util.logging.Logger;
 
 /// Verifies the checksums of Parquet files. Thread-safe.
 ///
-/// Files of earlier releases have no [FileChecksums]. Such a file is checked once as far as Parquet allows, and its
-/// checksums of that moment are noted below `checksums/`. A note is not forced: if it is lost or damaged, it is made
-/// again.
+/// Files of earlier releases have no [ParquetFileChecksums]. Such a file is checked once as far as Parquet allows, and
+/// its checksums of that moment are noted below `checksums/`. A note is not forced: if it is lost or damaged, it is
+/// made again.
 public final class ParquetChecksumVerifier {
     private static final Logger LOG = Logger.getLogger(ParquetChecksumVerifier.class.getName());
     private static final String KIND = "checksums";
@@ -73,7 +73,7 @@ public final class ParquetChecksumVerifier {
     /// @throws DamagedFileException one of these bytes has changed
     void verifyPartly(Path file, boolean hasChecksums) throws IOException {
         try (DiskFile in = disk.openForReading(file)) {
-            FileChecksums end = FileChecksums.read(in, file);
+            ParquetFileChecksums end = ParquetFileChecksums.read(in, file);
             if (hasChecksums || end.areThere()) {
                 end.verifyBodyExceptLargePages(in, ByteBuffer.allocate(BUFFER_BYTES));
                 return;
@@ -92,17 +92,18 @@ public final class ParquetChecksumVerifier {
     public void verifyWhole(Path file, boolean hasChecksums) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
         try (DiskFile in = disk.openForReading(file)) {
-            FileChecksums end = FileChecksums.read(in, file);
+            ParquetFileChecksums end = ParquetFileChecksums.read(in, file);
             if (hasChecksums || end.areThere()) {
                 end.verifyBody(in, buffer);
                 return;
             }
-            int whole = FileChecksums.checksum(in, in.size(), buffer);
+            int whole = ParquetFileChecksums.checksum(in, in.size(), buffer);
             Optional<Noted> noted = noted(file);
             if (noted.isPresent()) {
                 compare(file, whole, noted.get().whole);
             } else {
-                ParquetPageCheck.verify(in, file, ParquetFile.batches(file, ParquetFooter.read(disk, file))::contains);
+                ParquetConsistencyCheck.verify(in, file,
+                        ParquetFileSummary.batches(file, ParquetFooter.read(disk, file))::contains);
                 note(file, new Noted(end.ofEnd(), whole));
             }
             verifiedNanos.put(file, clocks.monotonicNanos());
@@ -110,7 +111,7 @@ public final class ParquetChecksumVerifier {
     }
 
     /// Whether a large query may read the file after [#verifyPartly] alone.
-    public boolean isTrusted(ParquetFile file) {
+    public boolean isTrusted(ParquetFileSummary file) {
         Long verified = verifiedNanos.getIfPresent(file.path());
         return file.hasChecksums() || verified != null && clocks.monotonicNanos() - verified < TRUST_NANOS;
     }
@@ -124,7 +125,7 @@ public final class ParquetChecksumVerifier {
 
     private Optional<Noted> noted(Path file) throws IOException {
         try {
-            return ChecksummedText.read(disk, layout.checksumsOf(file), KIND, Noted::parse);
+            return ChecksummedTextFormat.read(disk, layout.checksumsOf(file), KIND, Noted::parse);
         } catch (DamagedFileException e) {
             LOG.log(Level.WARNING, "{0}; the checksums are taken again", e.getMessage());
             disk.delete(layout.checksumsOf(file));
@@ -138,7 +139,7 @@ public final class ParquetChecksumVerifier {
         List<String> lines = List.of(Integer.toHexString(noted.end), Integer.toHexString(noted.whole));
         try {
             try (DiskFile out = disk.create(draft)) {
-                out.write(new ByteBuffer[] {ChecksummedText.encode(KIND, lines)}, 1, 0);
+                out.write(new ByteBuffer[] {ChecksummedTextFormat.encode(KIND, lines)}, 1, 0);
             }
             disk.createUnsyncedDirectories(StorageLayout.directoryOf(note));
             disk.rename(draft, note);

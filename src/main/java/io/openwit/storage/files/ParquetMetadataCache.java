@@ -23,12 +23,12 @@ final class ParquetMetadataCache {
 
     private final Metrics metrics;
     private final SequencedMap<DayPartition, Directory> directories = new LinkedHashMap<>(16, 0.75f, true);
-    private final SequencedMap<ParquetFile, BatchIdRanges> lists = new LinkedHashMap<>(16, 0.75f, true);
+    private final SequencedMap<ParquetFileSummary, BatchIdRanges> lists = new LinkedHashMap<>(16, 0.75f, true);
     private long files;
     private long ranges;
 
     private static final class Directory {
-        private final Map<Path, ParquetFile> files = new HashMap<>();
+        private final Map<Path, ParquetFileSummary> files = new HashMap<>();
 
         /// Sources of merges that an earlier process did not delete; null until the partition was searched for them.
         private @Nullable Set<Path> superseded;
@@ -39,14 +39,14 @@ final class ParquetMetadataCache {
     }
 
     /// Some of the partition's files, by path.
-    synchronized Map<Path, ParquetFile> files(DayPartition partition) {
+    synchronized Map<Path, ParquetFileSummary> files(DayPartition partition) {
         Directory directory = directories.get(partition);
         return directory == null ? Map.of() : Map.copyOf(directory.files);
     }
 
-    synchronized void put(ParquetFile file) {
+    synchronized void put(ParquetFileSummary file) {
         Directory directory = directories.computeIfAbsent(file.partition(), absent -> new Directory());
-        ParquetFile old = directory.files.put(file.path(), file);
+        ParquetFileSummary old = directory.files.put(file.path(), file);
         files += weight(file) - (old == null ? 0 : weight(old));
         while (files > MAX_FILES && directories.size() > 1) {
             directories.pollFirstEntry().getValue().files.values().forEach(evicted -> files -= weight(evicted));
@@ -56,7 +56,7 @@ final class ParquetMetadataCache {
 
     synchronized void remove(DayPartition partition, Path path) {
         Directory directory = directories.get(partition);
-        ParquetFile old = directory == null ? null : directory.files.remove(path);
+        ParquetFileSummary old = directory == null ? null : directory.files.remove(path);
         if (directory != null && old != null) {
             files -= weight(old);
             if (directory.files.isEmpty()) {
@@ -66,7 +66,7 @@ final class ParquetMetadataCache {
         }
     }
 
-    private static int weight(ParquetFile file) {
+    private static int weight(ParquetFileSummary file) {
         return 1 + file.spans().size() / OVERHEAD;
     }
 
@@ -82,11 +82,11 @@ final class ParquetMetadataCache {
     }
 
     /// The batches of a file. The caller must not change them.
-    synchronized Optional<BatchIdRanges> batches(ParquetFile file) {
+    synchronized Optional<BatchIdRanges> batches(ParquetFileSummary file) {
         return Optional.ofNullable(lists.get(file));
     }
 
-    synchronized void putBatches(ParquetFile file, BatchIdRanges batches) {
+    synchronized void putBatches(ParquetFileSummary file, BatchIdRanges batches) {
         if (lists.put(file, batches) == null) {
             ranges += (long) OVERHEAD * OVERHEAD + file.ranges();
         }

@@ -4,15 +4,15 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.storage.parquet.ExpandedSize;
+import io.openwit.storage.parquet.DictionaryExpandedSize;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.ParquetWriter;
 import io.openwit.storage.parquet.RowGroupPlanner;
 import io.openwit.storage.parquet.RowGroupPlanner.Guard;
-import io.openwit.wire.columnar.read.IpcCheck;
+import io.openwit.wire.columnar.read.ArrowIpcBoundsChecker;
+import io.openwit.wire.columnar.read.SealedArrowMessages;
 import io.openwit.wire.columnar.read.SealedColumnReader;
-import io.openwit.wire.columnar.read.SealedMessages;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ public final class StagedBatchParquetEncoder {
     private static final long LARGE_BATCH_BYTES = 8L << 20;
 
     private ParquetWriter.Memory columns = new ParquetWriter.Memory();
-    private ExpandedSize.Meter meter = new ExpandedSize.Meter();
+    private DictionaryExpandedSize.Meter meter = new DictionaryExpandedSize.Meter();
     private boolean hadLargeBatch;
 
     private final Disk disk;
@@ -51,7 +51,7 @@ public final class StagedBatchParquetEncoder {
 
     /// Takes a batch that cannot be written.
     public interface RejectedBatches {
-        void take(StagedBatch batch, Exception cause) throws IOException;
+        void take(StagedBatchLocation batch, Exception cause) throws IOException;
     }
 
     /// Writes the batches that can be written, and reports the others. The caller must force the file.
@@ -61,7 +61,7 @@ public final class StagedBatchParquetEncoder {
     /// @return empty if no batch can be written; then there is no file
     /// @throws IOException the staging file cannot be read, or the new file cannot be written
     public Optional<Encoded> write(Target target, ParquetSchema schema, StagedRowReader staged,
-            List<StagedBatch> batches,
+            List<StagedBatchLocation> batches,
             RejectedBatches rejected)
             throws IOException {
         try {
@@ -69,8 +69,8 @@ public final class StagedBatchParquetEncoder {
         } catch (MalformedBatchException | RuntimeException e) {
             LOG.log(Level.FINE, "a batch cannot be written as Parquet: {0}", FailureText.of(e));
         }
-        List<StagedBatch> good = new ArrayList<>();
-        for (StagedBatch batch : batches) {
+        List<StagedBatchLocation> good = new ArrayList<>();
+        for (StagedBatchLocation batch : batches) {
             try {
                 encode(target, schema, staged, List.of(batch));
                 good.add(batch);
@@ -86,7 +86,7 @@ public final class StagedBatchParquetEncoder {
     }
 
     private Optional<Encoded> encode(
-            Target target, ParquetSchema schema, StagedRowReader staged, List<StagedBatch> batches)
+            Target target, ParquetSchema schema, StagedRowReader staged, List<StagedBatchLocation> batches)
             throws IOException, MalformedBatchException {
         if (batches.isEmpty()) {
             return Optional.empty();
@@ -95,23 +95,23 @@ public final class StagedBatchParquetEncoder {
         BatchIdRanges ids = new BatchIdRanges();
         try (ParquetWriter out = new ParquetWriter(disk, target.prepare(), schema, columns)) {
             RowGroupPlanner groups = new RowGroupPlanner(out, guard);
-            for (StagedBatch batch : batches) {
+            for (StagedBatchLocation batch : batches) {
                 batch.names().forEach(ids::add);
                 add(signal, staged, batch, groups);
             }
             groups.write();
-            return Optional.of(new Encoded(out.finish(ParquetFile.metadata(signal, ids)), ids));
+            return Optional.of(new Encoded(out.finish(ParquetFileSummary.metadata(signal, ids)), ids));
         } finally {
             staged.clear();
             if (hadLargeBatch) {
                 columns = new ParquetWriter.Memory();
-                meter = new ExpandedSize.Meter();
+                meter = new DictionaryExpandedSize.Meter();
                 hadLargeBatch = false;
             }
         }
     }
 
-    private void add(Signal signal, StagedRowReader staged, StagedBatch batch, RowGroupPlanner groups)
+    private void add(Signal signal, StagedRowReader staged, StagedBatchLocation batch, RowGroupPlanner groups)
             throws IOException, MalformedBatchException {
         ParquetWriter.Batch rows = read(signal, staged, batch);
         if (!groups.hasRoomFor(rows)) {
@@ -127,17 +127,17 @@ public final class StagedBatchParquetEncoder {
         }
     }
 
-    private ParquetWriter.Batch read(Signal signal, StagedRowReader staged, StagedBatch batch)
+    private ParquetWriter.Batch read(Signal signal, StagedRowReader staged, StagedBatchLocation batch)
             throws IOException, MalformedBatchException {
-        SealedMessages sealed = SealedMessages.of(staged.read(batch));
-        long opened = IpcCheck.openedBytes(sealed);
+        SealedArrowMessages sealed = SealedArrowMessages.of(staged.read(batch));
+        long opened = ArrowIpcBoundsChecker.openedBytes(sealed);
         hadLargeBatch |= opened > LARGE_BATCH_BYTES;
         SealedColumnReader rows = columns(signal, batch, sealed);
         return new ParquetWriter.Batch(
-                batch.id(), StagedBatch.dayOf(batch.newestNanos()), rows, meter.measure(signal, rows, opened));
+                batch.id(), StagedBatchLocation.dayOf(batch.newestNanos()), rows, meter.measure(signal, rows, opened));
     }
 
-    private static SealedColumnReader columns(Signal signal, StagedBatch batch, SealedMessages sealed)
+    private static SealedColumnReader columns(Signal signal, StagedBatchLocation batch, SealedArrowMessages sealed)
             throws MalformedBatchException {
         SealedColumnReader columns = new SealedColumnReader(signal, sealed);
         if (columns.rows() != batch.rows()) {

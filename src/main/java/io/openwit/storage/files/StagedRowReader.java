@@ -1,6 +1,6 @@
 package io.openwit.storage.files;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.DiskFile;
 import java.io.IOException;
@@ -29,9 +29,9 @@ public final class StagedRowReader {
     /// Reads the sealed rows of one batch. They stay valid until [#clear], which the caller must call.
     ///
     /// @throws IOException the rows cannot be read, or their checksum is wrong
-    public ByteBuffer read(StagedBatch batch) throws IOException {
+    public ByteBuffer read(StagedBatchLocation batch) throws IOException {
         ByteBuffer payload = memory.allocate(Math.addExact(batch.metadataBytes(), batch.sealedBytes())).asByteBuffer();
-        long at = batch.offset() + StagingFile.ENTRY_HEAD_BYTES;
+        long at = batch.offset() + StagingFileAppender.ENTRY_HEAD_BYTES;
         try {
             in.read(payload, at);
         } catch (ClosedChannelException e) {
@@ -45,7 +45,7 @@ public final class StagedRowReader {
                     place(batch) + " cannot be read: the file ends at " + (at + payload.position()));
         }
         payload.flip();
-        int checksum = Crc32cMath.of(payload);
+        int checksum = Crc32cCombiner.of(payload);
         if (checksum != batch.checksum()) {
             throw new DamagedFileException(
                     String.format("%s has crc %08x, expected %08x", place(batch), checksum, batch.checksum()));
@@ -53,7 +53,7 @@ public final class StagedRowReader {
         return payload.slice(batch.metadataBytes(), batch.sealedBytes());
     }
 
-    private String place(StagedBatch batch) {
+    private String place(StagedBatchLocation batch) {
         return file + ": batch " + batch.id() + " of " + batch.tenant() + " at " + batch.offset();
     }
 
@@ -68,9 +68,9 @@ public final class StagedRowReader {
     ///
     /// @return for each damaged batch a description that names the file, the batch and its position
     /// @throws IOException the file was closed
-    public Map<StagedBatch, String> damaged(List<StagedBatch> batches) throws IOException {
-        Map<StagedBatch, String> damaged = new LinkedHashMap<>();
-        for (StagedBatch batch : batches) {
+    public Map<StagedBatchLocation, String> damaged(List<StagedBatchLocation> batches) throws IOException {
+        Map<StagedBatchLocation, String> damaged = new LinkedHashMap<>();
+        for (StagedBatchLocation batch : batches) {
             try {
                 read(batch);
             } catch (ClosedChannelException e) {

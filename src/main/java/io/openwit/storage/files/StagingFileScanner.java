@@ -5,7 +5,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.storage.parquet.FileChecksums;
+import io.openwit.storage.parquet.ParquetFileChecksums;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,7 +16,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 
-/// Finds the entries of a [StagingFile] of an earlier run, verifies every checksum, and tells damage from a torn end.
+/// Finds the entries of a [StagingFileAppender] of an earlier run, verifies every checksum, and tells damage from a
+/// torn end.
 final class StagingFileScanner {
     private static final long FIRST_MAGIC = 0x3130444e414c574fL;
     private static final int FIRST_HEAD_BYTES = 16;
@@ -39,8 +40,8 @@ final class StagingFileScanner {
     /// @param tornBytes bytes after that, from a group that was never acknowledged
     /// @param header for the file when it is cut to `keptBytes` and forced; empty if the header must stay as it is
     record Contents(
-            List<StagedBatch> batches,
-            List<StagedBatch> damaged,
+            List<StagedBatchLocation> batches,
+            List<StagedBatchLocation> damaged,
             long lostBytes,
             boolean isHeaderDamaged,
             long keptBytes,
@@ -54,7 +55,7 @@ final class StagingFileScanner {
     /// @param forcedBytes empty if the header does not say it
     private record Header(boolean isFirstVersion, long nonce, OptionalLong forcedBytes, boolean isDamaged) {
         int bytes() {
-            return isFirstVersion ? FIRST_HEAD_BYTES : StagingFile.FILE_HEAD_BYTES;
+            return isFirstVersion ? FIRST_HEAD_BYTES : StagingFileAppender.FILE_HEAD_BYTES;
         }
     }
 
@@ -73,16 +74,16 @@ final class StagingFileScanner {
     }
 
     private Header header() throws IOException {
-        ByteBuffer header = read(0, StagingFile.FILE_HEAD_BYTES);
+        ByteBuffer header = read(0, StagingFileAppender.FILE_HEAD_BYTES);
         long magic = header.getLong(0);
         long nonce = header.getLong(8);
-        ByteBuffer expected = StagingFile.header(nonce, header.getLong(16));
-        if (header.getInt(StagingFile.CHECKSUM_AT) == expected.getInt(StagingFile.CHECKSUM_AT)) {
+        ByteBuffer expected = StagingFileAppender.header(nonce, header.getLong(16));
+        if (header.getInt(StagingFileAppender.CHECKSUM_AT) == expected.getInt(StagingFileAppender.CHECKSUM_AT)) {
             return new Header(false, nonce, OptionalLong.of(header.getLong(16)), !header.equals(expected));
         }
         // The first entry repeats the nonce, under a checksum of its own.
         for (boolean isFirstVersion : new boolean[] {true, false}) {
-            int at = isFirstVersion ? FIRST_HEAD_BYTES : StagingFile.FILE_HEAD_BYTES;
+            int at = isFirstVersion ? FIRST_HEAD_BYTES : StagingFileAppender.FILE_HEAD_BYTES;
             long repeated = read(at, Long.BYTES).getLong(0);
             boolean isDamaged = !isFirstVersion || magic != FIRST_MAGIC || repeated != nonce;
             Header found = new Header(isFirstVersion, repeated, OptionalLong.empty(), isDamaged);
@@ -90,7 +91,8 @@ final class StagingFileScanner {
                 return found;
             }
         }
-        if (magic != FIRST_MAGIC && magic != StagingFile.MAGIC && ((magic ^ FIRST_MAGIC) & MAGIC_LETTERS) == 0) {
+        if (magic != FIRST_MAGIC && magic != StagingFileAppender.MAGIC
+                && ((magic ^ FIRST_MAGIC) & MAGIC_LETTERS) == 0) {
             throw new IOException(path + " is not a staging file of this version");
         }
         // A file of version 1 that ends in its header was being created when its process ended.
@@ -99,14 +101,14 @@ final class StagingFileScanner {
     }
 
     private Contents entries(Header header) throws IOException {
-        List<StagedBatch> batches = new ArrayList<>();
-        List<StagedBatch> damaged = new ArrayList<>();
+        List<StagedBatchLocation> batches = new ArrayList<>();
+        List<StagedBatchLocation> damaged = new ArrayList<>();
         long forced = header.forcedBytes.orElse(size);
         long lost = 0;
         long at = Math.min(size, header.bytes());
         while (at < Math.max(size, forced)) {
             Optional<ByteBuffer> head = headAt(at, header);
-            Optional<StagedBatch> batch = head.isPresent() ? batchAt(at, head.get(), header) : Optional.empty();
+            Optional<StagedBatchLocation> batch = head.isPresent() ? batchAt(at, head.get(), header) : Optional.empty();
             if (batch.isPresent() && isWhole(batch.get())) {
                 batches.add(batch.get());
                 at = batch.get().end();
@@ -123,7 +125,7 @@ final class StagingFileScanner {
         long kept = Math.min(size, at);
         ByteBuffer next = header.forcedBytes.isEmpty() || header.isDamaged
                 ? ByteBuffer.allocate(0)
-                : StagingFile.header(header.nonce, Math.max(forced, kept));
+                : StagingFileAppender.header(header.nonce, Math.max(forced, kept));
         return new Contents(batches, damaged, lost, header.isDamaged, kept, size - kept, next);
     }
 
@@ -134,27 +136,28 @@ final class StagingFileScanner {
             return false;
         }
         long payload = head.map(bytes -> (long) bytes.getInt(8) + bytes.getInt(12)).orElse(0L);
-        long end = at + StagingFile.ENTRY_HEAD_BYTES + payload;
-        int zeros = head.isPresent() ? (int) Math.min(payload, 512) : StagingFile.ENTRY_HEAD_BYTES;
+        long end = at + StagingFileAppender.ENTRY_HEAD_BYTES + payload;
+        int zeros = head.isPresent() ? (int) Math.min(payload, 512) : StagingFileAppender.ENTRY_HEAD_BYTES;
         return end > size || read(end - zeros, zeros).equals(ByteBuffer.allocate(zeros));
     }
 
     /// The head of the entry at this place; empty if its checksum is wrong.
     private Optional<ByteBuffer> headAt(long at, Header header) throws IOException {
-        ByteBuffer head = read(at, StagingFile.ENTRY_HEAD_BYTES);
+        ByteBuffer head = read(at, StagingFileAppender.ENTRY_HEAD_BYTES);
         int metadataBytes = head.getInt(8);
         if (head.getLong(0) != header.nonce || metadataBytes <= 0 || head.getInt(12) < 0) {
             return Optional.empty();
         }
         CRC32C crc = new CRC32C();
-        crc.update(head.slice(0, StagingFile.CHECKSUM_AT));
-        int checksum = checksum(crc, at + StagingFile.ENTRY_HEAD_BYTES, header.isFirstVersion ? 0 : metadataBytes);
-        return checksum == head.getInt(StagingFile.CHECKSUM_AT) ? Optional.of(head) : Optional.empty();
+        crc.update(head.slice(0, StagingFileAppender.CHECKSUM_AT));
+        int checksum =
+                checksum(crc, at + StagingFileAppender.ENTRY_HEAD_BYTES, header.isFirstVersion ? 0 : metadataBytes);
+        return checksum == head.getInt(StagingFileAppender.CHECKSUM_AT) ? Optional.of(head) : Optional.empty();
     }
 
     /// @return empty if the metadata cannot be trusted
-    private Optional<StagedBatch> batchAt(long at, ByteBuffer head, Header header) throws IOException {
-        long from = at + StagingFile.ENTRY_HEAD_BYTES;
+    private Optional<StagedBatchLocation> batchAt(long at, ByteBuffer head, Header header) throws IOException {
+        long from = at + StagingFileAppender.ENTRY_HEAD_BYTES;
         int metadataBytes = head.getInt(8);
         int sealedBytes = head.getInt(12);
         if (header.isFirstVersion && !hasChecksum(from, (long) metadataBytes + sealedBytes, head.getInt(24))) {
@@ -163,14 +166,15 @@ final class StagingFileScanner {
         try {
             FlightBatchMetadata metadata = FlightBatchMetadata.parse(read(from, metadataBytes).array());
             return Optional.of(
-                    StagedBatch.of(metadata, head.getLong(16), at, metadataBytes, sealedBytes, head.getInt(24)));
+                    StagedBatchLocation.of(metadata, head.getLong(16), at, metadataBytes, sealedBytes,
+                            head.getInt(24)));
         } catch (MalformedBatchException e) {
             throw new IOException(path + ": entry at " + at + " has invalid metadata", e);
         }
     }
 
-    private boolean isWhole(StagedBatch batch) throws IOException {
-        long from = batch.offset() + StagingFile.ENTRY_HEAD_BYTES;
+    private boolean isWhole(StagedBatchLocation batch) throws IOException {
+        long from = batch.offset() + StagingFileAppender.ENTRY_HEAD_BYTES;
         return hasChecksum(from, (long) batch.metadataBytes() + batch.sealedBytes(), batch.checksum());
     }
 
@@ -179,7 +183,7 @@ final class StagingFileScanner {
     }
 
     private int checksum(CRC32C crc, long from, long bytes) throws IOException {
-        FileChecksums.update(crc, in, from, Math.min(size, from + bytes), piece);
+        ParquetFileChecksums.update(crc, in, from, Math.min(size, from + bytes), piece);
         return (int) crc.getValue();
     }
 

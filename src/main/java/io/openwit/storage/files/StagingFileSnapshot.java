@@ -10,7 +10,7 @@ import java.util.List;
 /// @param closed whether the file accepts no more batches
 /// @param damaged whether the file has damaged bytes, so that it is kept after its conversion
 public record StagingFileSnapshot(
-        long number, Path file, List<StagedBatch> batches, long openedNanos, boolean closed, boolean damaged) {
+        long number, Path file, List<StagedBatchLocation> batches, long openedNanos, boolean closed, boolean damaged) {
     private static final String SUFFIX = ".land";
 
     public static String fileName(long number) {
@@ -31,6 +31,6 @@ public record StagingFileSnapshot(
     }
 
     public long rows() {
-        return batches.stream().mapToLong(StagedBatch::rows).sum();
+        return batches.stream().mapToLong(StagedBatchLocation::rows).sum();
     }
 }

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 /// parquet/PARTITION/          converted batches, such as 0000000016.parquet; see [DayPartition]
 /// checksums/PARTITION/        checksums of the Parquet files of earlier releases
 /// expected/                   a mark for each file that must exist; see [ExpectedFileMarkers]
-/// known/                      one bit for each converted batch; see [ConvertedBatchFilter]
+/// known/                      one bit for each converted batch; see [ConvertedBatchBitmap]
 /// quarantine/                 damaged files, batches that could not be converted, and notes on missing rows
 /// senders, started            highest epoch of each sender of batches, and of each node that has told its start
 /// others                      the other endpoints of the senders

@@ -1,6 +1,6 @@
 package io.openwit.storage.files;
 
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
@@ -70,7 +70,7 @@ public final class StorageQuarantine {
     public <T> Optional<T> readOrKeep(Path file, String kind, Function<List<String>, T> parser, String consequence)
             throws IOException {
         try {
-            return ChecksummedText.read(disk, file, kind, parser);
+            return ChecksummedTextFormat.read(disk, file, kind, parser);
         } catch (DamagedFileException e) {
             keep(file, StorageLayout.nameOf(file) + ".damaged");
             telemetry.alarms().raise(Alarm.STORAGE_STATE_DAMAGED, file.toString(),
@@ -82,12 +82,12 @@ public final class StorageQuarantine {
     }
 
     /// Keeps a batch that cannot be converted, as an Arrow stream. It counts as stored while its file is here.
-    public synchronized void keep(StagedBatch batch, ByteBuffer sealed, String reason) throws IOException {
+    public synchronized void keep(StagedBatchLocation batch, ByteBuffer sealed, String reason) throws IOException {
         disk.createDirectories(layout.quarantine());
         Path file = fileOf(batch.id());
         ByteBuffer end = ByteBuffer.allocate(8).putInt(0xffffffff).putInt(0).flip();
         disk.replace(noteOf(StorageLayout.nameOf(file)),
-                ChecksummedText.encode(NOTE_KIND, List.of(batch.partition().toString())));
+                ChecksummedTextFormat.encode(NOTE_KIND, List.of(batch.partition().toString())));
         disk.replace(file, ByteBuffer.wrap(ArrowSchemas.schemaMessage(batch.signal())), sealed, end);
         batches.put(StorageLayout.nameOf(file), Optional.of(batch.partition()));
         raise(file + ": " + OneLineText.of(reason) + "; its " + batch.rows() + " rows are missing from SQL");
@@ -124,7 +124,8 @@ public final class StorageQuarantine {
 
     private Optional<DayPartition> noted(String batch) {
         try {
-            return ChecksummedText.read(disk, noteOf(batch), NOTE_KIND, lines -> DayPartition.parse(lines.get(0)));
+            return ChecksummedTextFormat.read(disk, noteOf(batch), NOTE_KIND,
+                    lines -> DayPartition.parse(lines.get(0)));
         } catch (IOException e) {
             LOG.log(Level.FINE, "all queries are warned of {0}: {1}", new Object[] {batch, e.getMessage()});
             return Optional.empty();

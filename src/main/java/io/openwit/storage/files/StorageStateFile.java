@@ -1,14 +1,14 @@
 package io.openwit.storage.files;
 
-import io.openwit.base.disk.ChecksummedText;
+import io.openwit.base.disk.ChecksummedTextFormat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// A small [ChecksummedText] in the data directory, which is replaced as a whole.
-public record StorageStateFile(StorageState store, String name, String kind) {
+/// A small [ChecksummedTextFormat] in the data directory, which is replaced as a whole.
+public record StorageStateFile(StorageOnDisk store, String name, String kind) {
     public Path path() {
         return store.layout.root().resolve(name);
     }
@@ -20,6 +20,6 @@ public record StorageStateFile(StorageState store, String name, String kind) {
 
     /// The lines are on disk when this returns.
     public void write(List<String> lines) throws IOException {
-        store.layout.disk().replace(path(), ChecksummedText.encode(kind, lines));
+        store.layout.disk().replace(path(), ChecksummedTextFormat.encode(kind, lines));
     }
 }

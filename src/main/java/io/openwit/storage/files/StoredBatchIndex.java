@@ -15,22 +15,23 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Tells exactly whether a batch is stored. A watermark would lose batches that arrive late and store repeated ones
 /// twice. Thread-safe.
 ///
-/// A batch is known under each of its [StagedBatch#names], and only as long as its rows are there: in a staging file,
-/// in a Parquet file of its partition, or in quarantine. So a batch whose file was damaged or dropped can be restored.
+/// A batch is known under each of its [StagedBatchLocation#names], and only as long as its rows are there: in a staging
+/// file, in a Parquet file of its partition, or in quarantine. So a batch whose file was damaged or dropped can be
+/// restored.
 ///
 /// The names of staged batches are in memory. Their number is limited by the rows that may wait for conversion. Each
-/// Parquet file lists its batches, and [ConvertedBatchFilter] spares new batches a look at these lists.
+/// Parquet file lists its batches, and [ConvertedBatchBitmap] spares new batches a look at these lists.
 public final class StoredBatchIndex {
     private final StorageLayout layout;
-    private final StorageCatalogue catalogue;
-    private final ParquetFiles parquet;
-    private final ConvertedBatchFilter filter;
+    private final FileVisibilityTracker catalogue;
+    private final ParquetFileFinder parquet;
+    private final ConvertedBatchBitmap filter;
     private final StorageQuarantine quarantine;
 
     /// The number of the staging file of each name. A name leaves only after its Parquet file has become visible.
     private final Map<BatchId, Long> staged = new ConcurrentHashMap<>();
 
-    private volatile Optional<PublishedBatches> published = Optional.empty();
+    private volatile Optional<LakeBatchLookup> published = Optional.empty();
 
     /// Whether storage had a batch before.
     public enum Copy {
@@ -48,9 +49,9 @@ public final class StoredBatchIndex {
 
     StoredBatchIndex(
             StorageLayout layout,
-            StorageCatalogue catalogue,
-            ParquetFiles parquet,
-            ConvertedBatchFilter filter,
+            FileVisibilityTracker catalogue,
+            ParquetFileFinder parquet,
+            ConvertedBatchBitmap filter,
             StorageQuarantine quarantine) {
         this.layout = layout;
         this.catalogue = catalogue;
@@ -61,12 +62,12 @@ public final class StoredBatchIndex {
 
     /// Says that converted batches are in a lake. Only [#published] knows them then. Call this before batches are
     /// staged.
-    public void publishTo(PublishedBatches lake) {
+    public void publishTo(LakeBatchLookup lake) {
         published = Optional.of(lake);
     }
 
     /// Empty without a lake.
-    public Optional<PublishedBatches> published() {
+    public Optional<LakeBatchLookup> published() {
         return published;
     }
 
@@ -103,7 +104,7 @@ public final class StoredBatchIndex {
     }
 
     private boolean isInParquet(BatchId name, DayPartition partition) throws IOException {
-        try (StorageCatalogue.View view = catalogue.view(partition::equals)) {
+        try (FileVisibilityTracker.View view = catalogue.view(partition::equals)) {
             return parquet.has(parquet.list(partition, view), name);
         }
     }
@@ -112,7 +113,7 @@ public final class StoredBatchIndex {
     boolean hasAll(DayPartition partition, BatchIdRanges names) throws IOException {
         BatchIdRanges stored = new BatchIdRanges();
         staged.keySet().stream().filter(names::contains).forEach(stored::add);
-        try (StorageCatalogue.View view = catalogue.view(partition::equals)) {
+        try (FileVisibilityTracker.View view = catalogue.view(partition::equals)) {
             stored.addAll(parquet.batchesOf(parquet.list(partition, view), names.spans()));
         }
         if (published.isPresent()) {
@@ -135,7 +136,7 @@ public final class StoredBatchIndex {
     /// Makes [#hasTaken] true for batches whose rows have come from another ingest node. Postgres does not know
     /// origins, so an ingest node asks for these batches by their ids. They are on disk when this returns.
     public void addSecondCopies(Map<BatchId, LocalDate> days) throws IOException {
-        ConvertedBatchFilter.Additions bits = filter.additions();
+        ConvertedBatchBitmap.Additions bits = filter.additions();
         for (Map.Entry<BatchId, LocalDate> batch : days.entrySet()) {
             BatchIdRanges one = new BatchIdRanges();
             one.add(batch.getKey());
@@ -155,12 +156,12 @@ public final class StoredBatchIndex {
     }
 
     /// @param file the number of the batch's staging file
-    public void addStaged(long file, StagedBatch batch) {
+    public void addStaged(long file, StagedBatchLocation batch) {
         batch.names().forEach(name -> staged.put(name, file));
     }
 
     /// Removes batches of a staging file. Those that are not in Parquet or in quarantine become unknown.
-    public void removeStaged(long file, Collection<StagedBatch> batches) {
+    public void removeStaged(long file, Collection<StagedBatchLocation> batches) {
         batches.forEach(batch -> batch.names().forEach(name -> staged.remove(name, file)));
     }
 }

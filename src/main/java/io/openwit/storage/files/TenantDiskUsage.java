@@ -79,7 +79,7 @@ public final class TenantDiskUsage {
         held.computeIfPresent(tenant, (key, old) -> new Held(old.files, old.bytes, LocalDate.MAX));
     }
 
-    /// Corrects the tenant's numbers, and keeps the changes since [StorageCatalogue#viewToCount].
+    /// Corrects the tenant's numbers, and keeps the changes since [FileVisibilityTracker#viewToCount].
     public synchronized void counted(TenantId tenant, Held found) {
         add(tenant, new Held(found.files - beforeCount.files, found.bytes - beforeCount.bytes, found.oldest));
     }

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 ///
 /// Staging files are shared with other tenants, so the tenant's rows leave them by the usual conversion. Its Parquet
 /// files then go as those of a dropped day do: new queries do not see them, and running ones keep them.
-public record TenantStorageFiles(StorageState store, TenantId tenant) {
+public record TenantStorageFiles(StorageOnDisk store, TenantId tenant) {
     /// The name of a staging file, or of a copy of its rows for queries.
     private static final Pattern OF_STAGING = Pattern.compile("[0-9]{10}\\.(land|landed-.*)");
 
@@ -23,13 +23,13 @@ public record TenantStorageFiles(StorageState store, TenantId tenant) {
 
     /// Reads no file. May be called by any thread.
     public Size size() throws IOException {
-        StorageCatalogue.ViewWithStagingFiles moment = store.catalogue.viewWithStagingFiles(this::owns);
-        try (StorageCatalogue.View view = moment.view()) {
+        FileVisibilityTracker.ViewWithStagingFiles moment = store.catalogue.viewWithStagingFiles(this::owns);
+        try (FileVisibilityTracker.View view = moment.view()) {
             TenantDiskUsage.Held held = store.parquet.measure(store.layout.partitions(tenant), view);
             long staged = moment.pending().stream()
                     .flatMap(staging -> staging.batches().stream())
                     .filter(batch -> batch.tenant().equals(tenant))
-                    .mapToLong(StagedBatch::rows)
+                    .mapToLong(StagedBatchLocation::rows)
                     .sum();
             return new Size(held.files(), held.bytes(), staged);
         }

@@ -45,7 +45,7 @@ final class IcebergCatalogs {
         FileIO files = new IcebergFileIo(objects,
                 json -> FutureTimestampRepair.corrected(json, clocks.wallNanos() / 1_000_000));
         Map<String, String> properties = new HashMap<>();
-        properties.put(CatalogProperties.METRICS_REPORTER_IMPL, SilentMetricsReporter.class.getName());
+        properties.put(CatalogProperties.METRICS_REPORTER_IMPL, NoOpIcebergMetricsReporter.class.getName());
         if (config.catalog().isPresent()) {
             properties.putAll(REST_DEFAULTS);
             properties.putAll(config.keys().all(LakeSettings.LAKE_CATALOG_PROPERTIES));

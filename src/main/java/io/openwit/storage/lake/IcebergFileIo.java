@@ -1,9 +1,9 @@
 package io.openwit.storage.lake;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.files.OneLineText;
 import java.io.ByteArrayOutputStream;
@@ -103,7 +103,7 @@ public final class IcebergFileIo implements FileIO {
 
     /// Parses the metadata before Iceberg does, which would repeat a failure; see [MetadataOutOfReachException].
     private void checkMetadata(String location, byte[] bytes) throws IOException {
-        int crc = Crc32cMath.of(ByteBuffer.wrap(bytes));
+        int crc = Crc32cCombiner.of(ByteBuffer.wrap(bytes));
         if (parsed.contains(crc)) {
             return;
         }
@@ -111,7 +111,7 @@ public final class IcebergFileIo implements FileIO {
             var _ = TableMetadataParser.read(new InMemoryInputFile(location, bytes));
         } catch (RuntimeException e) {
             String finding = FailureText.of(Objects.requireNonNullElse(e.getCause(), e));
-            throw new DamagedMetadataException(location, OneLineText.of(finding), e);
+            throw new DamagedLakeMetadataException(location, OneLineText.of(finding), e);
         }
         if (parsed.size() >= MAX_PARSED) {
             parsed.clear();
@@ -157,7 +157,7 @@ public final class IcebergFileIo implements FileIO {
             try {
                 byte[] bytes = objects.readAll(ObjectUrl.parse(location));
                 if (location.endsWith(".avro")) {
-                    AvroBlockCheck.check(location, bytes);
+                    ManifestIntegrityCheck.check(location, bytes);
                 } else if (location.endsWith(VersionHint.METADATA_SUFFIX)) {
                     checkMetadata(location, bytes);
                     bytes = correction.apply(bytes);
@@ -222,9 +222,9 @@ public final class IcebergFileIo implements FileIO {
                     if (written.isEmpty()) {
                         byte[] file = bytes.toByteArray();
                         if (location.endsWith(".avro")) {
-                            AvroBlockCheck.seal(file);
+                            ManifestIntegrityCheck.seal(file);
                         }
-                        objects.put(ObjectUrl.parse(location), ObjectContent.of(file));
+                        objects.put(ObjectUrl.parse(location), ObjectUploadBody.of(file));
                         written = OptionalLong.of(bytes.size());
                     }
                 }

@@ -48,7 +48,7 @@ public final class LakeCommitter implements Stepper {
     private final LakeMetrics metrics;
     private final Map<Signal, Long> dueNanos = new EnumMap<>(Signal.class);
     private final Job renewal;
-    private SoleWriterCheck soleWriter;
+    private OtherInstallationCheck soleWriter;
     private volatile long leaseEndNanos;
 
     /// @param random tells this start of the node from others
@@ -56,7 +56,7 @@ public final class LakeCommitter implements Stepper {
         this.lake = lake;
         this.clocks = clocks;
         candidate = lake.node() + "." + Long.toHexString(random.nextLong());
-        soleWriter = new SoleWriterCheck(lake, candidate);
+        soleWriter = new OtherInstallationCheck(lake, candidate);
         alarms = telemetry.alarms();
         metrics = telemetry.metrics().lake;
         leaseEndNanos = clocks.monotonicNanos();
@@ -102,7 +102,7 @@ public final class LakeCommitter implements Stepper {
     /// What another node commits is no longer this node's to report.
     private void handOver() {
         dueNanos.clear();
-        soleWriter = new SoleWriterCheck(lake, candidate);
+        soleWriter = new OtherInstallationCheck(lake, candidate);
         for (Signal signal : Signal.values()) {
             alarms.clear(Alarm.LAKE_COMMIT_FAILED, signal.label());
             metrics.uncommittedFiles.remove(signal.label());

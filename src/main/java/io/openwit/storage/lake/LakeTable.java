@@ -52,7 +52,7 @@ public final class LakeTable {
         } catch (NoSuchElementException e) {
             throw new IOException(e.getMessage(), e);
         }
-        PartitionSpec wanted = TableSchema.partitionsOf(table.schema());
+        PartitionSpec wanted = LakeTableSchema.partitionsOf(table.schema());
         partitions = table.specs().values().stream().filter(wanted::compatibleWith).findFirst().orElseThrow(
                 () -> new IOException("the table " + table.name() + " lacks the partitions of OpenWit"));
     }

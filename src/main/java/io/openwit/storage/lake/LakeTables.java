@@ -164,9 +164,9 @@ public final class LakeTables implements Closeable {
     private void create(Catalog current, TableIdentifier name, Signal signal) {
         createNamespace(current, name.namespace());
         try {
-            Schema schema = TableSchema.schemaOf(signal);
+            Schema schema = LakeTableSchema.schemaOf(signal);
             var _ = current.buildTable(name, schema)
-                    .withPartitionSpec(TableSchema.partitionsOf(schema))
+                    .withPartitionSpec(LakeTableSchema.partitionsOf(schema))
                     .withLocation(config.directoryOf(signal).toString())
                     .withProperties(PROPERTIES)
                     .create();

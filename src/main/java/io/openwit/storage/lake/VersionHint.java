@@ -2,8 +2,8 @@ package io.openwit.storage.lake;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -42,7 +42,7 @@ public record VersionHint(String name) {
     }
 
     void write(ObjectStore objects, ObjectUrl table) throws IOException {
-        objects.put(urlIn(table), ObjectContent.of(name.getBytes(UTF_8)));
+        objects.put(urlIn(table), ObjectUploadBody.of(name.getBytes(UTF_8)));
     }
 
     public static ObjectUrl urlIn(ObjectUrl table) {

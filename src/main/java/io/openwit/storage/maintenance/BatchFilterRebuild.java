@@ -1,25 +1,25 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.storage.files.ConvertedBatchFilter;
+import io.openwit.storage.files.ConvertedBatchBitmap;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.ParquetFiles;
+import io.openwit.storage.files.FileVisibilityTracker;
+import io.openwit.storage.files.ParquetFileFinder;
 import io.openwit.storage.files.StagingFileSnapshot;
-import io.openwit.storage.files.StorageCatalogue;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Sets the bits of an incomplete [ConvertedBatchFilter] from the metadata of all Parquet files. Owned by the
+/// Sets the bits of an incomplete [ConvertedBatchBitmap] from the metadata of all Parquet files. Owned by the
 /// [ParquetScrubber].
 final class BatchFilterRebuild {
-    private final StorageState store;
+    private final StorageOnDisk store;
     private @Nullable Pass pass;
 
     private static final class Pass {
         private final long generation;
-        private final ConvertedBatchFilter.Additions bits;
+        private final ConvertedBatchBitmap.Additions bits;
 
         /// The staging file whose conversion may have set its bits before they were lost. The pass begins when its
         /// Parquet files are visible.
@@ -27,14 +27,14 @@ final class BatchFilterRebuild {
 
         private @Nullable PartitionIterator partitions;
 
-        Pass(StorageState store) {
+        Pass(StorageOnDisk store) {
             generation = store.filter.generation();
             bits = store.filter.additions();
             converting = store.catalogue.oldestClosed().map(StagingFileSnapshot::number);
         }
     }
 
-    BatchFilterRebuild(StorageState store) {
+    BatchFilterRebuild(StorageOnDisk store) {
         this.store = store;
     }
 
@@ -62,13 +62,13 @@ final class BatchFilterRebuild {
     }
 
     /// @return false if storage stops before all files are read
-    private boolean add(DayPartition partition, ConvertedBatchFilter.Additions bits) throws IOException {
-        try (StorageCatalogue.View view = store.catalogue.view(partition::equals)) {
+    private boolean add(DayPartition partition, ConvertedBatchBitmap.Additions bits) throws IOException {
+        try (FileVisibilityTracker.View view = store.catalogue.view(partition::equals)) {
             for (Path file : store.parquet.paths(partition, view)) {
                 if (store.isStopping()) {
                     return false;
                 }
-                Optional<ParquetFiles.Described> described = store.parquet.describe(partition, file);
+                Optional<ParquetFileFinder.Described> described = store.parquet.describe(partition, file);
                 if (described.isPresent()) {
                     bits.add(described.get().batches(), partition.day());
                 }

@@ -2,7 +2,7 @@ package io.openwit.storage.maintenance;
 
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.BatchIdRanges;
-import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.ParquetFileSummary;
 import io.openwit.storage.files.StagingFileSnapshot;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,14 +17,14 @@ public interface ConversionTarget {
     ///
     /// @param files the new Parquet files on this disk
     /// @param stored the batches that are in these files, or claimed in the lake
-    record Converted(List<ParquetFile> files, BatchIdRanges stored) {}
+    record Converted(List<ParquetFileSummary> files, BatchIdRanges stored) {}
 
     /// Names each piece of the work for [CrashLoopGuard].
     Stream<String> works(StagingFileSnapshot staging);
 
     /// Stores each batch of the file, or sets it aside. After a failure it is called for the same file again, which may
     /// have lost damaged batches meanwhile.
-    Converted write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException;
+    Converted write(StagingFileSnapshot staging, StagedParquetFileWriter parts) throws IOException;
 
     /// Called instead of [#write] if the staging file has disappeared.
     default void abandon() throws IOException {}

@@ -44,10 +44,10 @@ final class DiskFillingAlarm {
 
     /// @param parquetBytes of each tenant
     /// @param freeBytes of the volume
-    /// @param isLimitStuck see [SizeLimits#isStuck]
+    /// @param isLimitStuck see [StorageSizeLimitEnforcer#isStuck]
     record Reading(Map<TenantId, Long> parquetBytes, long stagingBytes, long freeBytes, boolean isLimitStuck) {
         long storedBytes() {
-            return stagingBytes + TenantByteTotals.sum(parquetBytes);
+            return stagingBytes + TenantSizeFormatter.sum(parquetBytes);
         }
     }
 
@@ -101,9 +101,9 @@ final class DiskFillingAlarm {
         String time = hours < 48 ? (long) Math.ceil(hours) + " h" : Math.round(hours / 24) + " days";
         // With a lake, the disk has only staging files, and retention frees nothing on it.
         boolean hasParquet = reading.storedBytes() > reading.stagingBytes;
-        return "storage holds " + TenantByteTotals.size(reading.storedBytes()) + " "
-                + (hasParquet ? TenantByteTotals.largest(reading.parquetBytes) : "in staging files")
-                + ", and its volume has room for " + TenantByteTotals.size(free) + " more"
+        return "storage holds " + TenantSizeFormatter.size(reading.storedBytes()) + " "
+                + (hasParquet ? TenantSizeFormatter.largest(reading.parquetBytes) : "in staging files")
+                + ", and its volume has room for " + TenantSizeFormatter.size(free) + " more"
                 + (Double.isFinite(hours) ? ", which lasts about " + time : "")
                 + "; enlarge the volume"
                 + (hasParquet ? ", or set or lower days or max_bytes in storage_node.retention" : "");

@@ -2,8 +2,8 @@ package io.openwit.storage.maintenance;
 
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.StorageCatalogue;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.FileVisibilityTracker;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TenantDiskUsage;
 import java.io.IOException;
 import java.util.List;
@@ -13,11 +13,11 @@ final class DiskUsageCounter {
     /// A step takes no further tenant after this many partitions.
     private static final int MAX_VISITS = 256;
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final TenantDiskUsage usage;
     private boolean hasBegun;
 
-    DiskUsageCounter(StorageState store) {
+    DiskUsageCounter(StorageOnDisk store) {
         this.store = store;
         usage = store.catalogue.usage();
     }
@@ -42,7 +42,7 @@ final class DiskUsageCounter {
 
     /// @return the number of the tenant's partitions
     private int count(TenantId tenant) throws IOException {
-        try (StorageCatalogue.View view = store.catalogue.viewToCount(tenant)) {
+        try (FileVisibilityTracker.View view = store.catalogue.viewToCount(tenant)) {
             List<DayPartition> partitions = store.layout.partitions(tenant);
             usage.counted(tenant, store.parquet.measure(partitions, view));
             return partitions.size();

@@ -43,7 +43,7 @@ final class GrowthForecast {
         if (rates.size() == HOURS) {
             rates.removeFirst();
         }
-        rates.add(Math.max(0, TenantByteTotals.sum(growth)) / hours);
+        rates.add(Math.max(0, TenantSizeFormatter.sum(growth)) / hours);
         weights.replaceAll((tenant, weight) -> weight * DECAY);
         growth.forEach((tenant, bytes) -> weights.merge(tenant, (double) bytes, Double::sum));
         weights.values().removeIf(weight -> weight < 1);
@@ -71,7 +71,7 @@ final class GrowthForecast {
     /// @param held the bytes of each tenant
     /// @return infinite if the room lasts for ten years
     double hoursUntilFull(double rate, Map<TenantId, Long> held, long roomBytes) {
-        double stored = TenantByteTotals.sum(held);
+        double stored = TenantSizeFormatter.sum(held);
         if (rate == 0 || Math.max(config.maxBytes(), rate * SAFE_HOURS) - stored <= roomBytes) {
             return Double.POSITIVE_INFINITY;
         }

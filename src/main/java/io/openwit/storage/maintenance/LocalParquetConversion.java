@@ -3,16 +3,16 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.BatchIdRanges;
-import io.openwit.storage.files.ConvertedBatchFilter;
+import io.openwit.storage.files.ConvertedBatchBitmap;
 import io.openwit.storage.files.CrashLoopGuard;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.DraftFiles;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.files.StagedBatchLocation;
 import io.openwit.storage.files.StagedBatchParquetEncoder.Encoded;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StorageLayout;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.parquet.ParquetSchema;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,42 +27,42 @@ import java.util.stream.Stream;
 
 /// Makes a Parquet file on this disk of each tenant, signal and day of a staging file.
 ///
-/// The batches get their bits in [ConvertedBatchFilter]; then the files are written in `tmp/`, forced and renamed. If
-/// the staging file is still there at the next start, `StorageRecovery` leaves out those of its batches that are in
+/// The batches get their bits in [ConvertedBatchBitmap]; then the files are written in `tmp/`, forced and renamed. If
+/// the staging file is still there at the next start, `StagingFileRecovery` leaves out those of its batches that are in
 /// Parquet.
 public final class LocalParquetConversion implements ConversionTarget {
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final Disk disk;
 
     /// The Parquet files of the staging file that is next. A failed attempt may have left some of them on the disk, so
     /// the next attempt uses the same names.
     private final Map<DayPartition, Path> targets = new HashMap<>();
 
-    public LocalParquetConversion(StorageState store) {
+    public LocalParquetConversion(StorageOnDisk store) {
         this.store = store;
         disk = store.layout.disk();
     }
 
     @Override
     public Stream<String> works(StagingFileSnapshot staging) {
-        return StagedBatch.byPartition(staging.batches()).keySet().stream()
+        return StagedBatchLocation.byPartition(staging.batches()).keySet().stream()
                 .map(partition -> CrashLoopGuard.conversion(staging, partition));
     }
 
     @Override
-    public Converted write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException {
-        Map<DayPartition, List<StagedBatch>> groups = StagedBatch.byPartition(staging.batches());
-        ConvertedBatchFilter.Additions bits = store.filter.additions();
-        for (Map.Entry<DayPartition, List<StagedBatch>> group : groups.entrySet()) {
+    public Converted write(StagingFileSnapshot staging, StagedParquetFileWriter parts) throws IOException {
+        Map<DayPartition, List<StagedBatchLocation>> groups = StagedBatchLocation.byPartition(staging.batches());
+        ConvertedBatchBitmap.Additions bits = store.filter.additions();
+        for (Map.Entry<DayPartition, List<StagedBatchLocation>> group : groups.entrySet()) {
             BatchIdRanges names = new BatchIdRanges();
             group.getValue().forEach(batch -> batch.names().forEach(names::add));
             bits.add(names, group.getKey().day());
         }
         bits.save();
-        List<ParquetFile> files = new ArrayList<>();
+        List<ParquetFileSummary> files = new ArrayList<>();
         BatchIdRanges stored = new BatchIdRanges();
         try (DraftFiles drafts = new DraftFiles(disk, store.layout.temporary(), groups.size())) {
-            for (Map.Entry<DayPartition, List<StagedBatch>> group : groups.entrySet()) {
+            for (Map.Entry<DayPartition, List<StagedBatchLocation>> group : groups.entrySet()) {
                 DayPartition partition = group.getKey();
                 Path file = targetOf(partition);
                 Optional<Encoded> encoded = parts.write(
@@ -71,7 +71,7 @@ public final class LocalParquetConversion implements ConversionTarget {
                 if (encoded.isEmpty()) {
                     drafts.remove(file);
                 } else {
-                    files.add(ParquetFile.of(file, partition, encoded.get().footer(), encoded.get().batches()));
+                    files.add(ParquetFileSummary.of(file, partition, encoded.get().footer(), encoded.get().batches()));
                     stored.addAll(encoded.get().batches());
                 }
             }
@@ -94,7 +94,7 @@ public final class LocalParquetConversion implements ConversionTarget {
     }
 
     /// A failed attempt may have written a file for batches that have turned out to be damaged since.
-    private void finish(List<ParquetFile> written) throws IOException {
+    private void finish(List<ParquetFileSummary> written) throws IOException {
         Set<Path> unused = new HashSet<>(targets.values());
         written.forEach(file -> unused.remove(file.path()));
         for (Path file : unused) {

@@ -6,10 +6,10 @@ import io.openwit.base.model.Signal;
 import io.openwit.storage.files.BatchIdRanges;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.DraftFiles;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.ParquetFiles;
-import io.openwit.storage.files.StorageCatalogue;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.FileVisibilityTracker;
+import io.openwit.storage.files.ParquetFileFinder;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.parquet.MergeFileSelector;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetMerge;
@@ -28,15 +28,15 @@ import java.util.logging.Logger;
 /// are.
 ///
 /// A crash at any point leaves each row stored once. The merged file is forced and renamed, queries switch to it, and
-/// then [ParquetHousekeeper] deletes the sources. If a source is still there after the next start, [ParquetFiles] hides
-/// it, because younger files contain all of its batches.
+/// then [ParquetHousekeeper] deletes the sources. If a source is still there after the next start, [ParquetFileFinder]
+/// hides it, because younger files contain all of its batches.
 public final class ParquetCompaction {
     private static final Logger LOG = Logger.getLogger(ParquetCompaction.class.getName());
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final Disk disk;
 
-    public ParquetCompaction(StorageState store) {
+    public ParquetCompaction(StorageOnDisk store) {
         this.store = store;
         disk = store.layout.disk();
     }
@@ -61,10 +61,10 @@ public final class ParquetCompaction {
     /// @param isQuiet whether the partition has got no file for a while
     /// @return false if there was nothing to merge
     public boolean mergeSome(DayPartition partition, boolean isQuiet) throws IOException {
-        try (StorageCatalogue.View view = store.catalogue.view(partition::equals)) {
-            List<ParquetFile> sources = choose(store.parquet.list(partition, view), isQuiet);
+        try (FileVisibilityTracker.View view = store.catalogue.view(partition::equals)) {
+            List<ParquetFileSummary> sources = choose(store.parquet.list(partition, view), isQuiet);
             BatchIdRanges batches = new BatchIdRanges();
-            for (ParquetFile source : sources) {
+            for (ParquetFileSummary source : sources) {
                 // Otherwise the new file would give damaged bytes a valid checksum.
                 Optional<BatchIdRanges> verified = store.parquet.verifiedBatches(source);
                 if (verified.isEmpty()) {
@@ -80,27 +80,30 @@ public final class ParquetCompaction {
     }
 
     /// Chooses the files of one partition that are merged next, oldest first; none if no merge is due.
-    static List<ParquetFile> choose(List<ParquetFile> files, boolean isQuiet) {
+    static List<ParquetFileSummary> choose(List<ParquetFileSummary> files, boolean isQuiet) {
         return MergeFileSelector.choose(
-                files.stream().filter(ParquetFile::mergeable).sorted(Comparator.comparing(ParquetFile::path)).toList(),
+                files.stream().filter(ParquetFileSummary::mergeable)
+                        .sorted(Comparator.comparing(ParquetFileSummary::path)).toList(),
                 file -> MergeFileSelector.weight(file.bytes(), file.ranges(), file.groups()),
                 isQuiet);
     }
 
     /// Writes the rows of all sources into a new file, forces it, and lets it replace them; see [ParquetMerge].
-    private void merge(DayPartition partition, List<ParquetFile> replaced, BatchIdRanges batches) throws IOException {
-        List<Path> sources = replaced.stream().map(ParquetFile::path).toList();
+    private void merge(DayPartition partition, List<ParquetFileSummary> replaced, BatchIdRanges batches)
+            throws IOException {
+        List<Path> sources = replaced.stream().map(ParquetFileSummary::path).toList();
         Signal signal = partition.signal();
         Path file = store.parquet.reserve(partition);
         try (DraftFiles drafts = new DraftFiles(disk, store.layout.temporary(), 1)) {
             ParquetFooter footer = ParquetMerge.merge(
-                    disk, drafts.of(file), ParquetSchema.of(signal), sources, ParquetFile.metadata(signal, batches),
+                    disk, drafts.of(file), ParquetSchema.of(signal), sources,
+                    ParquetFileSummary.metadata(signal, batches),
                     store::isStopping);
             if (!sources.stream().allMatch(disk::exists)) {
                 throw new IOException("a file was found damaged or missing during the merge");
             }
             drafts.publish();
-            ParquetFile merged = ParquetFile.of(file, partition, footer, batches);
+            ParquetFileSummary merged = ParquetFileSummary.of(file, partition, footer, batches);
             store.layout.expected().addLoosely(file);
             store.catalogue.merged(replaced, merged);
             store.parquet.remember(merged);

@@ -7,18 +7,18 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Invariant;
-import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.OnDemandStepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.storage.files.MissingRows;
 import io.openwit.storage.files.OneLineText;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.files.StagedBatchLocation;
 import io.openwit.storage.files.StagedBatchParquetEncoder;
 import io.openwit.storage.files.StagedRowReader;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StorageLayout;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -35,14 +35,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A crash at any point is harmless, because the staging file is deleted only when its [ConversionTarget] has stored
 /// all batches, and queries have switched. A batch that the disk has damaged becomes [MissingRows].
-public final class ParquetConverter implements IdleStepper {
+public final class ParquetConverter implements OnDemandStepper {
     private static final Logger LOG = Logger.getLogger(ParquetConverter.class.getName());
     private static final Duration LONGEST_REST = Duration.ofMinutes(1);
 
     /// Files that follow each other within this time share an encoder, whose memory is costly to grow.
     private static final Duration KEEP_ENCODER = Duration.ofSeconds(5);
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final Disk disk;
     private final ConversionTarget conversion;
     private final Consumer<StagingFileSnapshot> onConverted;
@@ -55,10 +55,10 @@ public final class ParquetConverter implements IdleStepper {
 
     /// The damaged batches of the next file, with what was found. They may be restored at any moment, so they stay
     /// damaged even if a later attempt can read them.
-    private final Map<StagedBatch, String> damaged = new LinkedHashMap<>();
+    private final Map<StagedBatchLocation, String> damaged = new LinkedHashMap<>();
 
     /// @param onConverted gets each staging file after its conversion
-    public ParquetConverter(StorageState store, ConversionTarget conversion,
+    public ParquetConverter(StorageOnDisk store, ConversionTarget conversion,
             Consumer<StagingFileSnapshot> onConverted) {
         this.store = store;
         this.conversion = conversion;
@@ -125,14 +125,14 @@ public final class ParquetConverter implements IdleStepper {
 
     private void convert(StagingFileSnapshot found) throws IOException {
         StagingFileSnapshot staging;
-        List<ParquetFile> files = List.of();
+        List<ParquetFileSummary> files = List.of();
         if (disk.exists(found.file())) {
             try (DiskFile in = disk.openForReading(found.file())) {
                 StagedRowReader staged = new StagedRowReader(found.file(), in);
                 damaged.putAll(staged.damaged(found.batches()));
                 staging = withoutDamaged(found);
                 encoder = encoder != null ? encoder : new StagedBatchParquetEncoder(disk, store::checkGoingOn);
-                StagedPartWriter parts = new StagedPartWriter(store, encoder, staged);
+                StagedParquetFileWriter parts = new StagedParquetFileWriter(store, encoder, staged);
                 ConversionTarget.Converted converted = conversion.write(staging, parts);
                 checkComplete(staging, converted, parts);
                 files = converted.files();
@@ -148,7 +148,7 @@ public final class ParquetConverter implements IdleStepper {
         files.forEach(store.parquet::remember);
         store.known.removeStaged(staging.number(), staging.batches());
         onConverted.accept(staging);
-        long bytes = files.stream().mapToLong(ParquetFile::bytes).sum();
+        long bytes = files.stream().mapToLong(ParquetFileSummary::bytes).sum();
         store.telemetry.metrics().storageBytesWritten.labelValues("parquet").inc(bytes);
         delete(staging);
         LOG.log(Level.FINE, "staging file converted: file={0} rows={1} files={2} bytes={3}", new Object[] {
@@ -158,7 +158,7 @@ public final class ParquetConverter implements IdleStepper {
 
     /// The staging file is about to be deleted, so each of its undamaged batches must have another place.
     private static void checkComplete(
-            StagingFileSnapshot staging, ConversionTarget.Converted converted, StagedPartWriter parts) {
+            StagingFileSnapshot staging, ConversionTarget.Converted converted, StagedParquetFileWriter parts) {
         long left = staging.batches().stream()
                 .filter(batch -> !converted.stored().contains(batch.id()) && !parts.hasSetAside(batch))
                 .count();
@@ -168,7 +168,7 @@ public final class ParquetConverter implements IdleStepper {
 
     /// Opens a gap for the damaged batches, and makes them unknown, so that they can be restored.
     private StagingFileSnapshot withoutDamaged(StagingFileSnapshot staging) throws IOException {
-        Set<StagedBatch> fresh = staging.batches().stream().filter(damaged::containsKey).collect(toSet());
+        Set<StagedBatchLocation> fresh = staging.batches().stream().filter(damaged::containsKey).collect(toSet());
         if (fresh.isEmpty()) {
             return staging;
         }

@@ -8,9 +8,9 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.FileVisibilityTracker;
 import io.openwit.storage.files.OneLineText;
-import io.openwit.storage.files.StorageCatalogue;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,9 +38,9 @@ public final class ParquetHousekeeper implements Stepper {
     /// Partitions that one step of the survey visits.
     private static final int MAX_VISITS = 256;
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final Disk disk;
-    private final StorageCatalogue catalogue;
+    private final FileVisibilityTracker catalogue;
     private final ParquetCompaction compaction;
     private final RetentionExpiry expiry;
     private final DiskUsageCounter usageCounter;
@@ -57,7 +57,7 @@ public final class ParquetHousekeeper implements Stepper {
     /// Whether the size limits have not been applied since the last look.
     private boolean isLimitDue;
 
-    public ParquetHousekeeper(StorageState store) {
+    public ParquetHousekeeper(StorageOnDisk store) {
         this.store = store;
         disk = store.layout.disk();
         catalogue = store.catalogue;
@@ -170,7 +170,7 @@ public final class ParquetHousekeeper implements Stepper {
         survey = partitions;
         for (int visits = 0; visits < MAX_VISITS && partitions.current().isPresent(); visits++) {
             DayPartition partition = partitions.current().orElseThrow();
-            try (StorageCatalogue.View view = catalogue.view(partition::equals)) {
+            try (FileVisibilityTracker.View view = catalogue.view(partition::equals)) {
                 List<Path> files = store.parquet.paths(partition, view);
                 partitions.advance();
                 if (compaction.mayFindWork(files)) {

@@ -4,13 +4,13 @@ import io.openwit.base.disk.CrashCounter.Advice;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.stepper.Backoff;
-import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.OnDemandStepper;
 import io.openwit.storage.files.BatchIdRanges.Range;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.ParquetFiles;
-import io.openwit.storage.files.StorageCatalogue;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.FileVisibilityTracker;
+import io.openwit.storage.files.ParquetFileFinder;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.StorageStateFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,9 +23,9 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Reads all Parquet files slowly, so that damage is found while the archive still has the rows. If the
-/// `ConvertedBatchFilter` is incomplete, a quick pass over the metadata of all files rebuilds it first. Its steps run
+/// `ConvertedBatchBitmap` is incomplete, a quick pass over the metadata of all files rebuilds it first. Its steps run
 /// on the thread `storage-scrub`.
-public final class ParquetScrubber implements IdleStepper {
+public final class ParquetScrubber implements OnDemandStepper {
     static final long BYTES_PER_SECOND = 8L << 20;
 
     private static final Logger LOG = Logger.getLogger(ParquetScrubber.class.getName());
@@ -44,7 +44,7 @@ public final class ParquetScrubber implements IdleStepper {
     /// The scrub notices after this time at the latest that the filter has become incomplete.
     private static final long MAX_REST_NANOS = 5_000_000_000L;
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final StorageStateFile progress;
     private final Job rebuild;
     private final Job checks;
@@ -55,7 +55,7 @@ public final class ParquetScrubber implements IdleStepper {
     /// The files of the current partition that are not checked yet.
     private final ArrayDeque<Path> files = new ArrayDeque<>();
 
-    /// The runs of the `ConvertedBatchFilter` that are not checked yet, and the remaining pages of the first run.
+    /// The runs of the `ConvertedBatchBitmap` that are not checked yet, and the remaining pages of the first run.
     private final ArrayDeque<String> runs = new ArrayDeque<>();
 
     private final ArrayDeque<Long> pages = new ArrayDeque<>();
@@ -64,7 +64,7 @@ public final class ParquetScrubber implements IdleStepper {
     private long notBeforeNanos;
     private long savedNanos;
 
-    public ParquetScrubber(StorageState store) {
+    public ParquetScrubber(StorageOnDisk store) {
         this.store = store;
         progress = new StorageStateFile(store, "scrub", "scrub");
         Backoff minute = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
@@ -137,7 +137,7 @@ public final class ParquetScrubber implements IdleStepper {
     }
 
     private long checkFile(PartitionIterator current, DayPartition partition, long now) throws IOException {
-        try (StorageCatalogue.View view = store.catalogue.view(partition::equals)) {
+        try (FileVisibilityTracker.View view = store.catalogue.view(partition::equals)) {
             if (files.isEmpty()) {
                 files.addAll(store.parquet.paths(partition, view));
                 save(partition, now);
@@ -162,7 +162,8 @@ public final class ParquetScrubber implements IdleStepper {
     }
 
     private long check(DayPartition partition, Path path) throws IOException {
-        Optional<ParquetFile> file = store.parquet.describe(partition, path).map(ParquetFiles.Described::file);
+        Optional<ParquetFileSummary> file =
+                store.parquet.describe(partition, path).map(ParquetFileFinder.Described::file);
         if (file.isEmpty() || !store.parquet.verify(file.get(), true)) {
             return 0;
         }

@@ -3,10 +3,10 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DropReason;
 import io.openwit.storage.files.DroppedDays;
-import io.openwit.storage.files.Retention;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.RetentionDecider;
+import io.openwit.storage.files.RetentionDropReason;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TenantDiskUsage;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -15,15 +15,15 @@ import java.util.List;
 import java.util.SequencedSet;
 import java.util.logging.Logger;
 
-/// Takes the files of the days that [Retention] has dropped out of service, tenant by tenant. [ParquetHousekeeper]
-/// deletes them when no query reads them. Owned by the thread `storage-keeper`.
+/// Takes the files of the days that [RetentionDecider] has dropped out of service, tenant by tenant.
+/// [ParquetHousekeeper] deletes them when no query reads them. Owned by the thread `storage-keeper`.
 final class RetentionExpiry {
     private static final Logger LOG = Logger.getLogger(RetentionExpiry.class.getName());
 
     /// Tenants and partitions that one step visits.
     private static final int MAX_VISITS = 256;
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final Metrics metrics;
 
     /// The tenants whose first kept day has changed.
@@ -35,10 +35,10 @@ final class RetentionExpiry {
     /// The state from which [#due] was last filled.
     private DroppedDays known = DroppedDays.NONE;
 
-    RetentionExpiry(StorageState store) {
+    RetentionExpiry(StorageOnDisk store) {
         this.store = store;
         metrics = store.telemetry.metrics();
-        for (DropReason reason : DropReason.values()) {
+        for (RetentionDropReason reason : RetentionDropReason.values()) {
             metrics.storageDroppedFiles.initLabelValues(reason.label());
             metrics.storageDroppedBytes.initLabelValues(reason.label());
         }
@@ -91,7 +91,7 @@ final class RetentionExpiry {
             store.layout.deleteIfEmpty(partition);
             return true;
         }
-        DropReason reason = store.retention.dropped().reason(partition.tenant(), partition.day());
+        RetentionDropReason reason = store.retention.dropped().reason(partition.tenant(), partition.day());
         metrics.storageDroppedFiles.labelValues(reason.label()).inc(dropped.files());
         metrics.storageDroppedBytes.labelValues(reason.label()).inc(dropped.bytes());
         LOG.info("Parquet files dropped: partition=" + partition + " files=" + dropped.files() + " bytes="

@@ -3,10 +3,10 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DropReason;
-import io.openwit.storage.files.SizeLimitCutoff;
-import io.openwit.storage.files.StorageCatalogue;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.FileVisibilityTracker;
+import io.openwit.storage.files.RetentionDropReason;
+import io.openwit.storage.files.RetentionSizeCutoff;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TenantDiskUsage;
 import java.io.IOException;
 import java.time.LocalDate;
@@ -29,10 +29,10 @@ final class SizeLimitPlan {
     /// Limits the work of one plan. The next plan continues.
     private static final int MAX_DAYS = 4096;
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final LocalDate today;
     private final Map<TenantId, Account> accounts = new HashMap<>();
-    private final Map<TenantId, SizeLimitCutoff> cuts = new HashMap<>();
+    private final Map<TenantId, RetentionSizeCutoff> cuts = new HashMap<>();
     private int droppedDays;
 
     /// What a tenant holds without the days that this plan drops.
@@ -51,13 +51,13 @@ final class SizeLimitPlan {
         }
     }
 
-    SizeLimitPlan(StorageState store, Map<TenantId, TenantDiskUsage.Held> held, LocalDate today) {
+    SizeLimitPlan(StorageOnDisk store, Map<TenantId, TenantDiskUsage.Held> held, LocalDate today) {
         this.store = store;
         this.today = today;
         held.forEach((tenant, its) -> accounts.put(tenant, new Account(tenant, its)));
     }
 
-    Map<TenantId, SizeLimitCutoff> cuts() {
+    Map<TenantId, RetentionSizeCutoff> cuts() {
         return cuts;
     }
 
@@ -69,12 +69,12 @@ final class SizeLimitPlan {
     void limit(TenantId tenant, long maxBytes) throws IOException {
         Account account = accounts.get(tenant);
         while (account != null && mayLose(account, maxBytes)) {
-            dropOldest(account, DropReason.TENANT_SIZE, store.config.retention().maxBytesOf(tenant));
+            dropOldest(account, RetentionDropReason.TENANT_SIZE, store.config.retention().maxBytesOf(tenant));
         }
     }
 
     void limitAll(long maxBytes) throws IOException {
-        long total = TenantByteTotals.sum(bytesLeft());
+        long total = TenantSizeFormatter.sum(bytesLeft());
         if (total <= maxBytes) {
             return;
         }
@@ -86,7 +86,7 @@ final class SizeLimitPlan {
         while (total > maxBytes && !next.isEmpty()) {
             Account account = next.remove();
             if (mayLose(account, share)) {
-                total -= dropOldest(account, DropReason.SIZE, store.config.retention().maxBytes());
+                total -= dropOldest(account, RetentionDropReason.SIZE, store.config.retention().maxBytes());
                 next.add(account);
             }
         }
@@ -109,17 +109,17 @@ final class SizeLimitPlan {
 
     private boolean mayLose(Account account, long maxBytes) {
         return account.bytes > maxBytes
-                && account.oldest.isBefore(SizeLimitCutoff.firstSafeDay(today))
+                && account.oldest.isBefore(RetentionSizeCutoff.firstSafeDay(today))
                 && droppedDays < MAX_DAYS;
     }
 
     /// @return the bytes of the day
-    private long dropOldest(Account account, DropReason reason, long configuredBytes) throws IOException {
+    private long dropOldest(Account account, RetentionDropReason reason, long configuredBytes) throws IOException {
         LocalDate day = account.oldest;
         long bytes = bytesOf(account.tenant, day);
         // A batch can reach Parquet just after its day was dropped. That day needs no further cut.
         if (!day.isBefore(store.retention.dropped().firstKept(account.tenant))) {
-            cuts.put(account.tenant, new SizeLimitCutoff(day.plusDays(1), reason, today, configuredBytes));
+            cuts.put(account.tenant, new RetentionSizeCutoff(day.plusDays(1), reason, today, configuredBytes));
         }
         BitSet days = account.days != null ? account.days : daysOf(account.tenant);
         int following = days.nextSetBit(Math.toIntExact(day.toEpochDay() + 1));
@@ -141,7 +141,7 @@ final class SizeLimitPlan {
 
     private long bytesOf(TenantId tenant, LocalDate day) throws IOException {
         List<DayPartition> ofDay = Stream.of(Signal.values()).map(each -> new DayPartition(tenant, each, day)).toList();
-        try (StorageCatalogue.View view = store.catalogue.view(ofDay::contains)) {
+        try (FileVisibilityTracker.View view = store.catalogue.view(ofDay::contains)) {
             return store.parquet.measure(ofDay, view).bytes();
         }
     }

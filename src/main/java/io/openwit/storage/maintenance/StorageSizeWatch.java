@@ -3,7 +3,7 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TenantDiskUsage;
 import java.io.IOException;
 import java.util.List;
@@ -13,27 +13,27 @@ import java.util.TreeMap;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
 
-/// Watches how much storage holds: publishes the sizes, applies [SizeLimits] and feeds the [DiskFillingAlarm]. Owned by
-/// the thread `storage-keeper`.
+/// Watches how much storage holds: publishes the sizes, applies [StorageSizeLimitEnforcer] and feeds the
+/// [DiskFillingAlarm]. Owned by the thread `storage-keeper`.
 final class StorageSizeWatch {
     private static final Logger LOG = Logger.getLogger(StorageSizeWatch.class.getName());
 
     /// Only the largest tenants have a series of their own.
     private static final int MAX_SERIES = 1_000;
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final TenantDiskUsage usage;
     private final Metrics metrics;
-    private final SizeLimits limits;
+    private final StorageSizeLimitEnforcer limits;
     private final DiskFillingAlarm alarm;
     private Set<TenantId> published = Set.of();
     private boolean hasAnnounced;
 
-    StorageSizeWatch(StorageState store) {
+    StorageSizeWatch(StorageOnDisk store) {
         this.store = store;
         usage = store.catalogue.usage();
         metrics = store.telemetry.metrics();
-        limits = new SizeLimits(store);
+        limits = new StorageSizeLimitEnforcer(store);
         alarm = new DiskFillingAlarm(store.config.retention(), store.telemetry, store.clocks.monotonicNanos());
         metrics.storageBytes.initLabelValues("parquet");
         metrics.storageBytes.initLabelValues("landing");
@@ -66,7 +66,7 @@ final class StorageSizeWatch {
     /// Publishes the sizes of the Parquet files.
     void publish() {
         Map<TenantId, Long> bytes = usage.bytesOfTenants();
-        metrics.storageBytes.labelValues("parquet").set((double) TenantByteTotals.sum(bytes));
+        metrics.storageBytes.labelValues("parquet").set((double) TenantSizeFormatter.sum(bytes));
         Set<TenantId> largest = bytes.entrySet().stream()
                 .sorted(Map.Entry.<TenantId, Long>comparingByValue().reversed())
                 .limit(MAX_SERIES)
@@ -97,9 +97,9 @@ final class StorageSizeWatch {
                 .map(TenantId::value)
                 .sorted()
                 .toList();
-        LOG.warning("retention drops stored days ten minutes after the start: " + TenantByteTotals.first(expiring)
+        LOG.warning("retention drops stored days ten minutes after the start: " + TenantSizeFormatter.first(expiring)
                 + (unknown.isEmpty() ? "" : "; these tenants have days of their own, but no rows: "
-                        + TenantByteTotals.first(unknown))
+                        + TenantSizeFormatter.first(unknown))
                 + "; if that is a mistake, correct storage_node.retention and restart now");
     }
 }

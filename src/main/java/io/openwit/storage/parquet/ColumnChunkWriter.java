@@ -2,7 +2,7 @@ package io.openwit.storage.parquet;
 
 import io.openwit.storage.parquet.LeafValues.Place;
 import io.openwit.storage.parquet.PageWriter.Written;
-import io.openwit.wire.columnar.Dictionary;
+import io.openwit.wire.columnar.StringDictionary;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import java.io.IOException;
@@ -57,7 +57,7 @@ final class ColumnChunkWriter {
     private final LeafColumn leaf;
     private final PageWriter out;
     private final Memory memory;
-    private final Dictionary dictionary;
+    private final StringDictionary dictionary;
     private final Bytes page;
     private final boolean keepsDictionary;
     private boolean usesDictionary;
@@ -90,8 +90,8 @@ final class ColumnChunkWriter {
 
     /// Memory that one column uses after another. Not thread-safe.
     static final class Memory {
-        private final Dictionary texts = Dictionary.ofTexts();
-        private final Dictionary binaries = Dictionary.ofBytes();
+        private final StringDictionary texts = StringDictionary.ofTexts();
+        private final StringDictionary binaries = StringDictionary.ofBytes();
         private final Bytes page = new Bytes(0);
         private final Bytes plain = new Bytes(0);
         private byte[] definitions = {};

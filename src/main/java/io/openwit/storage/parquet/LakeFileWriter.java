@@ -167,7 +167,7 @@ public final class LakeFileWriter implements AutoCloseable {
         if (into.rows != chosen.cardinality()) {
             BitSet removed = (BitSet) chosen.clone();
             removed.flip(0, into.rows);
-            RowFilteringValues.remove(leaf, into, removed);
+            FilteredColumnValues.remove(leaf, into, removed);
         }
     }
 }

@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
 ///
 /// Every reader verifies such a page when it decompresses it. No reader verifies the headers of pages, in which one
 /// flipped bit can change every value of the page. With this list, a check reads those bytes and skips most of the
-/// file. The list ends the body ([FileChecksums]), and a file without such pages has none. Little-endian:
+/// file. The list ends the body ([ParquetFileChecksums]), and a file without such pages has none. Little-endian:
 ///
 /// ```
 /// pages      for each: offset u64 │ length u32, of the compressed content without the header
@@ -81,7 +81,7 @@ final class LargePageChecksums {
             return false;
         }
         long tailAt = bodyBytes - TAIL_BYTES;
-        byte[] tail = FileChecksums.bytes(in, file, tailAt, TAIL_BYTES);
+        byte[] tail = ParquetFileChecksums.bytes(in, file, tailAt, TAIL_BYTES);
         if (!Arrays.equals(tail, MARKER_AT, TAIL_BYTES, MARKER, 0, MARKER.length)) {
             return false;
         }
@@ -90,7 +90,7 @@ final class LargePageChecksums {
             throw new DamagedFileException(file + " is damaged: it cannot have " + count + " large pages");
         }
         int listBytes = count * ENTRY_BYTES;
-        ByteBuffer pages = ByteBuffer.wrap(FileChecksums.bytes(in, file, tailAt - listBytes, listBytes));
+        ByteBuffer pages = ByteBuffer.wrap(ParquetFileChecksums.bytes(in, file, tailAt - listBytes, listBytes));
         pages.order(LITTLE_ENDIAN);
         CRC32C crc = new CRC32C();
         long at = 0;
@@ -101,11 +101,11 @@ final class LargePageChecksums {
                 throw new DamagedFileException(
                         file + " is damaged: it cannot have a page of " + length + " bytes at " + offset);
             }
-            FileChecksums.update(crc, in, at, offset, buffer);
+            ParquetFileChecksums.update(crc, in, at, offset, buffer);
             at = offset + length;
         }
-        FileChecksums.update(crc, in, at, tailAt + CHECKSUM_AT, buffer);
-        FileChecksums.compare(
+        ParquetFileChecksums.update(crc, in, at, tailAt + CHECKSUM_AT, buffer);
+        ParquetFileChecksums.compare(
                 file, "body without its large pages", (int) crc.getValue(), LittleEndian.getInt(tail, CHECKSUM_AT));
         return true;
     }

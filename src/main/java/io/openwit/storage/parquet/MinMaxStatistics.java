@@ -2,7 +2,7 @@ package io.openwit.storage.parquet;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.wire.columnar.Dictionary;
+import io.openwit.wire.columnar.StringDictionary;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -106,7 +106,7 @@ final class MinMaxStatistics {
     }
 
     /// Takes a text into account.
-    void add(Dictionary texts, int id) {
+    void add(StringDictionary texts, int id) {
         int from = texts.from(id);
         int end = texts.from(id + 1);
         byte[] bytes = texts.texts().array();

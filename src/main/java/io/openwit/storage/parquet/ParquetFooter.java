@@ -14,7 +14,7 @@ import org.apache.parquet.format.KeyValue;
 /// The metadata at the end of a Parquet file, of any writer.
 ///
 /// @param fileBytes the size of the whole file
-/// @param hasChecksums whether the file has [FileChecksums]. Files of earlier releases have none
+/// @param hasChecksums whether the file has [ParquetFileChecksums]. Files of earlier releases have none
 public record ParquetFooter(FileMetaData content, long fileBytes, boolean hasChecksums) {
     static final int MAGIC_BYTES = 4;
 
@@ -29,7 +29,7 @@ public record ParquetFooter(FileMetaData content, long fileBytes, boolean hasChe
 
     /// @param file names the file in messages
     public static ParquetFooter read(DiskFile in, Path file) throws IOException {
-        FileChecksums end = FileChecksums.read(in, file);
+        ParquetFileChecksums end = ParquetFileChecksums.read(in, file);
         FileMetaData content;
         try {
             content = ThriftReader.read(end.metadata(), new FileMetaData());

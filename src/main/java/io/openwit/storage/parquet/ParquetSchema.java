@@ -91,7 +91,7 @@ public final class ParquetSchema {
         this.signal = signal;
         this.idsOfTable = idsOfTable;
         int sealed = ArrowSchemas.of(signal).getFields().size();
-        List<Field> fields = LakeTableColumn.fieldsOf(signal);
+        List<Field> fields = LakeTableColumns.fieldsOf(signal);
         int columns = isOfLake() ? fields.size() : sealed + 1;
         elements.add(new SchemaElement("schema").setNum_children(columns));
         for (int i = 0; i < columns; i++) {
@@ -146,7 +146,7 @@ public final class ParquetSchema {
 
     /// Adds a field with its members.
     private void add(Field field, String plainName, Around around) {
-        String name = isOfLake() && LakeTableColumn.isNanos(field) ? LakeTableColumn.nameOf(field) : plainName;
+        String name = isOfLake() && LakeTableColumns.isNanos(field) ? LakeTableColumns.nameOf(field) : plainName;
         SchemaElement element = new SchemaElement(name)
                 .setRepetition_type(field.isNullable() ? FieldRepetitionType.OPTIONAL : FieldRepetitionType.REQUIRED)
                 .setField_id(idsOfTable == null ? nextId++ : idsOfTable.applyAsInt(around.inTable + name));
@@ -182,8 +182,8 @@ public final class ParquetSchema {
     private LeafColumn leafOf(Field field, Around here) {
         Content content = switch (here.path.getFirst()) {
             case BATCH_ID -> Content.BATCH_ID;
-            case LakeTableColumn.EVENT_TIME -> Content.EVENT_TIME;
-            case LakeTableColumn.BATCH_DAY -> Content.BATCH_DAY;
+            case LakeTableColumns.EVENT_TIME -> Content.EVENT_TIME;
+            case LakeTableColumns.BATCH_DAY -> Content.BATCH_DAY;
             default -> Content.SEALED;
         };
         LeafColumn.Kind kind = kindOf(field);
@@ -237,7 +237,7 @@ public final class ParquetSchema {
         } else if (leaf.content() == Content.EVENT_TIME) {
             element.setConverted_type(ConvertedType.TIMESTAMP_MICROS);
             element.setLogicalType(LogicalType.TIMESTAMP(new TimestampType(true, TimeUnit.MICROS(new MicroSeconds()))));
-        } else if (LakeTableColumn.isNanos(field) && !isOfLake()) {
+        } else if (LakeTableColumns.isNanos(field) && !isOfLake()) {
             element.setLogicalType(LogicalType.TIMESTAMP(new TimestampType(true, TimeUnit.NANOS(new NanoSeconds()))));
         }
     }

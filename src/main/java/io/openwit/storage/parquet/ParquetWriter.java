@@ -30,7 +30,7 @@ import org.apache.parquet.format.Util;
 /// column indexes with the bounds of each page
 /// offset indexes with the place and the first row of each page
 /// large pages    their places, and a checksum of all other bytes; see [LargePageChecksums]
-/// checksums      of the whole file; see [FileChecksums]
+/// checksums      of the whole file; see [ParquetFileChecksums]
 /// footer         schema, places of everything, bounds of each column, and the caller's metadata
 /// footer length u32 │ "PAR1"
 /// ```
@@ -63,7 +63,7 @@ public final class ParquetWriter implements Closeable {
     public static final class Memory {
         private final ColumnChunkWriter.Memory columns = new ColumnChunkWriter.Memory();
         private final PageWriter.Memory pages = new PageWriter.Memory();
-        private final SealedColumnValues leaves = new SealedColumnValues();
+        private final SealedLeafValueReader leaves = new SealedLeafValueReader();
         private final LakeOnlyColumns added = new LakeOnlyColumns();
         private final LeafValues values = new LeafValues();
     }
@@ -71,7 +71,7 @@ public final class ParquetWriter implements Closeable {
     /// A batch whose rows are written.
     ///
     /// @param day the UTC day of its newest row
-    public record Batch(BatchId id, LocalDate day, SealedColumnReader columns, ExpandedSize size) {
+    public record Batch(BatchId id, LocalDate day, SealedColumnReader columns, DictionaryExpandedSize size) {
         /// Number of average rows that have this many bytes after decompression; at least one, and at most all.
         int rowsIn(long bytes) {
             int rows = columns.rows();
@@ -97,7 +97,7 @@ public final class ParquetWriter implements Closeable {
         this.memory = memory;
         this.schema = schema;
         out = new PageWriter(disk.create(file), memory.pages);
-        out.out().write(FileChecksums.MAGIC);
+        out.out().write(ParquetFileChecksums.MAGIC);
     }
 
     /// Writes rows as one row group, in their order. [RowGroupPlanner] chooses them.
@@ -158,7 +158,7 @@ public final class ParquetWriter implements Closeable {
     ///
     /// @param pages memory for a column
     void copyGroup(DiskFile in, Path file, RowGroup original, ColumnPageReader pages) throws IOException {
-        RowGroupCopy copy = RowGroupCopy.copy(in, file, original, pages, out);
+        CopiedRowGroup copy = CopiedRowGroup.copy(in, file, original, pages, out);
         copy.group().setOrdinal((short) groups.size());
         groups.add(copy.group());
         chunks.addAll(copy.chunks());
@@ -192,7 +192,7 @@ public final class ParquetWriter implements Closeable {
                 .forEach(leaf -> footer.addToColumn_orders(ColumnOrder.TYPE_ORDER(new TypeDefinedOrder())));
         ByteArrayOutputStream encoded = new ByteArrayOutputStream();
         Util.writeFileMetaData(footer, encoded);
-        out.out().write(FileChecksums.encode(out.finishBody(), encoded.toByteArray()));
+        out.out().write(ParquetFileChecksums.encode(out.finishBody(), encoded.toByteArray()));
         isFinished = true;
         return new ParquetFooter(footer, out.position(), true);
     }

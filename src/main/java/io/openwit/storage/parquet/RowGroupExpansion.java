@@ -5,8 +5,9 @@ import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.KeyValue;
 import org.apache.parquet.format.RowGroup;
 
-/// How the rows of a row group expand; see [ExpandedSize]. The file has it in the metadata of the group's last column,
-/// as the key `openwit.expansion` with a value such as `73400320 0 false`, so that a merge need not measure again.
+/// How the rows of a row group expand; see [DictionaryExpandedSize]. The file has it in the metadata of the group's
+/// last column, as the key `openwit.expansion` with a value such as `73400320 0 false`, so that a merge need not
+/// measure again.
 ///
 /// @param bytes about the size of the rows with all texts written out
 /// @param wideBytes the expanded size of the wide rows among them

@@ -100,7 +100,7 @@ public final class RowGroupPlanner {
     /// The end of the rows from `first` on that fit into an empty row group. One row always fits.
     private int endOfGroup(Batch batch, int first) {
         int last = (int) Math.min(batch.columns().rows(), (long) first + batch.rowsIn(MAX_OPENED_BYTES));
-        if (batch.size().largestRowBytes() <= ExpandedSize.WIDE_ROW_BYTES) {
+        if (batch.size().largestRowBytes() <= DictionaryExpandedSize.WIDE_ROW_BYTES) {
             return last;
         }
         long wide = 0;
@@ -114,7 +114,7 @@ public final class RowGroupPlanner {
     }
 
     private void add(Slice slice) {
-        ExpandedSize size = slice.batch().size();
+        DictionaryExpandedSize size = slice.batch().size();
         slices.add(slice);
         rows += slice.rows();
         openedBytes += size.openedBytes();

@@ -1,18 +1,20 @@
 /// Writes sealed rows as Parquet files, merges such files, and removes rows from them.
 ///
 /// ```
-///  batches ─► ExpandedSize ─► RowGroupPlanner                                     which rows form a row group
+///  batches ─► DictionaryExpandedSize ─► RowGroupPlanner                                     which rows form a row
+///  group
 ///
-///  sealed rows ─► SealedColumnValues ─┐
+///  sealed rows ─► SealedLeafValueReader ─┐
 ///                               ├─► ColumnChunkWriter ─► PageWriter ─► file      ParquetWriter
 ///  small row groups             │
 ///     ColumnPageReader ─► ColumnChunkReader ┘                                           ParquetMerge
-///  large row groups ─► RowGroupCopy ──────────────────────────► file
+///  large row groups ─► CopiedRowGroup ──────────────────────────► file
 ///
-///  ColumnChunkReader ─► RowFilteringValues ─► ColumnChunkWriter, without some rows               ParquetFilter
+///  ColumnChunkReader ─► FilteredColumnValues ─► ColumnChunkWriter, without some rows               ParquetRowRemover
 /// ```
 ///
-/// [FileChecksums] and [LargePageChecksums] protect the files. [ParquetPageCheck] checks the files of earlier releases.
+/// [ParquetFileChecksums] and [LargePageChecksums] protect the files. [ParquetConsistencyCheck] checks the files of
+/// earlier releases.
 ///
 /// Source: the Apache Parquet format, `parquet.thrift` and `Encodings.md`.
 @NullMarked

@@ -3,8 +3,8 @@ package io.openwit.storage.peers;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.stepper.Stepper;
-import io.openwit.storage.config.PeerConfig;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.config.QueryPeerConfig;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.ledger.StoragePeerTable;
 import io.openwit.storage.lake.ledger.StoragePeerTable.Peer;
@@ -39,7 +39,7 @@ public final class PeerAnnouncer implements Stepper {
     private static final int SECRET_BYTES = 32;
     private static final Logger LOG = Logger.getLogger(PeerAnnouncer.class.getName());
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final StoragePeerTable table;
     private final NodeId node;
     private final String secret;
@@ -57,7 +57,7 @@ public final class PeerAnnouncer implements Stepper {
     private volatile Optional<Peer> self = Optional.empty();
 
     /// @param random unpredictable
-    public PeerAnnouncer(StorageState store, Lake lake, RandomGenerator random, Executor threads) {
+    public PeerAnnouncer(StorageOnDisk store, Lake lake, RandomGenerator random, Executor threads) {
         this.store = store;
         table = lake.ledger().peers();
         node = lake.node();
@@ -77,7 +77,7 @@ public final class PeerAnnouncer implements Stepper {
     ///
     /// @param boundPort of the Flight server; 0 while it is not known
     public void open(int boundPort) {
-        PeerConfig config = store.config.peers();
+        QueryPeerConfig config = store.config.peers();
         Optional<Peer> peer = Optional.of(new Peer(
                 node, config.host(), config.port() == 0 ? boundPort : config.port(), store.config.tls().isPresent(),
                 secret));

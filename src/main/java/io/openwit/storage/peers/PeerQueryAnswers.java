@@ -5,18 +5,18 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.files.OneLineText;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TaskWaiter;
 import io.openwit.storage.lake.ledger.StoragePeerTable.Peer;
-import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.ParquetFooter;
+import io.openwit.storage.parquet.ParquetTimeRanges;
 import io.openwit.storage.peers.PeerQueryCall.SilentException;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import io.openwit.storage.sql.QueryScope;
-import io.openwit.storage.sql.StagedPart;
-import io.openwit.storage.sql.StagedPart.Named;
+import io.openwit.storage.sql.StagedParquetFile;
+import io.openwit.storage.sql.StagedParquetFile.Named;
 import io.openwit.wire.flight.FlightGet.Piece;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -47,7 +47,7 @@ final class PeerQueryAnswers implements AutoCloseable {
 
     private static final Logger LOG = Logger.getLogger(PeerQueryAnswers.class.getName());
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final RandomGenerator random;
     private final QueryScope scope;
     private final List<Reader> readers = new ArrayList<>();
@@ -55,7 +55,7 @@ final class PeerQueryAnswers implements AutoCloseable {
     private final AtomicLong batches = new AtomicLong();
 
     /// @param random thread-safe; for the names of files
-    PeerQueryAnswers(StorageState store, RandomGenerator random, QueryScope scope) {
+    PeerQueryAnswers(StorageOnDisk store, RandomGenerator random, QueryScope scope) {
         this.store = store;
         this.random = random;
         this.scope = scope;
@@ -70,7 +70,7 @@ final class PeerQueryAnswers implements AutoCloseable {
     /// Waits until each node has answered or is silent.
     ///
     /// @throws QueryFailedException a node has needed rows and cannot read them, or the time is up
-    List<StagedPart> await() throws QueryFailedException, IOException {
+    List<StagedParquetFile> await() throws QueryFailedException, IOException {
         try {
             for (Reader reader : readers) {
                 long left = scope.deadlineNanos() - store.clocks.monotonicNanos();
@@ -123,7 +123,7 @@ final class PeerQueryAnswers implements AutoCloseable {
     /// Reads the answer of one node. Other threads look at the lists only after [#ended].
     private final class Reader {
         final Peer peer;
-        final List<StagedPart> parts = new ArrayList<>();
+        final List<StagedParquetFile> parts = new ArrayList<>();
         final List<String> warnings = new ArrayList<>();
         final List<Path> files = new ArrayList<>();
         /// The batches of the copy that is arriving.
@@ -189,7 +189,7 @@ final class PeerQueryAnswers implements AutoCloseable {
             Disk disk = store.layout.disk();
             if (written == 0) {
                 files.add(store.layout.temporary().resolve(
-                        "peer-" + Long.toHexString(random.nextLong()) + ParquetFile.SUFFIX));
+                        "peer-" + Long.toHexString(random.nextLong()) + ParquetFileSummary.SUFFIX));
             }
             try (DiskFile out = written == 0 ? disk.create(files.getLast()) : disk.open(files.getLast())) {
                 out.write(new ByteBuffer[] {body}, 1, written);
@@ -203,8 +203,8 @@ final class PeerQueryAnswers implements AutoCloseable {
             }
             Path file = files.getLast();
             store.checks.verifyWhole(file, true);
-            FileTimes times = FileTimes.of(file, ParquetFooter.read(store.layout.disk(), file));
-            parts.add(new StagedPart(signal, file, times, List.copyOf(named)));
+            ParquetTimeRanges times = ParquetTimeRanges.of(file, ParquetFooter.read(store.layout.disk(), file));
+            parts.add(new StagedParquetFile(signal, file, times, List.copyOf(named)));
             named.clear();
             written = 0;
         }

@@ -11,8 +11,8 @@ import io.grpc.netty.NettySslContextChannelCredentials;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.base.tls.TlsFailure;
-import io.openwit.storage.config.PeerConfig;
+import io.openwit.base.tls.TlsFailureExplainer;
+import io.openwit.storage.config.QueryPeerConfig;
 import io.openwit.storage.files.OneLineText;
 import io.openwit.storage.lake.ledger.StoragePeerTable.Peer;
 import io.openwit.storage.sql.QueryFailedException;
@@ -52,7 +52,7 @@ final class PeerQueryCall implements AutoCloseable {
         }
     }
 
-    PeerQueryCall(Peer peer, PeerConfig config, String ticket) {
+    PeerQueryCall(Peer peer, QueryPeerConfig config, String ticket) {
         this.peer = peer;
         silence = config.silence();
         ChannelCredentials credentials = peer.tls()
@@ -107,7 +107,7 @@ final class PeerQueryCall implements AutoCloseable {
             }
         }
         Throwable cause = status.getCause();
-        throw new SilentException(status.getCode() + " " + TlsFailure.words(cause)
+        throw new SilentException(status.getCode() + " " + TlsFailureExplainer.words(cause)
                 .orElse(description + (cause == null ? "" : " (" + FailureText.of(cause) + ")")));
     }
 

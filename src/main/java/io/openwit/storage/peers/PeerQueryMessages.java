@@ -9,7 +9,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.storage.sql.QueryScope;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.QueryTimeRange.Period;
-import io.openwit.storage.sql.StagedPart.Named;
+import io.openwit.storage.sql.StagedParquetFile.Named;
 import io.openwit.storage.sql.VisibleTenants;
 import java.util.EnumMap;
 import java.util.HashMap;

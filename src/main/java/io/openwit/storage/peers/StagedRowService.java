@@ -7,14 +7,14 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.stepper.Wakeup;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TaskWaiter;
+import io.openwit.storage.sql.LocalQueryInputFiles;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import io.openwit.storage.sql.QueryScope;
-import io.openwit.storage.sql.QuerySnapshot;
-import io.openwit.storage.sql.SqlStore;
-import io.openwit.storage.sql.StagedPart;
+import io.openwit.storage.sql.StagedParquetFile;
+import io.openwit.storage.sql.StorageQueryRunner;
 import io.openwit.wire.flight.FlightGet.Piece;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,14 +41,14 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
 
     private static final String NO_SECRET = "the secret of this start of storage is missing or wrong";
 
-    private final StorageState store;
-    private final SqlStore sql;
+    private final StorageOnDisk store;
+    private final StorageQueryRunner sql;
     private final byte[] authorization;
     private final Executor threads;
     private final Semaphore calls = new Semaphore(MAX_CALLS);
 
     /// @param threads run each task on a thread of its own
-    public StagedRowService(StorageState store, SqlStore sql, PeerAnnouncer announcer, Executor threads) {
+    public StagedRowService(StorageOnDisk store, StorageQueryRunner sql, PeerAnnouncer announcer, Executor threads) {
         this.store = store;
         this.sql = sql;
         authorization = PeerQueryMessages.bearer(announcer.secret()).getBytes(StandardCharsets.US_ASCII);
@@ -117,11 +117,11 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
         }
 
         private void sendCopies(QueryScope scope) throws QueryFailedException, IOException {
-            try (QuerySnapshot staged = take(scope)) {
+            try (LocalQueryInputFiles staged = take(scope)) {
                 for (String warning : staged.warning().stream().toList()) {
                     send(Piece.of(PeerQueryMessages.WARNING + " " + warning));
                 }
-                for (StagedPart part : staged.stagedParts()) {
+                for (StagedParquetFile part : staged.stagedParts()) {
                     sendBatches(part.batches());
                     sendBytes(part.file());
                     send(Piece.of(PeerQueryMessages.COPY + " " + part.signal().label()));
@@ -130,8 +130,8 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
         }
 
         /// Waits for the copies even if the caller has left, because they must be released.
-        private QuerySnapshot take(QueryScope scope) throws QueryFailedException, IOException {
-            FutureTask<QuerySnapshot> task = new FutureTask<>(() -> sql.takeStaged(scope));
+        private LocalQueryInputFiles take(QueryScope scope) throws QueryFailedException, IOException {
+            FutureTask<LocalQueryInputFiles> task = new FutureTask<>(() -> sql.takeStaged(scope));
             threads.execute(() -> {
                 task.run();
                 ready.wake();
@@ -150,7 +150,7 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
             }
         }
 
-        private void sendBatches(List<StagedPart.Named> batches) throws IOException {
+        private void sendBatches(List<StagedParquetFile.Named> batches) throws IOException {
             for (String message : PeerQueryMessages.batches(batches)) {
                 send(Piece.of(message));
             }

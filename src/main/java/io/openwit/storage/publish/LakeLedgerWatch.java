@@ -4,11 +4,11 @@ import io.openwit.base.job.Job;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.BatchIdRanges.Run;
-import io.openwit.storage.files.PublishedBatches;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.LakeBatchLookup;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.Lake;
-import io.openwit.storage.lake.SoleWriterCheck;
-import io.openwit.storage.lake.ledger.LedgerNodeTable;
+import io.openwit.storage.lake.OtherInstallationCheck;
+import io.openwit.storage.lake.ledger.LedgerNodeProgressTable;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,7 +28,7 @@ import java.util.logging.Logger;
 /// The name of an endpoint may point to any storage node, so a batch without a claim may have been staged on another
 /// one. Each node therefore reports up to which time it has published what it took. A batch is missing only when all
 /// running nodes have passed the time at which this node was first asked for it.
-public final class LakeLedgerWatch implements PublishedBatches {
+public final class LakeLedgerWatch implements LakeBatchLookup {
     private static final Logger LOG = Logger.getLogger(LakeLedgerWatch.class.getName());
 
     private static final Duration REPORT_EVERY = Duration.ofSeconds(2);
@@ -41,9 +41,9 @@ public final class LakeLedgerWatch implements PublishedBatches {
 
     private static final String SUBJECT = "ledger";
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final Lake lake;
-    private final LedgerNodeTable nodes;
+    private final LedgerNodeProgressTable nodes;
     private final StagedBatchPublisher conversion;
     private final long startNanos;
 
@@ -61,7 +61,7 @@ public final class LakeLedgerWatch implements PublishedBatches {
     private record Doubt(long sequence, long sinceNanos) {}
 
     /// For a storage without a lake.
-    public static void warnOfFormerLake(StorageState store) throws IOException {
+    public static void warnOfFormerLake(StorageOnDisk store) throws IOException {
         if (store.layout.disk().exists(StagedBatchPublisher.fileOfLastPublish(store).path())) {
             LOG.warning(store.layout.root() + " has stored rows in a lake, but lake.warehouse is not set: queries"
                     + " lack those rows, new rows stay on this disk, and a retry of a batch in the lake is stored"
@@ -70,10 +70,10 @@ public final class LakeLedgerWatch implements PublishedBatches {
     }
 
     /// Call this before batches are staged.
-    public LakeLedgerWatch(StorageState store, Lake lake, StagedBatchPublisher conversion) {
+    public LakeLedgerWatch(StorageOnDisk store, Lake lake, StagedBatchPublisher conversion) {
         this.store = store;
         this.lake = lake;
-        nodes = new LedgerNodeTable(lake.postgres(), lake.node());
+        nodes = new LedgerNodeProgressTable(lake.postgres(), lake.node());
         this.conversion = conversion;
         startNanos = store.clocks.monotonicNanos();
     }
@@ -107,8 +107,8 @@ public final class LakeLedgerWatch implements PublishedBatches {
 
     private String adviceFor(OutdatedLedgerException finding) {
         try {
-            if (SoleWriterCheck.isShared(lake)) {
-                return SoleWriterCheck.finding(lake);
+            if (OtherInstallationCheck.isShared(lake)) {
+                return OtherInstallationCheck.finding(lake);
             }
         } catch (IOException e) {
             LOG.log(Level.FINE, "this node looks for another installation later: {0}", e.getMessage());

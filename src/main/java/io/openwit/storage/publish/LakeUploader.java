@@ -1,8 +1,8 @@
 package io.openwit.storage.publish;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.files.TaskWaiter;
 import java.io.Closeable;
@@ -35,7 +35,7 @@ public final class LakeUploader implements Closeable {
     public void move(Path file, ObjectUrl url) throws IOException {
         inFlight.add(new FutureTask<>(() -> {
             try (Closeable _ = () -> disk.delete(file)) {
-                objects.put(url, ObjectContent.of(disk, file));
+                objects.put(url, ObjectUploadBody.of(disk, file));
             }
             return true;
         }));

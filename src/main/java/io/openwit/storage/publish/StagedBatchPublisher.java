@@ -9,20 +9,20 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.storage.files.BatchIdRanges;
 import io.openwit.storage.files.CrashLoopGuard;
-import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagedBatchLocation;
 import io.openwit.storage.files.StagedBatchParquetEncoder.Encoded;
 import io.openwit.storage.files.StagingFileSnapshot;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.StorageStateFile;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
-import io.openwit.storage.lake.TableSchema;
+import io.openwit.storage.lake.LakeTableSchema;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakeLedger.Publication;
 import io.openwit.storage.lake.ledger.LakePartition;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.maintenance.ConversionTarget;
-import io.openwit.storage.maintenance.StagedPartWriter;
+import io.openwit.storage.maintenance.StagedParquetFileWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,7 +59,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
     /// Each failed publish leaves its uploads as orphans, so the pause after it doubles.
     private static final Backoff PAUSES = new Backoff(RETRY_AFTER, Duration.ofMinutes(1));
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final Lake lake;
     private final RandomGenerator random;
     private final Executor uploaders;
@@ -72,7 +72,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
 
     /// @param random for the names of files; no other process draws the same numbers
     /// @param uploaders runs the uploads
-    public StagedBatchPublisher(StorageState store, Lake lake, RandomGenerator random, Executor uploaders)
+    public StagedBatchPublisher(StorageOnDisk store, Lake lake, RandomGenerator random, Executor uploaders)
             throws IOException {
         this.store = store;
         this.lake = lake;
@@ -83,7 +83,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
         metrics = store.telemetry.metrics().lake;
     }
 
-    static StorageStateFile fileOfLastPublish(StorageState store) {
+    static StorageStateFile fileOfLastPublish(StorageOnDisk store) {
         return new StorageStateFile(store, "published", "published");
     }
 
@@ -99,19 +99,19 @@ public final class StagedBatchPublisher implements ConversionTarget {
     }
 
     /// Sorted by tenant, so that a reader of one tenant skips the pages of the others.
-    private static Map<LakePartition, List<StagedBatch>> byPartition(List<StagedBatch> batches) {
-        return batches.stream().sorted(Comparator.comparing(StagedBatch::tenant)).collect(Collectors.groupingBy(
-                batch -> new LakePartition(batch.signal(), dayOf(batch), TableSchema.bucketOf(batch.tenant())),
+    private static Map<LakePartition, List<StagedBatchLocation>> byPartition(List<StagedBatchLocation> batches) {
+        return batches.stream().sorted(Comparator.comparing(StagedBatchLocation::tenant)).collect(Collectors.groupingBy(
+                batch -> new LakePartition(batch.signal(), dayOf(batch), LakeTableSchema.bucketOf(batch.tenant())),
                 LinkedHashMap::new,
                 Collectors.toList()));
     }
 
-    private static LocalDate dayOf(StagedBatch batch) {
-        return StagedBatch.dayOf(batch.newestNanos());
+    private static LocalDate dayOf(StagedBatchLocation batch) {
+        return StagedBatchLocation.dayOf(batch.newestNanos());
     }
 
     @Override
-    public Converted write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException {
+    public Converted write(StagingFileSnapshot staging, StagedParquetFileWriter parts) throws IOException {
         BatchIdRanges stored = new BatchIdRanges();
         while (!staging.batches().isEmpty() && !attempt(staging, parts, stored)) {
             metrics.conflicts.inc();
@@ -121,14 +121,14 @@ public final class StagedBatchPublisher implements ConversionTarget {
 
     /// @param stored gets the names that are claimed when the attempt has succeeded
     /// @return false after a conflict. Each conflict leaves fewer batches, so the attempts end
-    private boolean attempt(StagingFileSnapshot staging, StagedPartWriter parts, BatchIdRanges stored)
+    private boolean attempt(StagingFileSnapshot staging, StagedParquetFileWriter parts, BatchIdRanges stored)
             throws IOException {
         long began = store.clocks.wallNanos();
         Set<BatchId> claimed =
                 lake.ledger().claimed(staging.batches().stream().flatMap(StagedBatchPublisher::rivalsOf).toList());
         Map<BatchId, LocalDate> claims = new HashMap<>();
-        List<StagedBatch> fresh = new ArrayList<>();
-        for (StagedBatch batch : staging.batches()) {
+        List<StagedBatchLocation> fresh = new ArrayList<>();
+        for (StagedBatchLocation batch : staging.batches()) {
             if (rivalsOf(batch).noneMatch(claimed::contains)) {
                 fresh.add(batch);
             } else if (!claimed.contains(batch.id())) {
@@ -136,7 +136,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
                 claims.put(batch.id(), dayOf(batch));
             }
         }
-        List<StagedBatch> written = new ArrayList<>();
+        List<StagedBatchLocation> written = new ArrayList<>();
         List<LakeFile> files = upload(staging, fresh, parts, written);
         written.forEach(batch -> batch.names().forEach(name -> claims.put(name, dayOf(batch))));
         Set<BatchId> unclaimed = written.stream().flatMap(StagedBatchPublisher::rivalsOf).collect(Collectors.toSet());
@@ -195,17 +195,18 @@ public final class StagedBatchPublisher implements ConversionTarget {
     }
 
     /// The names whose claim makes a batch superfluous. Only a whole copy claims its origin.
-    static Stream<BatchId> rivalsOf(StagedBatch batch) {
+    static Stream<BatchId> rivalsOf(StagedBatchLocation batch) {
         return Stream.concat(Stream.of(batch.id()), batch.origin().map(GatewayBatchName::name).stream());
     }
 
     /// @param written gets the batches that are in the files, and so not set aside
     private List<LakeFile> upload(
-            StagingFileSnapshot staging, List<StagedBatch> batches, StagedPartWriter parts, List<StagedBatch> written)
+            StagingFileSnapshot staging, List<StagedBatchLocation> batches, StagedParquetFileWriter parts,
+            List<StagedBatchLocation> written)
             throws IOException {
         List<LakeFile> files = new ArrayList<>();
         try (LakeUploader uploads = uploads()) {
-            for (Map.Entry<LakePartition, List<StagedBatch>> group : byPartition(batches).entrySet()) {
+            for (Map.Entry<LakePartition, List<StagedBatchLocation>> group : byPartition(batches).entrySet()) {
                 LakePartition partition = group.getKey();
                 LakeTable table = lake.tables().recent(partition.signal());
                 ObjectUrl url = table.newFile(partition, random);

@@ -1,11 +1,11 @@
 package io.openwit.storage.receive;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.storage.files.PublishedBatches;
-import io.openwit.storage.files.Retention;
+import io.openwit.storage.files.LakeBatchLookup;
+import io.openwit.storage.files.RetentionDecider;
 import io.openwit.storage.files.StoredBatchIndex;
-import io.openwit.wire.flight.BatchLookup;
-import io.openwit.wire.flight.BatchLookup.Wanted;
+import io.openwit.wire.flight.FindMissingBatchesRpc;
+import io.openwit.wire.flight.FindMissingBatchesRpc.Wanted;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -13,14 +13,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
-/// Answers a [BatchLookup]: which of the batches this storage has never taken, although it would still keep their rows.
-/// Thread-safe.
+/// Answers a [FindMissingBatchesRpc]: which of the batches this storage has never taken, although it would still keep
+/// their rows. Thread-safe.
 final class BatchLookupService {
     private final String start = UUID.randomUUID().toString();
     private final StoredBatchIndex known;
-    private final Retention retention;
+    private final RetentionDecider retention;
 
-    BatchLookupService(StoredBatchIndex known, Retention retention) {
+    BatchLookupService(StoredBatchIndex known, RetentionDecider retention) {
         this.known = known;
         this.retention = retention;
     }
@@ -28,15 +28,15 @@ final class BatchLookupService {
     /// Names this start of storage in each answer. A repair of the lake changes the name too, so that senders search
     /// for lost rows.
     String start() {
-        long repair = known.published().map(PublishedBatches::repair).orElse(0L);
+        long repair = known.published().map(LakeBatchLookup::repair).orElse(0L);
         return repair == 0 ? start : start + "-" + repair;
     }
 
     /// @throws IllegalArgumentException the request is malformed
     /// @throws IOException storage cannot tell at the moment
     byte[] answer(byte[] request) throws IOException {
-        Set<BatchId> missing = missing(BatchLookup.parseRequest(request));
-        return BatchLookup.encode(new BatchLookup.Answer(start(), missing));
+        Set<BatchId> missing = missing(FindMissingBatchesRpc.parseRequest(request));
+        return FindMissingBatchesRpc.encode(new FindMissingBatchesRpc.Answer(start(), missing));
     }
 
     private Set<BatchId> missing(List<Wanted> batches) throws IOException {
@@ -51,7 +51,7 @@ final class BatchLookupService {
         if (!wasComplete || !known.remembersAll()) {
             throw new IOException("storage is rebuilding its index of batches");
         }
-        Optional<PublishedBatches> lake = known.published();
+        Optional<LakeBatchLookup> lake = known.published();
         return lake.isPresent() ? lake.get().missing(missing) : missing;
     }
 }

@@ -10,7 +10,7 @@ import io.openwit.base.net.GrpcServerLimits;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.wire.flight.FlightGet;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -43,8 +43,8 @@ public final class FlightServers {
     private static final int AHEAD_INSIDE = 64;
 
     private final StorageConfig config;
-    private final FlightService service;
-    private final FlightService serviceInside;
+    private final StorageFlightService service;
+    private final StorageFlightService serviceInside;
     private final BatchLookupService lookup;
     private final String nameInside = InProcessServerBuilder.generateName();
     private @Nullable Server server;
@@ -52,15 +52,16 @@ public final class FlightServers {
 
     /// @param tokens accepts the valid bearer tokens of other processes; if empty, they need none
     public FlightServers(
-            StorageState store, Optional<Predicate<String>> tokens, IncomingBatchValidator check,
+            StorageOnDisk store, Optional<Predicate<String>> tokens, IncomingBatchValidator check,
             StagingWriter stagingWriter,
             SharedSenderEndpoints shared) {
         config = store.config;
         Telemetry telemetry = store.telemetry;
         lookup = new BatchLookupService(store.known, store.retention);
-        service = new FlightService(config, tokens, AHEAD, check, stagingWriter, shared, telemetry);
+        service = new StorageFlightService(config, tokens, AHEAD, check, stagingWriter, shared, telemetry);
         serviceInside =
-                new FlightService(config, Optional.empty(), AHEAD_INSIDE, check, stagingWriter, shared, telemetry);
+                new StorageFlightService(config, Optional.empty(), AHEAD_INSIDE, check, stagingWriter, shared,
+                        telemetry);
     }
 
     /// Starts the server for other processes.

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.storage.parquet.ExpandedSize;
-import io.openwit.wire.columnar.read.BatchOpener;
-import io.openwit.wire.columnar.read.IpcCheck;
+import io.openwit.storage.parquet.DictionaryExpandedSize;
+import io.openwit.wire.columnar.read.ArrowIpcBoundsChecker;
+import io.openwit.wire.columnar.read.SealedArrowMessages;
+import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import io.openwit.wire.columnar.read.SealedColumnReader;
-import io.openwit.wire.columnar.read.SealedMessages;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -61,12 +61,12 @@ public final class IncomingBatchValidator {
             throws MalformedBatchException, InterruptedException {
         // This loop also limits the number of dictionaries. Arrow's reader recurses once for each dictionary, so a
         // batch with too many would overflow the stack.
-        for (SealedMessages.Message message : SealedMessages.of(sealed)) {
+        for (SealedArrowMessages.Message message : SealedArrowMessages.of(sealed)) {
             byte[] header = new byte[message.metadata().remaining()];
             message.metadata().duplicate().get(header);
-            IpcCheck.message(header, message.body().remaining());
+            ArrowIpcBoundsChecker.message(header, message.body().remaining());
         }
-        long openedBytes = IpcCheck.openedBytes(sealed);
+        long openedBytes = ArrowIpcBoundsChecker.openedBytes(sealed);
         if (openedBytes > maxOpenedBytes) {
             throw new MalformedBatchException(
                     "it decompresses to " + openedBytes + " bytes, the limit is " + maxOpenedBytes);
@@ -77,7 +77,8 @@ public final class IncomingBatchValidator {
         // The limit allows for Arrow rounding buffers up to powers of two and keeping the compressed buffers in memory.
         long maxMemoryBytes = 4 * (openedBytes + sealed.remaining()) + (1 << 20);
         try (DecompressionMemory memory = new DecompressionMemory(allocator.getEmpty(), maxMemoryBytes);
-                ArrowReader reader = BatchOpener.open(metadata.signal(), sealed.duplicate(), memory.allocator())) {
+                ArrowReader reader =
+                        SealedBatchArrowOpener.open(metadata.signal(), sealed.duplicate(), memory.allocator())) {
             if (!reader.loadNextBatch()) {
                 throw new MalformedBatchException("it has no record batch");
             }
@@ -85,7 +86,7 @@ public final class IncomingBatchValidator {
             SealedColumnReader columns = SealedColumnReader.of(metadata.signal(), sealed);
             columns.check();
             if (isLarge) {
-                check(new ExpandedSize.Meter().measure(metadata.signal(), columns, openedBytes));
+                check(new DictionaryExpandedSize.Meter().measure(metadata.signal(), columns, openedBytes));
             }
             return NewestRowTime.of(metadata, sealed);
         } catch (IOException | RuntimeException | AssertionError e) {
@@ -97,7 +98,7 @@ public final class IncomingBatchValidator {
         }
     }
 
-    private static void check(ExpandedSize size) throws MalformedBatchException {
+    private static void check(DictionaryExpandedSize size) throws MalformedBatchException {
         if (size.largestRowBytes() > MAX_ROW_BYTES) {
             throw new MalformedBatchException(
                     "a row expands to " + size.largestRowBytes() + " bytes, the limit is " + MAX_ROW_BYTES);

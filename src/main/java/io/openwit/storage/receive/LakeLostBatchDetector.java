@@ -4,7 +4,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.storage.files.BatchIdRanges.Run;
-import io.openwit.storage.files.PublishedBatches;
+import io.openwit.storage.files.LakeBatchLookup;
 import io.openwit.storage.files.StoredBatchIndex;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -26,7 +26,7 @@ final class LakeLostBatchDetector {
     private static final int MAX_REMEMBERED = 256;
 
     private final StoredBatchIndex known;
-    private final PublishedBatches lake;
+    private final LakeBatchLookup lake;
     private final Alarms alarms;
 
     /// The names of one batch for each run. Senders name the next batch often enough.
@@ -35,7 +35,7 @@ final class LakeLostBatchDetector {
     /// The names of the missing batches, each with its id first. Guarded by this object.
     private final Set<List<BatchId>> missing = new LinkedHashSet<>();
 
-    LakeLostBatchDetector(StoredBatchIndex known, PublishedBatches lake, Alarms alarms) {
+    LakeLostBatchDetector(StoredBatchIndex known, LakeBatchLookup lake, Alarms alarms) {
         this.known = known;
         this.lake = lake;
         this.alarms = alarms;

@@ -5,7 +5,7 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.files.BatchIdRanges.Run;
-import io.openwit.storage.files.Retention;
+import io.openwit.storage.files.RetentionDecider;
 import io.openwit.storage.files.StoredBatchIndex;
 import java.io.IOException;
 import java.util.Iterator;
@@ -26,7 +26,7 @@ final class LostBatchDetector {
 
     private final StoredBatchIndex known;
     private final SenderEpochs senders;
-    private final Retention retention;
+    private final RetentionDecider retention;
     private final Telemetry telemetry;
 
     /// The batch that each node run named last.
@@ -40,7 +40,7 @@ final class LostBatchDetector {
     /// The missing batches, each with its origin.
     private final Map<BatchId, Optional<BatchId>> missing = new LinkedHashMap<>();
 
-    LostBatchDetector(StoredBatchIndex known, SenderEpochs senders, Retention retention, Telemetry telemetry) {
+    LostBatchDetector(StoredBatchIndex known, SenderEpochs senders, RetentionDecider retention, Telemetry telemetry) {
         this.known = known;
         this.senders = senders;
         this.retention = retention;

@@ -1,7 +1,7 @@
 package io.openwit.storage.receive;
 
 import io.openwit.base.model.NodeId;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.StorageStateFile;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ final class SenderEpochs {
 
     /// @param name of the file in the data directory
     /// @throws IOException the file cannot be read, or has another format
-    SenderEpochs(StorageState store, String name) throws IOException {
+    SenderEpochs(StorageOnDisk store, String name) throws IOException {
         file = new StorageStateFile(store, name, "senders");
         epochs = file.read(SenderEpochs::parse, "a replaced sender may send until its successor does")
                 .orElseGet(TreeMap::new);

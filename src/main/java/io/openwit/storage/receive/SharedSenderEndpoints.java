@@ -3,7 +3,7 @@ package io.openwit.storage.receive;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.StorageStateFile;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,7 +42,7 @@ public final class SharedSenderEndpoints {
     /// Reads the file, if there is one.
     ///
     /// @throws IOException the file cannot be read, or has another format
-    public SharedSenderEndpoints(StorageState store) throws IOException {
+    public SharedSenderEndpoints(StorageOnDisk store) throws IOException {
         clocks = store.clocks;
         file = new StorageStateFile(store, "others", "others");
         notices = file.read(SharedSenderEndpoints::parse, "queries name other Flight servers only after a sender has")

@@ -5,11 +5,11 @@ import io.openwit.base.model.Invariant;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.StagedBatch;
-import io.openwit.storage.files.StagingFile;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StagedBatchLocation;
+import io.openwit.storage.files.StagingFileAppender;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.files.StagingFileSnapshot;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,18 +26,18 @@ final class StagingFileRoller {
     private static final Logger LOG = Logger.getLogger(StagingFileRoller.class.getName());
 
     /// A staging file with this many batches is closed, even if they have few rows. So conversion can begin before the
-    /// batches reach the limit of [io.openwit.storage.files.StorageCatalogue#admits].
+    /// batches reach the limit of [io.openwit.storage.files.FileVisibilityTracker#admits].
     private static final int MAX_FILE_BATCHES = 50_000;
 
     /// After this long without a batch, the header of the open file is forced by itself.
     private static final long IDLE_NANOS = 1_000_000_000L;
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final RandomGenerator random;
     private final long flushNanos;
     private final int flushRows;
 
-    private @Nullable StagingFile open;
+    private @Nullable StagingFileAppender open;
     private long number;
     private long rows;
     private int batches;
@@ -47,7 +47,7 @@ final class StagingFileRoller {
     private volatile @Nullable String poison;
 
     /// @param random for the nonces of staging files
-    StagingFileRoller(StorageState store, RandomGenerator random) {
+    StagingFileRoller(StorageOnDisk store, RandomGenerator random) {
         this.store = store;
         this.random = random;
         flushNanos = TimeUnit.SECONDS.toNanos(store.config.get(StorageSettings.STORAGE_FLUSH_SECONDS));
@@ -68,8 +68,8 @@ final class StagingFileRoller {
     ///
     /// @throws IOException none of them counts as stored; a later call can succeed unless there is a [#poison]
     void store(List<Arrival> fresh) throws IOException {
-        StagingFile file = openFile();
-        List<StagedBatch> staged;
+        StagingFileAppender file = openFile();
+        List<StagedBatchLocation> staged;
         try {
             staged = file.append(fresh);
         } catch (IOException e) {
@@ -85,7 +85,7 @@ final class StagingFileRoller {
         forcedBatches += staged.size();
         forcedNanos = store.clocks.monotonicNanos();
         staged.forEach(batch -> store.known.addStaged(number, batch));
-        rows += staged.stream().mapToLong(StagedBatch::rows).sum();
+        rows += staged.stream().mapToLong(StagedBatchLocation::rows).sum();
         batches += staged.size();
         store.catalogue.staged(number, staged);
         Metrics metrics = store.telemetry.metrics();
@@ -110,12 +110,12 @@ final class StagingFileRoller {
         }
     }
 
-    private StagingFile openFile() throws IOException {
-        StagingFile file = open;
+    private StagingFileAppender openFile() throws IOException {
+        StagingFileAppender file = open;
         if (file == null) {
             number = store.catalogue.nextNumber();
             Path path = store.layout.staging().resolve(StagingFileSnapshot.fileName(number));
-            file = StagingFile.create(store.layout.disk(), path, random.nextLong());
+            file = StagingFileAppender.create(store.layout.disk(), path, random.nextLong());
             expect(file);
             open = file;
             rows = 0;
@@ -127,7 +127,7 @@ final class StagingFileRoller {
     }
 
     /// Marks a new file, or deletes it if that fails.
-    private void expect(StagingFile file) throws IOException {
+    private void expect(StagingFileAppender file) throws IOException {
         try {
             store.layout.expected().add(file.path());
         } catch (IOException e) {
@@ -148,7 +148,7 @@ final class StagingFileRoller {
     /// @param isIdle whether no batch is waiting
     /// @return whether the file was closed
     boolean closeIfDue(boolean isIdle) {
-        StagingFile file = open;
+        StagingFileAppender file = open;
         if (file == null) {
             return false;
         }
@@ -165,7 +165,7 @@ final class StagingFileRoller {
         return open == null;
     }
 
-    private Optional<String> reasonToClose(StagingFile file) {
+    private Optional<String> reasonToClose(StagingFileAppender file) {
         if (rows >= flushRows) {
             return Optional.of("rows");
         }
@@ -183,7 +183,7 @@ final class StagingFileRoller {
 
     /// Closes the open file, if there is one.
     void close(String reason) throws IOException {
-        StagingFile file = open;
+        StagingFileAppender file = open;
         if (file == null) {
             return;
         }

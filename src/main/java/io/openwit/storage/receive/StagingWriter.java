@@ -1,6 +1,6 @@
 package io.openwit.storage.receive;
 
-import io.openwit.base.fairness.FairThreadQueue;
+import io.openwit.base.fairness.TenantFairWaitQueue;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.FailureText;
@@ -16,17 +16,17 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DropReason;
 import io.openwit.storage.files.DroppedDays;
-import io.openwit.storage.files.Retention;
-import io.openwit.storage.files.StagedBatch;
-import io.openwit.storage.files.StagingFile.Arrival;
-import io.openwit.storage.files.StorageCatalogue;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.FileVisibilityTracker;
+import io.openwit.storage.files.RetentionDecider;
+import io.openwit.storage.files.RetentionDropReason;
+import io.openwit.storage.files.StagedBatchLocation;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.files.StoredBatchIndex.Copy;
 import io.openwit.wire.flight.FlightBatchMetadata;
-import io.openwit.wire.flight.SenderEpoch;
+import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.LocalDate;
@@ -64,7 +64,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
 
     private final StorageConfig config;
     private final Path directory;
-    private final StorageCatalogue catalogue;
+    private final FileVisibilityTracker catalogue;
     private final StoredBatchIndex known;
     private final SenderEpochs senders;
 
@@ -72,7 +72,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     /// batches of an epoch.
     private final SenderEpochs started;
 
-    private final Retention retention;
+    private final RetentionDecider retention;
     private final LostBatchDetector lost;
     private final Optional<LakeLostBatchDetector> lostInLake;
     private final StagingFileRoller stagingFiles;
@@ -84,7 +84,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final FairThreadQueue line = new FairThreadQueue(lock);
+    private final TenantFairWaitQueue line = new TenantFairWaitQueue(lock);
     private final Condition converted = lock.newCondition();
     private long bytesInFlight;
 
@@ -118,10 +118,10 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     /// The highest epoch of the node. It is on disk.
     record Highest(long epoch) implements EpochAnswer {}
 
-    private record Told(SenderEpoch sender, Consumer<EpochAnswer> answer) {}
+    private record Told(SenderEpochAnnouncement sender, Consumer<EpochAnswer> answer) {}
 
     /// @param random for the nonces of staging files
-    public StagingWriter(StorageState store, RandomGenerator random) throws IOException {
+    public StagingWriter(StorageOnDisk store, RandomGenerator random) throws IOException {
         config = store.config;
         directory = store.layout.staging();
         catalogue = store.catalogue;
@@ -168,7 +168,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     }
 
     private boolean takeRoom(TenantId tenant, long bytes, BooleanSupplier gone) throws InterruptedException {
-        try (FairThreadQueue.Place place = line.enter(tenant, bytes)) {
+        try (TenantFairWaitQueue.Place place = line.enter(tenant, bytes)) {
             while (!poisoned() && !(place.isFirst() && hasRoom(bytes))) {
                 if (gone.getAsBoolean()) {
                     return false;
@@ -207,7 +207,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     /// Learns the epoch of a node that has started. Batches of its earlier starts that are offered later are rejected.
     ///
     /// @param answer called once, on the staging writer's thread, or at once if too many nodes wait
-    public void learn(SenderEpoch sender, Consumer<EpochAnswer> answer) {
+    public void learn(SenderEpochAnnouncement sender, Consumer<EpochAnswer> answer) {
         if (told.offer(new Told(sender, answer))) {
             wakeup.wake();
         } else {
@@ -376,7 +376,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         // The ports do not know the days that a size limit has dropped, and go on accepting rows for them. If these
         // batches were rejected, they would fill the sender's dead letters, and then hold its WAL for all tenants.
         if (metadata.senderEpoch() != FlightBatchMetadata.REPLAY
-                && dropped.reason(partition.tenant(), partition.day()) != DropReason.DAYS) {
+                && dropped.reason(partition.tenant(), partition.day()) != RetentionDropReason.DAYS) {
             return new Stored(Copy.DROPPED);
         }
         return new Dropped(partition.day(), dropped.firstKept(partition.tenant()), retention.keyThatDrops(partition));
@@ -396,7 +396,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         if (origin.isPresent() && inGroup.contains(origin.get().name())) {
             return Copy.OTHER_NODE;
         }
-        inGroup.addAll(StagedBatch.names(id, origin));
+        inGroup.addAll(StagedBatchLocation.names(id, origin));
         return Copy.FIRST;
     }
 

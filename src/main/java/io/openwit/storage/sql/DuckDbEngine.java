@@ -3,7 +3,7 @@ package io.openwit.storage.sql;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.disk.MemoryFile;
 import io.openwit.base.model.Signal;
 import io.openwit.base.natives.NativeLibraryCleanup;
@@ -12,7 +12,7 @@ import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.base.system.OperatingSystem;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.ParquetFileSummary;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.ParquetWriter;
 import java.io.IOException;
@@ -42,8 +42,8 @@ final class DuckDbEngine implements AutoCloseable {
     private static final String SCHEMA = "shapes";
 
     /// Maximum nesting of an expression. With the engine's default of 1000, one statement can overflow a thread's stack
-    /// and end the process. Tested on stacks of 1 MiB and on virtual threads. [SqlStore] also limits the number of
-    /// brackets.
+    /// and end the process. Tested on stacks of 1 MiB and on virtual threads. [StorageQueryRunner] also limits the
+    /// number of brackets.
     private static final int MAX_EXPRESSION_DEPTH = 100;
 
     // The free space that the unpacked library and a Parquet file without rows need.
@@ -77,12 +77,13 @@ final class DuckDbEngine implements AutoCloseable {
                     "set allowed_directories = [" + text(parquet + "/") + ", " + text(temporary + "/") + "]");
             SqlWithParameters.execute(root, "set enable_external_access = false");
             SqlWithParameters.execute(root,
-                    "set allowed_configs = " + StreamedResult.SETTINGS.stream().map(DuckDbEngine::text).toList());
+                    "set allowed_configs = "
+                            + StreamingQueryExecutor.SETTINGS.stream().map(DuckDbEngine::text).toList());
             SqlWithParameters.execute(root, "set lock_configuration = true");
-            SqlWithParameters.execute(root, SqlFunctions.MACROS);
+            SqlWithParameters.execute(root, AllowedSqlFunctions.MACROS);
             SqlWithParameters.execute(root, "create schema " + SCHEMA);
             for (Signal signal : Signal.values()) {
-                engine.createShape(signal, temporary.resolve("shape" + ParquetFile.SUFFIX));
+                engine.createShape(signal, temporary.resolve("shape" + ParquetFileSummary.SUFFIX));
             }
             return engine;
         } catch (SQLException | IOException | RuntimeException e) {
@@ -140,7 +141,7 @@ final class DuckDbEngine implements AutoCloseable {
     ///
     /// @param empty for a Parquet file without rows
     private void createShape(Signal signal, Path empty) throws SQLException, IOException {
-        Disk disk = new FileDisk();
+        Disk disk = new FileSystemDisk();
         Map<String, String> types = new LinkedHashMap<>();
         boolean isFull = disk.usableBytes(requireNonNull(empty.getParent())) < SHAPE_BYTES;
         try (MemoryFile _ = isFull ? MemoryFile.create(empty) : null) {
@@ -172,8 +173,8 @@ final class DuckDbEngine implements AutoCloseable {
         return all.toString();
     }
 
-    ParquetViewQueries rows(Signal signal) {
-        return new ParquetViewQueries(signal, requireNonNull(columns.get(signal)));
+    ParquetViewSqlBuilder rows(Signal signal) {
+        return new ParquetViewSqlBuilder(signal, requireNonNull(columns.get(signal)));
     }
 
     /// The statement that creates the view of a signal.

@@ -2,8 +2,8 @@ package io.openwit.storage.sql;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.storage.files.OneLineText;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.parquet.RowRemoval;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.parquet.LakeFileRowRemover;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,7 +39,7 @@ public final class ForeignFileBatchReader {
     ///
     /// @param content the whole file; the caller closes it
     public void read(InputStream content, Receiver receiver) throws IOException {
-        Path file = Files.createTempFile(temporary, "repair-", ParquetFile.SUFFIX);
+        Path file = Files.createTempFile(temporary, "repair-", ParquetFileSummary.SUFFIX);
         String name = DuckDbEngine.text(file.toString());
         try (Closeable _ = () -> Files.deleteIfExists(file);
                 Connection engine = DuckDbEngine.apart(MEMORY_BYTES, "allowed_paths", file.toString());
@@ -48,7 +48,7 @@ public final class ForeignFileBatchReader {
             try (ResultSet row = statement.executeQuery("select distinct batch_id, batch_day from read_parquet(" + name
                     + ", hive_partitioning = false) where batch_id is not null and batch_day is not null")) {
                 while (row.next()) {
-                    Optional<BatchId> batch = RowRemoval.batchOf(row.getString(1));
+                    Optional<BatchId> batch = LakeFileRowRemover.batchOf(row.getString(1));
                     if (batch.isPresent()) {
                         receiver.take(batch.get(), row.getObject(2, LocalDate.class));
                     }

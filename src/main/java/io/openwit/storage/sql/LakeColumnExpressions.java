@@ -1,7 +1,7 @@
 package io.openwit.storage.sql;
 
 import io.openwit.base.model.Signal;
-import io.openwit.storage.parquet.LakeTableColumn;
+import io.openwit.storage.parquet.LakeTableColumns;
 import io.openwit.wire.columnar.ArrowSchemas;
 import java.util.stream.Collectors;
 import org.apache.arrow.vector.types.pojo.ArrowType;
@@ -32,7 +32,7 @@ final class LakeColumnExpressions {
     }
 
     private static String nameInLake(Field field) {
-        return '"' + LakeTableColumn.nameOf(field) + '"';
+        return '"' + LakeTableColumns.nameOf(field) + '"';
     }
 
     /// @param depth the number of lists around the value

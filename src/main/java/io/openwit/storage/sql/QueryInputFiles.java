@@ -13,7 +13,7 @@ public interface QueryInputFiles extends AutoCloseable {
     }
 
     /// The queries whose rows together make the view of a signal.
-    List<String> queries(ParquetViewQueries rows, Signal signal, QueryTimeRange times);
+    List<String> queries(ParquetViewSqlBuilder rows, Signal signal, QueryTimeRange times);
 
     /// Why the answer may lack rows.
     Optional<String> warning();

@@ -125,7 +125,7 @@ final class QueryResultConverter {
         try {
             return reader.loadNextBatch();
         } catch (IOException e) {
-            throw StreamedResult.causeOf(e);
+            throw StreamingQueryExecutor.causeOf(e);
         } catch (RuntimeException e) {
             throw cannotBeGiven(e);
         }

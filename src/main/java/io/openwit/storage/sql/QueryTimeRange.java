@@ -2,7 +2,7 @@ package io.openwit.storage.sql;
 
 import io.openwit.base.model.Signal;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagedBatchLocation;
 import java.time.LocalDate;
 import java.util.HashMap;
 import java.util.List;
@@ -41,11 +41,11 @@ public record QueryTimeRange(Map<String, Period> periods) {
     public LocalDate firstDay(Signal signal) {
         List<String> columns =
                 switch (signal) {
-                    case LOGS -> List.of("time", ParquetViewQueries.EVENT_TIME);
+                    case LOGS -> List.of("time", ParquetViewSqlBuilder.EVENT_TIME);
                     case TRACES -> List.of("start_time");
                     case METRICS -> List.of("time");
                 };
-        return StagedBatch.dayOf(columns.stream()
+        return StagedBatchLocation.dayOf(columns.stream()
                 .mapToLong(column -> periods.getOrDefault(column, Period.ALWAYS).from)
                 .max()
                 .orElseThrow());

@@ -2,15 +2,15 @@ package io.openwit.storage.sql;
 
 import static io.openwit.storage.sql.SqlTreeEditor.literal;
 
+import io.openwit.storage.sql.SqlExpressionType.AnyId;
+import io.openwit.storage.sql.SqlExpressionType.IdBytes;
+import io.openwit.storage.sql.SqlExpressionType.ListOf;
+import io.openwit.storage.sql.SqlExpressionType.Local;
+import io.openwit.storage.sql.SqlExpressionType.MapOf;
+import io.openwit.storage.sql.SqlExpressionType.Member;
+import io.openwit.storage.sql.SqlExpressionType.Plain;
+import io.openwit.storage.sql.SqlExpressionType.Row;
 import io.openwit.storage.sql.SqlTree.Node;
-import io.openwit.storage.sql.SqlType.AnyId;
-import io.openwit.storage.sql.SqlType.IdBytes;
-import io.openwit.storage.sql.SqlType.ListOf;
-import io.openwit.storage.sql.SqlType.Local;
-import io.openwit.storage.sql.SqlType.MapOf;
-import io.openwit.storage.sql.SqlType.Member;
-import io.openwit.storage.sql.SqlType.Plain;
-import io.openwit.storage.sql.SqlType.Row;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
@@ -45,22 +45,23 @@ final class SqlCallRewriter {
     }
 
     /// @param name in lower case
-    SqlType rewrite(Node call, String name, List<Node> arguments) throws QueryFailedException {
+    SqlExpressionType rewrite(Node call, String name, List<Node> arguments) throws QueryFailedException {
         if (TAKE_BYTES.contains(name)) {
             arguments.forEach(comparisons::idToBytes);
         }
-        Optional<SqlType> passed = arguments.isEmpty() ? Optional.empty() : passOn(call, name, arguments);
+        Optional<SqlExpressionType> passed = arguments.isEmpty() ? Optional.empty() : passOn(call, name, arguments);
         if (passed.isPresent()) {
             return passed.get();
         }
-        Optional<SqlType> ofTexts = withTexts(call, name, arguments);
+        Optional<SqlExpressionType> ofTexts = withTexts(call, name, arguments);
         return ofTexts.isPresent() ? ofTexts.get() : withTimes(call, name, arguments);
     }
 
     /// For the functions that return their arguments or parts of them; empty for others.
-    private Optional<SqlType> passOn(Node call, String name, List<Node> arguments) throws QueryFailedException {
-        SqlType first = comparisons.typeOf(arguments.getFirst());
-        SqlType last = comparisons.typeOf(arguments.getLast());
+    private Optional<SqlExpressionType> passOn(Node call, String name, List<Node> arguments)
+            throws QueryFailedException {
+        SqlExpressionType first = comparisons.typeOf(arguments.getFirst());
+        SqlExpressionType last = comparisons.typeOf(arguments.getLast());
         return Optional.ofNullable(
                 switch (name) {
                     case "any_value", "arbitrary", "first", "last", "first_value", "last_value", "nth_value", "mode",
@@ -94,7 +95,7 @@ final class SqlCallRewriter {
                     case "quantile", "quantile_disc", "quantile_cont", "approx_quantile", "reservoir_quantile" -> {
                         // `percentile_disc(0.5) within group (order by x)` has its values in the order.
                         List<Node> orders = call.node("order_bys").nodes("orders");
-                        SqlType value = arguments.size() == 1 && !orders.isEmpty()
+                        SqlExpressionType value = arguments.size() == 1 && !orders.isEmpty()
                                 ? comparisons.typeOf(orders.getFirst().node("expression"))
                                 : first;
                         yield last instanceof ListOf ? new ListOf(value) : value;
@@ -120,7 +121,7 @@ final class SqlCallRewriter {
                         first.item();
                     case "map_values", "map_extract", "element_at" -> new ListOf(first.item());
                     case "map_keys" -> new ListOf(first instanceof MapOf ? Plain.TEXT : Plain.UNKNOWN);
-                    case "map_entries" -> new ListOf(first instanceof MapOf(SqlType value)
+                    case "map_entries" -> new ListOf(first instanceof MapOf(SqlExpressionType value)
                             ? new Row(List.of(new Member("key", Plain.TEXT), new Member("value", value)), true)
                             : Plain.UNKNOWN);
                     case "map_from_entries" ->
@@ -143,17 +144,17 @@ final class SqlCallRewriter {
                         } else {
                             arguments.forEach(comparisons::idToText);
                         }
-                        yield SqlFunctions.returnsNumber(name) ? Plain.NUMBER : Plain.UNKNOWN;
+                        yield AllowedSqlFunctions.returnsNumber(name) ? Plain.NUMBER : Plain.UNKNOWN;
                     }
                     default -> null;
                 });
     }
 
     /// For the functions that work on texts; empty for others.
-    private Optional<SqlType> withTexts(Node call, String name, List<Node> arguments) {
+    private Optional<SqlExpressionType> withTexts(Node call, String name, List<Node> arguments) {
         if (name.equals("||") && arguments.size() == 2) {
-            SqlType left = comparisons.typeOf(arguments.getFirst());
-            SqlType right = comparisons.typeOf(arguments.getLast());
+            SqlExpressionType left = comparisons.typeOf(arguments.getFirst());
+            SqlExpressionType right = comparisons.typeOf(arguments.getLast());
             if (isBinary(left) && isBinary(right)) {
                 arguments.forEach(comparisons::idToBytes);
                 return Optional.of(left.or(right) instanceof AnyId ? new IdBytes(AnyId.ANY_LENGTH) : Plain.BYTES);
@@ -162,7 +163,7 @@ final class SqlCallRewriter {
                 return Optional.of(left.or(right));
             }
         }
-        Optional<SqlType> type = Optional.ofNullable(
+        Optional<SqlExpressionType> type = Optional.ofNullable(
                 switch (name) {
                     case "||", "list_string_agg" -> Plain.TEXT;
                     case "split", "str_split", "string_split", "string_to_array", "str_split_regex",
@@ -182,7 +183,7 @@ final class SqlCallRewriter {
                     case "instr", "strpos", "position", "len", "length", "strlen", "char_length" -> Plain.NUMBER;
                     // Its arguments are times.
                     case "strftime" -> null;
-                    default -> SqlFunctions.returnsText(name) ? Plain.TEXT : null;
+                    default -> AllowedSqlFunctions.returnsText(name) ? Plain.TEXT : null;
                 });
         if (type.isPresent() && !TAKE_BYTES.contains(name)) {
             arguments.forEach(comparisons::idToText);
@@ -192,18 +193,18 @@ final class SqlCallRewriter {
         return type;
     }
 
-    private static boolean isBinary(SqlType type) {
+    private static boolean isBinary(SqlExpressionType type) {
         return type instanceof AnyId || type == Plain.BYTES;
     }
 
     /// For all functions that [#passOn] and [#withTexts] do not know.
-    private SqlType withTimes(Node call, String name, List<Node> arguments) throws QueryFailedException {
+    private SqlExpressionType withTimes(Node call, String name, List<Node> arguments) throws QueryFailedException {
         if (name.equals("strptime") || name.equals("try_strptime")) {
             // The last argument is a format or a list of formats.
             String formats = arguments.isEmpty() ? "" : SqlTree.write(arguments.getLast());
             return formats.contains("%z") || formats.contains("%Z") ? withoutZone(call) : Plain.WRITTEN_TIME;
         }
-        SqlType time = applyZones(name, arguments);
+        SqlExpressionType time = applyZones(name, arguments);
         return switch (name) {
             case "now", "get_current_timestamp", "transaction_timestamp", "to_timestamp", "make_timestamptz",
                     "uuid_extract_timestamp", "ago" ->
@@ -223,11 +224,11 @@ final class SqlCallRewriter {
             case "+", "-", "*", "/", "&", "|", "<<", ">>", "~", "xor", "add", "subtract", "multiply", "avg", "mean",
                     "mad" ->
                 calculated(name, arguments, time);
-            default -> SqlFunctions.returnsNumber(name) ? Plain.NUMBER : time;
+            default -> AllowedSqlFunctions.returnsNumber(name) ? Plain.NUMBER : time;
         };
     }
 
-    private SqlType withoutZone(Node call) {
+    private SqlExpressionType withoutZone(Node call) {
         edits.toUtc(call);
         return Plain.UTC;
     }
@@ -235,13 +236,13 @@ final class SqlCallRewriter {
     /// Converts the arguments that are texts with a time and a zone.
     ///
     /// @return the common type of the arguments that are times; unknown if there are none
-    private SqlType applyZones(String name, List<Node> arguments) throws QueryFailedException {
-        SqlType time = arguments.stream()
+    private SqlExpressionType applyZones(String name, List<Node> arguments) throws QueryFailedException {
+        SqlExpressionType time = arguments.stream()
                 .map(comparisons::typeOf)
-                .map(type -> type instanceof ListOf(SqlType element) ? element : type)
-                .filter(SqlType::isTime)
-                .reduce(Plain.UNKNOWN, SqlType::or);
-        SqlType common = time;
+                .map(type -> type instanceof ListOf(SqlExpressionType element) ? element : type)
+                .filter(SqlExpressionType::isTime)
+                .reduce(Plain.UNKNOWN, SqlExpressionType::or);
+        SqlExpressionType common = time;
         for (Node argument : time.isTime() || TAKE_TIMES.contains(name) ? arguments : List.<Node>of()) {
             if (comparisons.applyZone(argument, time)) {
                 if (!time.isTime() || name.equals("-")) {
@@ -257,27 +258,27 @@ final class SqlCallRewriter {
     /// The type of a calculation with numbers, times or intervals.
     ///
     /// @param time the common type of the arguments that are times; unknown if there are none
-    private SqlType calculated(String name, List<Node> arguments, SqlType time) {
-        List<SqlType> types = arguments.stream().map(comparisons::typeOf).toList();
+    private SqlExpressionType calculated(String name, List<Node> arguments, SqlExpressionType time) {
+        List<SqlExpressionType> types = arguments.stream().map(comparisons::typeOf).toList();
         if (types.stream().allMatch(type -> type == Plain.NUMBER)) {
             return Plain.NUMBER;
         }
         boolean isInterval = time.isTime()
-                ? name.equals("-") && types.stream().allMatch(SqlType::isTime)
+                ? name.equals("-") && types.stream().allMatch(SqlExpressionType::isTime)
                 : types.contains(Plain.INTERVAL) && !types.contains(Plain.UNKNOWN);
         return isInterval ? Plain.INTERVAL : time;
     }
 
-    private SqlType atTimeZone(Node call, List<Node> arguments) throws QueryFailedException {
+    private SqlExpressionType atTimeZone(Node call, List<Node> arguments) throws QueryFailedException {
         String zone = literal(arguments.getFirst());
-        Optional<ZoneOffset> offset = SqlLiterals.offset(zone);
+        Optional<ZoneOffset> offset = SqlLiteralParser.offset(zone);
         if (offset.isPresent()) {
             // The engine reads the minutes of an offset only in the form `GMT+05:30`.
             String name = offset.get().equals(ZoneOffset.UTC) ? "UTC" : "GMT" + offset.get().getId();
             edits.replace(arguments.getFirst(), old -> SqlTreeEditor.text(name));
         }
         Node time = arguments.getLast();
-        SqlType type = comparisons.typeOf(time);
+        SqlExpressionType type = comparisons.typeOf(time);
         if (type == Plain.UTC) {
             edits.toUtc(time);
             return literal(arguments.getFirst()).equalsIgnoreCase("UTC") ? Plain.UTC : new Local(zone);

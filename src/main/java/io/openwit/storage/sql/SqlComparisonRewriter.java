@@ -6,13 +6,13 @@ import static io.openwit.storage.sql.SqlTreeEditor.cast;
 import static io.openwit.storage.sql.SqlTreeEditor.literal;
 import static io.openwit.storage.sql.SqlTreeEditor.text;
 
+import io.openwit.storage.sql.SqlExpressionType.AnyId;
+import io.openwit.storage.sql.SqlExpressionType.IdBytes;
+import io.openwit.storage.sql.SqlExpressionType.IdText;
+import io.openwit.storage.sql.SqlExpressionType.ListOf;
+import io.openwit.storage.sql.SqlExpressionType.Local;
+import io.openwit.storage.sql.SqlExpressionType.Plain;
 import io.openwit.storage.sql.SqlTree.Node;
-import io.openwit.storage.sql.SqlType.AnyId;
-import io.openwit.storage.sql.SqlType.IdBytes;
-import io.openwit.storage.sql.SqlType.IdText;
-import io.openwit.storage.sql.SqlType.ListOf;
-import io.openwit.storage.sql.SqlType.Local;
-import io.openwit.storage.sql.SqlType.Plain;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -48,7 +48,7 @@ final class SqlComparisonRewriter {
             + " ignore the offset of a time or miss an id; list columns of one type, as in columns(['a', 'b'])";
 
     private final SqlTreeEditor edits;
-    private final IdentityHashMap<Node, SqlType> types = new IdentityHashMap<>();
+    private final IdentityHashMap<Node, SqlExpressionType> types = new IdentityHashMap<>();
 
     /// Number of `try` and `try_cast` around the current expression. There, a bad literal does not fail the statement.
     private int tryDepth;
@@ -60,17 +60,17 @@ final class SqlComparisonRewriter {
     }
 
     /// Records the type of an expression, which must happen before the expression is compared.
-    Node typed(Node expression, SqlType type) {
+    Node typed(Node expression, SqlExpressionType type) {
         types.put(expression, type);
         return expression;
     }
 
-    SqlType typeOf(Node expression) {
+    SqlExpressionType typeOf(Node expression) {
         return types.getOrDefault(expression, Plain.UNKNOWN);
     }
 
-    SqlType commonType(List<Node> expressions) {
-        return expressions.stream().map(this::typeOf).reduce(Plain.UNKNOWN, SqlType::or);
+    SqlExpressionType commonType(List<Node> expressions) {
+        return expressions.stream().map(this::typeOf).reduce(Plain.UNKNOWN, SqlExpressionType::or);
     }
 
     void enterTry() {
@@ -105,7 +105,7 @@ final class SqlComparisonRewriter {
             }
             return;
         }
-        SqlType type = commonType(operands);
+        SqlExpressionType type = commonType(operands);
         boolean hasMixed = operands.stream().anyMatch(operand -> typeOf(operand) == Plain.MIXED);
         if (hasMixed && type != Plain.NUMBER && type != Plain.MIXED) {
             warn(MIXED_COLUMNS);
@@ -178,7 +178,7 @@ final class SqlComparisonRewriter {
     }
 
     private boolean mayBeText(Node operand) {
-        SqlType type = typeOf(operand);
+        SqlExpressionType type = typeOf(operand);
         return type == Plain.TEXT || type == Plain.JSON || type == Plain.MIXED;
     }
 
@@ -214,7 +214,7 @@ final class SqlComparisonRewriter {
                     edits.replace(operand, time -> cast(time, "TIMESTAMP_NS", false));
                 }
             }
-        } else if (typeOf(list) instanceof ListOf(SqlType type)) {
+        } else if (typeOf(list) instanceof ListOf(SqlExpressionType type)) {
             Node element = typed(SqlTreeEditor.column(ELEMENT), type);
             operands.add(element);
             compare(comparison, operands);
@@ -224,7 +224,8 @@ final class SqlComparisonRewriter {
 
     /// As [#compare], for the elements of two lists.
     void compareLists(Node left, Node right) throws QueryFailedException {
-        if (typeOf(left) instanceof ListOf(SqlType one) && typeOf(right) instanceof ListOf(SqlType other)) {
+        if (typeOf(left) instanceof ListOf(SqlExpressionType one)
+                && typeOf(right) instanceof ListOf(SqlExpressionType other)) {
             List<Node> elements =
                     List.of(typed(SqlTreeEditor.column(ELEMENT), one), typed(SqlTreeEditor.column(ELEMENT), other));
             compare("COMPARE_EQUAL", elements);
@@ -249,7 +250,7 @@ final class SqlComparisonRewriter {
     }
 
     /// As [#compare], for `in`, `any` or `all` with a subquery.
-    void compareWithQuery(Node node, SqlType.Row result) throws QueryFailedException {
+    void compareWithQuery(Node node, SqlExpressionType.Row result) throws QueryFailedException {
         String comparison = node.text("comparison_type");
         Node value = node.node("child");
         Node query = node.node("subquery").node("node");
@@ -294,8 +295,8 @@ final class SqlComparisonRewriter {
     /// Converts the values of which an expression such as `coalesce` or `case` returns one.
     ///
     /// @return the type of that expression
-    SqlType unite(List<Node> values) throws QueryFailedException {
-        SqlType type = commonType(values);
+    SqlExpressionType unite(List<Node> values) throws QueryFailedException {
+        SqlExpressionType type = commonType(values);
         if (type.isTime()) {
             toTimes(values, type);
         }
@@ -342,11 +343,11 @@ final class SqlComparisonRewriter {
     private static boolean isSmallNumber(Node node) {
         String digits = literal(node).replace("_", "");
         return SqlTreeEditor.isNumber(node)
-                && SqlLiterals.isNumber(digits)
+                && SqlLiteralParser.isNumber(digits)
                 && Math.abs(Double.parseDouble(digits)) < EXACT_DOUBLES;
     }
 
-    private void toTimes(List<Node> operands, SqlType type) throws QueryFailedException {
+    private void toTimes(List<Node> operands, SqlExpressionType type) throws QueryFailedException {
         for (Node operand : texts(operands)) {
             if (SqlTreeEditor.isText(operand)) {
                 applyZone(operand, type);
@@ -360,7 +361,7 @@ final class SqlComparisonRewriter {
     ///
     /// @param target the type of the times that the literal meets
     /// @return whether the node is such a text
-    boolean applyZone(Node node, SqlType target) throws QueryFailedException {
+    boolean applyZone(Node node, SqlExpressionType target) throws QueryFailedException {
         Optional<Instant> time = SqlTreeEditor.isText(node) ? readInstant(node) : Optional.empty();
         if (time.isEmpty()) {
             return false;
@@ -371,16 +372,16 @@ final class SqlComparisonRewriter {
                 throw new QueryFailedException(INVALID, "a time with a zone cannot be compared with the local time of a"
                         + " computed zone; compare it with the time before 'at time zone'");
             }
-            zone = SqlLiterals.zone(name);
+            zone = SqlLiteralParser.zone(name);
         }
-        String local = SqlLiterals.localText(time.get(), zone);
+        String local = SqlLiteralParser.localText(time.get(), zone);
         edits.replace(node, old -> text(local));
         return true;
     }
 
     private Optional<Instant> readInstant(Node literal) throws QueryFailedException {
         try {
-            return SqlLiterals.instant(literal(literal));
+            return SqlLiteralParser.instant(literal(literal));
         } catch (QueryFailedException e) {
             if (tryDepth == 0) {
                 throw e;
@@ -407,7 +408,7 @@ final class SqlComparisonRewriter {
             if (typeOf(operand) != Plain.TEXT || isBytes(operand)) {
                 idToBytes(operand);
             } else if (SqlTreeEditor.isText(operand) && !allowsAnyLiteral) {
-                String bytes = SqlLiterals.idBytes(literal(operand), digits);
+                String bytes = SqlLiteralParser.idBytes(literal(operand), digits);
                 edits.replace(operand, old -> cast(text(bytes), "BLOB", false));
             } else {
                 readId(operand, digits);
@@ -434,7 +435,7 @@ final class SqlComparisonRewriter {
     }
 
     /// The type of `x[from:to]`. The slice of an id counts bytes.
-    SqlType slice(Node value) {
+    SqlExpressionType slice(Node value) {
         idToBytes(value);
         return typeOf(value) instanceof AnyId ? new IdBytes(AnyId.ANY_LENGTH) : typeOf(value);
     }

@@ -4,11 +4,11 @@ import static io.openwit.storage.sql.SqlTree.folded;
 import static io.openwit.storage.sql.SqlTreeEditor.arguments;
 import static io.openwit.storage.sql.SqlTreeEditor.literal;
 
+import io.openwit.storage.sql.SqlExpressionType.AnyId;
+import io.openwit.storage.sql.SqlExpressionType.ListOf;
+import io.openwit.storage.sql.SqlExpressionType.Plain;
+import io.openwit.storage.sql.SqlExpressionType.Row;
 import io.openwit.storage.sql.SqlTree.Node;
-import io.openwit.storage.sql.SqlType.AnyId;
-import io.openwit.storage.sql.SqlType.ListOf;
-import io.openwit.storage.sql.SqlType.Plain;
-import io.openwit.storage.sql.SqlType.Row;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// functions.
 final class SqlExpressionRewriter {
     /// Keywords that look like columns.
-    private static final Map<String, SqlType> KEYWORDS =
+    private static final Map<String, SqlExpressionType> KEYWORDS =
             Map.of("current_timestamp", Plain.UTC, "localtimestamp", Plain.UTC, "current_date", Plain.WRITTEN_TIME);
 
     private static final Pattern WITH_ZONE = Pattern.compile("timestamptz(_ns)?|timestamp with time zone");
@@ -70,12 +70,12 @@ final class SqlExpressionRewriter {
     }
 
     /// Rewrites one expression, and returns its type.
-    SqlType expression(Node node, SqlNameScope scope) throws SQLException, QueryFailedException {
+    SqlExpressionType expression(Node node, SqlNameScope scope) throws SQLException, QueryFailedException {
         boolean isTry = node.text("type").equals("OPERATOR_TRY") || Boolean.TRUE.equals(node.get("try_cast"));
         if (isTry) {
             comparisons.enterTry();
         }
-        SqlType type =
+        SqlExpressionType type =
                 switch (node.text("class")) {
                     case "COLUMN_REF" -> column(node, scope);
                     case "FUNCTION", "WINDOW" -> function(node, scope);
@@ -93,9 +93,9 @@ final class SqlExpressionRewriter {
         return type;
     }
 
-    private SqlType column(Node node, SqlNameScope scope) {
+    private SqlExpressionType column(Node node, SqlNameScope scope) {
         List<String> path = node.texts("column_names");
-        Optional<SqlType> known = scope.find(path);
+        Optional<SqlExpressionType> known = scope.find(path);
         if (known.isPresent() || path.size() > 1) {
             return known.orElseGet(() -> SqlNameScope.members(Plain.UNKNOWN, path, 1));
         }
@@ -108,7 +108,7 @@ final class SqlExpressionRewriter {
         return KEYWORDS.getOrDefault(name, Plain.UNKNOWN);
     }
 
-    private SqlType function(Node node, SqlNameScope scope) throws SQLException, QueryFailedException {
+    private SqlExpressionType function(Node node, SqlNameScope scope) throws SQLException, QueryFailedException {
         String name = folded(node.text("function_name"));
         List<Node> arguments = arguments(node);
         if (LIST_AGGREGATES.contains(name) && arguments.size() > 1) {
@@ -130,7 +130,7 @@ final class SqlExpressionRewriter {
     ///
     /// @param list the first argument of the call, whose elements the first parameter takes
     private void lambda(Node lambda, Node list, SqlNameScope scope) throws SQLException, QueryFailedException {
-        SqlType element = comparisons.typeOf(list).item();
+        SqlExpressionType element = comparisons.typeOf(list).item();
         Node left = lambda.node("lhs");
         List<Node> parameters = left.containsKey("column_names") ? List.of(left) : arguments(left);
         SqlNameScope inside = scope.reading(List.of());
@@ -141,7 +141,7 @@ final class SqlExpressionRewriter {
         comparisons.typed(lambda, expression(lambda.node("expr"), inside));
     }
 
-    private SqlType subquery(Node node, SqlNameScope scope) throws SQLException, QueryFailedException {
+    private SqlExpressionType subquery(Node node, SqlNameScope scope) throws SQLException, QueryFailedException {
         visit(node.get("child"), scope);
         Row columns = subqueries.rewrite(node.node("subquery").node("node"), scope);
         if (node.text("subquery_type").equals("ANY")) {
@@ -151,7 +151,7 @@ final class SqlExpressionRewriter {
     }
 
     /// For an expression whose parts have been rewritten.
-    private SqlType fromParts(Node node, SqlNameScope scope) throws QueryFailedException {
+    private SqlExpressionType fromParts(Node node, SqlNameScope scope) throws QueryFailedException {
         List<Node> children = node.nodes("children");
         return switch (node.text("class")) {
             case "CONSTANT" ->
@@ -182,14 +182,14 @@ final class SqlExpressionRewriter {
         return digits.matches("\\d{1,9}") ? Integer.parseInt(digits) - 1 : -1;
     }
 
-    private SqlType compare(Node node, List<Node> operands) throws QueryFailedException {
+    private SqlExpressionType compare(Node node, List<Node> operands) throws QueryFailedException {
         comparisons.compare(node.text("type"), operands);
         comparisons.compareByEngineType(node);
         return Plain.UNKNOWN;
     }
 
-    private SqlType operator(Node node, List<Node> children) throws QueryFailedException {
-        SqlType first = children.isEmpty() ? Plain.UNKNOWN : comparisons.typeOf(children.getFirst());
+    private SqlExpressionType operator(Node node, List<Node> children) throws QueryFailedException {
+        SqlExpressionType first = children.isEmpty() ? Plain.UNKNOWN : comparisons.typeOf(children.getFirst());
         return switch (node.text("type")) {
             case "COMPARE_IN", "COMPARE_NOT_IN" -> {
                 comparisons.compareIn(node);
@@ -207,9 +207,9 @@ final class SqlExpressionRewriter {
     }
 
     /// Rewrites a cast, and returns its type. A text that is cast to a time keeps the effect of its zone.
-    private SqlType cast(Node node) throws QueryFailedException {
+    private SqlExpressionType cast(Node node) throws QueryFailedException {
         Node value = node.node("child");
-        SqlType from = comparisons.typeOf(value);
+        SqlExpressionType from = comparisons.typeOf(value);
         Node type = node.node("type_expr");
         String name = folded(type.text("type_name"));
         if (name.equals("list") && type.nodes("children").size() == 1) {
@@ -243,7 +243,7 @@ final class SqlExpressionRewriter {
     }
 
     /// For a cast to a type that is not a time.
-    private SqlType plainCast(Node value, String type) {
+    private SqlExpressionType plainCast(Node value, String type) {
         if (TEXTS.matcher(type).matches()) {
             comparisons.idToText(value);
             return Plain.TEXT;

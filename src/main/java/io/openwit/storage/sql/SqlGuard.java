@@ -170,7 +170,7 @@ final class SqlGuard {
             case "FUNCTION", "WINDOW" -> {
                 String name = node.text("function_name").toLowerCase(Locale.ROOT);
                 boolean ofTable = under.equals("function") && TABLE_FUNCTIONS.contains(name);
-                if (isQualified(node) || (!ofTable && !SqlFunctions.allows(name))) {
+                if (isQualified(node) || (!ofTable && !AllowedSqlFunctions.allows(name))) {
                     throw forbidden("the function " + OneLineText.of(name) + " is not supported");
                 }
                 if (name.equals("json_serialize_sql")) {
@@ -197,7 +197,7 @@ final class SqlGuard {
             if (!argument.text("class").equals("CONSTANT") || text.length() > MAX_PARSED_CHARS) {
                 throw forbidden("json_serialize_sql takes only literals of up to " + MAX_PARSED_CHARS + " characters");
             }
-            SqlTextLimit.checkCopies(text);
+            SqlParserExpansionLimit.checkCopies(text);
         }
     }
 

@@ -2,9 +2,9 @@ package io.openwit.storage.sql;
 
 import static io.openwit.storage.sql.SqlTree.folded;
 
-import io.openwit.storage.sql.SqlType.Member;
-import io.openwit.storage.sql.SqlType.Plain;
-import io.openwit.storage.sql.SqlType.Row;
+import io.openwit.storage.sql.SqlExpressionType.Member;
+import io.openwit.storage.sql.SqlExpressionType.Plain;
+import io.openwit.storage.sql.SqlExpressionType.Row;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -23,7 +23,7 @@ final class SqlNameScope {
     private final List<Table> tables;
 
     /// The aliases of a `select`, or the parameters of a lambda.
-    private final Map<String, SqlType> aliases = new HashMap<>();
+    private final Map<String, SqlExpressionType> aliases = new HashMap<>();
 
     private final Map<String, Row> commonTables;
 
@@ -57,7 +57,7 @@ final class SqlNameScope {
     }
 
     /// Adds the name of a column in the result. A column of a table with the same name goes first.
-    void addAlias(String name, SqlType type) {
+    void addAlias(String name, SqlExpressionType type) {
         aliases.put(folded(name), type);
     }
 
@@ -81,14 +81,14 @@ final class SqlNameScope {
     }
 
     /// The type of a name such as `body`, `l.body` or `l.attributes.size`; empty if no scope knows its first part.
-    Optional<SqlType> find(List<String> path) {
+    Optional<SqlExpressionType> find(List<String> path) {
         return nearest(scope -> scope.findHere(path));
     }
 
-    private Optional<SqlType> findHere(List<String> path) {
+    private Optional<SqlExpressionType> findHere(List<String> path) {
         String first = path.getFirst();
         Row table = columns(first);
-        Optional<SqlType> ofTable = path.size() > 1 ? table.find(path.get(1)) : Optional.empty();
+        Optional<SqlExpressionType> ofTable = path.size() > 1 ? table.find(path.get(1)) : Optional.empty();
         return ofTable.map(type -> members(type, path, 2))
                 .or(() -> columns("").find(first).map(type -> members(type, path, 1)))
                 .or(() -> Optional.ofNullable(aliases.get(folded(first))).map(type -> members(type, path, 1)))
@@ -98,8 +98,8 @@ final class SqlNameScope {
     }
 
     /// The type of the member that the path names from this position on.
-    static SqlType members(SqlType owner, List<String> path, int from) {
-        SqlType type = owner;
+    static SqlExpressionType members(SqlExpressionType owner, List<String> path, int from) {
+        SqlExpressionType type = owner;
         for (String name : path.subList(from, path.size())) {
             type = type.member(name);
         }

@@ -3,15 +3,15 @@ package io.openwit.storage.sql;
 import static io.openwit.storage.sql.SqlTree.folded;
 
 import io.openwit.storage.files.OneLineText;
+import io.openwit.storage.sql.SqlExpressionType.AnyId;
+import io.openwit.storage.sql.SqlExpressionType.IdBytes;
+import io.openwit.storage.sql.SqlExpressionType.IdText;
+import io.openwit.storage.sql.SqlExpressionType.Local;
+import io.openwit.storage.sql.SqlExpressionType.Member;
+import io.openwit.storage.sql.SqlExpressionType.Plain;
+import io.openwit.storage.sql.SqlExpressionType.Row;
 import io.openwit.storage.sql.SqlNameScope.Table;
 import io.openwit.storage.sql.SqlTree.Node;
-import io.openwit.storage.sql.SqlType.AnyId;
-import io.openwit.storage.sql.SqlType.IdBytes;
-import io.openwit.storage.sql.SqlType.IdText;
-import io.openwit.storage.sql.SqlType.Local;
-import io.openwit.storage.sql.SqlType.Member;
-import io.openwit.storage.sql.SqlType.Plain;
-import io.openwit.storage.sql.SqlType.Row;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +57,7 @@ final class SqlRewriter {
                 .collect(Collectors.toSet());
     }
 
-    private static boolean isLocal(SqlType type) {
+    private static boolean isLocal(SqlExpressionType type) {
         return type instanceof Row row
                 ? row.members().stream().anyMatch(member -> member.type().item() instanceof Local)
                 : type.item() instanceof Local;
@@ -115,8 +115,8 @@ final class SqlRewriter {
             Row known = new Row(List.copyOf(columns), true);
             for (int i = 0; i < columns.size(); i++) {
                 Member column = columns.get(i);
-                SqlType other = byName ? ofPart.find(column.name()).orElse(Plain.UNKNOWN) : ofPart.at(i);
-                SqlType type = united(column.type(), other);
+                SqlExpressionType other = byName ? ofPart.find(column.name()).orElse(Plain.UNKNOWN) : ofPart.at(i);
+                SqlExpressionType type = united(column.type(), other);
                 if (type == Plain.TEXT && isTextAndOther(column.type(), other) && !isUnion) {
                     comparisons.warn(MIXED_SETS);
                 }
@@ -135,8 +135,8 @@ final class SqlRewriter {
     }
 
     /// In a set operation, the engine unites a text with bytes to bytes, and with any other type to a text.
-    private static SqlType united(SqlType one, SqlType other) {
-        SqlType type = one.or(other);
+    private static SqlExpressionType united(SqlExpressionType one, SqlExpressionType other) {
+        SqlExpressionType type = one.or(other);
         if (type instanceof AnyId id) {
             return one instanceof IdBytes || other instanceof IdBytes ? new IdBytes(id.digits()) : id;
         }
@@ -196,7 +196,7 @@ final class SqlRewriter {
     private Row item(Node item, SqlNameScope scope) throws SQLException, QueryFailedException {
         Node original = SqlTree.copy(item);
         int before = edits.count();
-        SqlType type = expressions.expression(item, scope);
+        SqlExpressionType type = expressions.expression(item, scope);
         if (SqlTreeEditor.isCall(item, "unnest") && type instanceof Row struct && spreads(item)) {
             return new Row(struct.members(), false);
         }
@@ -270,18 +270,18 @@ final class SqlRewriter {
                         + " `a join b on a." + name + " = b." + name + "`"));
     }
 
-    private static boolean isTextAndOther(SqlType one, SqlType other) {
+    private static boolean isTextAndOther(SqlExpressionType one, SqlExpressionType other) {
         return isText(one) != isText(other) && one != Plain.UNKNOWN && other != Plain.UNKNOWN;
     }
 
-    private static boolean isText(SqlType type) {
+    private static boolean isText(SqlExpressionType type) {
         return type == Plain.TEXT || type instanceof IdText;
     }
 
     private Row columns(Node table, SqlNameScope scope) throws SQLException, QueryFailedException {
         return switch (table.text("type")) {
             case "BASE_TABLE" -> scope.findCommonTable(table.text("table_name"))
-                    .or(() -> SqlTree.viewOf(table).map(SqlType::of))
+                    .or(() -> SqlTree.viewOf(table).map(SqlExpressionType::of))
                     .orElse(Row.UNKNOWN);
             case "SUBQUERY" -> query(table.node("subquery").node("node"), scope);
             case "TABLE_FUNCTION" -> tableFunction(table, scope);
@@ -318,8 +318,8 @@ final class SqlRewriter {
 
     private Row tableFunction(Node table, SqlNameScope scope) throws SQLException, QueryFailedException {
         Node function = table.node("function");
-        SqlType result = expressions.expression(function, scope);
-        SqlType type = SqlTreeEditor.isCall(function, "unnest") ? result : result.item();
+        SqlExpressionType result = expressions.expression(function, scope);
+        SqlExpressionType type = SqlTreeEditor.isCall(function, "unnest") ? result : result.item();
         List<Member> columns = new ArrayList<>(List.of(new Member(function.text("function_name"), type)));
         if (table.text("with_ordinality").equals("WITH_ORDINALITY")) {
             columns.add(new Member("ordinality", Plain.NUMBER));

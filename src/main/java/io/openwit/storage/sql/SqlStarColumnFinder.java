@@ -5,10 +5,10 @@ import static io.openwit.storage.sql.SqlTree.folded;
 import static io.openwit.storage.sql.SqlTreeEditor.arguments;
 import static io.openwit.storage.sql.SqlTreeEditor.literal;
 
+import io.openwit.storage.sql.SqlExpressionType.Member;
+import io.openwit.storage.sql.SqlExpressionType.Plain;
+import io.openwit.storage.sql.SqlExpressionType.Row;
 import io.openwit.storage.sql.SqlTree.Node;
-import io.openwit.storage.sql.SqlType.Member;
-import io.openwit.storage.sql.SqlType.Plain;
-import io.openwit.storage.sql.SqlType.Row;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,19 +30,19 @@ final class SqlStarColumnFinder {
     private SqlStarColumnFinder() {}
 
     /// @throws QueryFailedException the type has more than [#MAX_COLUMNS] columns or members
-    static void checkWidth(SqlType type) throws QueryFailedException {
+    static void checkWidth(SqlExpressionType type) throws QueryFailedException {
         if (width(type) > MAX_COLUMNS) {
             throw new QueryFailedException(
                     INVALID, "a `select` has more than " + MAX_COLUMNS + " columns and members of structs");
         }
     }
 
-    private static long width(SqlType type) {
+    private static long width(SqlExpressionType type) {
         return switch (type) {
             case Row row -> Math.max(1, row.members().stream().mapToLong(member -> width(member.type())).sum());
-            case SqlType.ListOf(SqlType element) -> width(element);
-            case SqlType.MapOf(SqlType value) -> width(value);
-            case Plain _,SqlType.Local _,SqlType.AnyId _ -> 1;
+            case SqlExpressionType.ListOf(SqlExpressionType element) -> width(element);
+            case SqlExpressionType.MapOf(SqlExpressionType value) -> width(value);
+            case Plain _,SqlExpressionType.Local _,SqlExpressionType.AnyId _ -> 1;
         };
     }
 
@@ -51,7 +51,7 @@ final class SqlStarColumnFinder {
     }
 
     /// The columns of `*` or `columns(…)`. Of the latter, the result can have more than the engine selects.
-    static Row ofStar(Node star, SqlNameScope scope, Function<Node, SqlType> types) {
+    static Row ofStar(Node star, SqlNameScope scope, Function<Node, SqlExpressionType> types) {
         String table = star.text("relation_name");
         Row all = scope.columns(table);
         if (!table.isEmpty()
@@ -63,7 +63,7 @@ final class SqlStarColumnFinder {
         List<Member> columns = new ArrayList<>();
         for (Member column : all.members()) {
             String name = column.name();
-            SqlType type = column.type();
+            SqlExpressionType type = column.type();
             for (Node replacement : star.nodes("replace_list")) {
                 if (folded(replacement.text("key")).equals(column.name())) {
                     type = types.apply(replacement.node("value"));
@@ -97,8 +97,8 @@ final class SqlStarColumnFinder {
     }
 
     /// The type that all columns have, or [Plain#MIXED].
-    static SqlType sharedType(Row columns) {
-        List<SqlType> types = columns.members().stream().map(Member::type).distinct().toList();
+    static SqlExpressionType sharedType(Row columns) {
+        List<SqlExpressionType> types = columns.members().stream().map(Member::type).distinct().toList();
         if (types.size() == 1) {
             return types.getFirst();
         }
@@ -109,7 +109,7 @@ final class SqlStarColumnFinder {
 
     /// The columns of an item of a `select` that the engine repeats for several columns, such as `max(columns('a|b'))`
     /// or `* like 'a%'`; empty for other items.
-    static Optional<Row> ofRepeated(Node item, SqlNameScope scope, Function<Node, SqlType> types) {
+    static Optional<Row> ofRepeated(Node item, SqlNameScope scope, Function<Node, SqlExpressionType> types) {
         List<Node> arguments = arguments(item);
         if (arguments.size() == 2
                 && arguments.getFirst().text("class").equals("STAR")
@@ -129,7 +129,7 @@ final class SqlStarColumnFinder {
     /// The columns that a `pivot` or `unpivot` makes, followed by all columns of its source.
     ///
     /// @param scope has the tables of the source
-    static Row ofPivot(Node pivot, SqlNameScope scope, Function<Node, SqlType> types) {
+    static Row ofPivot(Node pivot, SqlNameScope scope, Function<Node, SqlExpressionType> types) {
         List<Member> columns = pivot.texts("unpivot_names").isEmpty()
                 ? pivoted(pivot, types)
                 : unpivoted(pivot, scope, types);
@@ -138,7 +138,7 @@ final class SqlStarColumnFinder {
     }
 
     /// The engine names a column by its values and the alias of its aggregate, as in `acme_17_errors`.
-    private static List<Member> pivoted(Node pivot, Function<Node, SqlType> types) {
+    private static List<Member> pivoted(Node pivot, Function<Node, SqlExpressionType> types) {
         List<String> prefixes = List.of("");
         for (Node key : pivot.nodes("pivots")) {
             prefixes = prefixes.stream()
@@ -166,13 +166,13 @@ final class SqlStarColumnFinder {
                 .collect(Collectors.joining("_"));
     }
 
-    private static List<Member> unpivoted(Node unpivot, SqlNameScope scope, Function<Node, SqlType> types) {
+    private static List<Member> unpivoted(Node unpivot, SqlNameScope scope, Function<Node, SqlExpressionType> types) {
         List<Member> columns = new ArrayList<>();
         List<String> names = unpivot.texts("unpivot_names");
         for (Node key : unpivot.nodes("pivots")) {
             key.texts("unpivot_names").forEach(name -> columns.add(new Member(name, Plain.TEXT)));
             for (int i = 0; i < names.size(); i++) {
-                SqlType type = Plain.UNKNOWN;
+                SqlExpressionType type = Plain.UNKNOWN;
                 for (Node entry : key.nodes("entries")) {
                     List<Node> values = valuesOf(entry);
                     Node value = i < values.size() ? values.get(i) : new Node();

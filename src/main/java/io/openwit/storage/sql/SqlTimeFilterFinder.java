@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Finds the conditions of a statement that tell which times it needs of the views.
 ///
-/// The engine evaluates all conditions itself. This class only tells [ParquetViewQueries] which files and row groups it
-/// can skip, because the engine cannot skip them by a time that the view converts. A condition counts if a row that
+/// The engine evaluates all conditions itself. This class only tells [ParquetViewSqlBuilder] which files and row groups
+/// it can skip, because the engine cannot skip them by a time that the view converts. A condition counts if a row that
 /// fails it can have no effect on the answer:
 ///
 /// - It is among those that `where` joins by `and`, and compares a time column with a constant.
@@ -183,7 +183,7 @@ final class SqlTimeFilterFinder {
         String name = folded(String.valueOf(path.getLast()));
         List<Node> owners = tables.keySet().stream()
                 .filter(table -> SqlTree.viewOf(table)
-                        .filter(view -> SqlType.of(view).member(name).isTime()).isPresent())
+                        .filter(view -> SqlExpressionType.of(view).member(name).isTime()).isPresent())
                 .filter(table -> path.size() == 1 || nameOf(table).equals(folded(String.valueOf(path.getFirst()))))
                 .toList();
         boolean isAlias = select.nodes("select_list").stream()

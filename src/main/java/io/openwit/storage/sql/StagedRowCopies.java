@@ -4,7 +4,7 @@ import static io.openwit.storage.sql.QueryFailedException.Reason.BUSY;
 import static java.util.stream.Collectors.toSet;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.DiskError;
+import io.openwit.base.disk.DiskErrorClassifier;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
@@ -12,19 +12,19 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.files.CrashLoopGuard;
 import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.FileVisibilityTracker;
 import io.openwit.storage.files.ParquetChecksumVerifier;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.files.StagedBatchLocation;
 import io.openwit.storage.files.StagedBatchParquetEncoder;
 import io.openwit.storage.files.StagedBatchParquetEncoder.Encoded;
 import io.openwit.storage.files.StagedRowReader;
 import io.openwit.storage.files.StagingFileSnapshot;
-import io.openwit.storage.files.StorageCatalogue;
 import io.openwit.storage.files.StorageLayout;
-import io.openwit.storage.files.StorageState;
-import io.openwit.storage.parquet.FileTimes;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
+import io.openwit.storage.parquet.ParquetTimeRanges;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ public final class StagedRowCopies implements AutoCloseable {
 
     private final Path temporary;
     private final Disk disk;
-    private final StorageCatalogue catalogue;
+    private final FileVisibilityTracker catalogue;
     private final ParquetChecksumVerifier checks;
     private final CrashLoopGuard crashLoopGuard;
     private final Telemetry telemetry;
@@ -76,7 +76,7 @@ public final class StagedRowCopies implements AutoCloseable {
     /// @param leftOut the partitions of those batches that could not be written
     /// @param users the queries that read it, and one for [#copies] while it is there
     record Copy(
-            Path file, int first, int end, long rows, FileTimes times, List<StagedBatch> written,
+            Path file, int first, int end, long rows, ParquetTimeRanges times, List<StagedBatchLocation> written,
             Set<DayPartition> leftOut, AtomicInteger users) {
         /// A copy without rows has no file.
         boolean hasRows() {
@@ -87,13 +87,13 @@ public final class StagedRowCopies implements AutoCloseable {
             return leftOut.stream().anyMatch(partitions);
         }
 
-        StagedPart asPart(Signal signal) {
-            return new StagedPart(signal, file, times,
-                    written.stream().map(batch -> new StagedPart.Named(batch.id(), batch.origin())).toList());
+        StagedParquetFile asPart(Signal signal) {
+            return new StagedParquetFile(signal, file, times,
+                    written.stream().map(batch -> new StagedParquetFile.Named(batch.id(), batch.origin())).toList());
         }
     }
 
-    public StagedRowCopies(StorageState store) {
+    public StagedRowCopies(StorageOnDisk store) {
         StorageLayout layout = store.layout;
         catalogue = store.catalogue;
         checks = store.checks;
@@ -112,7 +112,7 @@ public final class StagedRowCopies implements AutoCloseable {
     /// @throws QueryFailedException a batch is damaged, or the wait was too long
     List<Copy> hold(StagingFileSnapshot staging, DiskFile in, Signal signal, VisibleTenants visible, long maxWaitNanos)
             throws IOException, QueryFailedException {
-        List<StagedBatch> batches = staging.batches().stream()
+        List<StagedBatchLocation> batches = staging.batches().stream()
                 .filter(batch -> batch.signal() == signal && visible.sees(batch.tenant()))
                 .toList();
         if (batches.isEmpty()) {
@@ -170,10 +170,11 @@ public final class StagedRowCopies implements AutoCloseable {
     }
 
     /// Adds a copy of the batches that `held` does not cover, in place of its last copies if they are small.
-    private void add(StagingFileSnapshot staging, StagedRowReader staged, List<StagedBatch> batches, List<Copy> held)
+    private void add(StagingFileSnapshot staging, StagedRowReader staged, List<StagedBatchLocation> batches,
+            List<Copy> held)
             throws IOException, QueryFailedException {
         int first = held.isEmpty() ? 0 : held.getLast().end;
-        long rows = batches.subList(first, batches.size()).stream().mapToLong(StagedBatch::rows).sum();
+        long rows = batches.subList(first, batches.size()).stream().mapToLong(StagedBatchLocation::rows).sum();
         int kept = held.size();
         // Each row is copied again only when its copy at least doubles.
         while (kept > 0 && held.get(kept - 1).rows <= rows) {
@@ -181,23 +182,26 @@ public final class StagedRowCopies implements AutoCloseable {
             first = held.get(kept).first;
             rows += held.get(kept).rows;
         }
-        List<StagedBatch> fresh = batches.subList(first, batches.size());
+        List<StagedBatchLocation> fresh = batches.subList(first, batches.size());
         failIfDamaged(staging, staged, fresh);
         Path file = temporary
-                .resolve(StagingFileSnapshot.stem(staging.number()) + ".landed-" + number++ + ParquetFile.SUFFIX);
+                .resolve(
+                        StagingFileSnapshot.stem(staging.number()) + ".landed-" + number++ + ParquetFileSummary.SUFFIX);
         Optional<Encoded> written = writeCarefully(staging, staged, fresh, file);
         Optional<ParquetFooter> footer = written.map(Encoded::footer);
-        FileTimes times = footer.isPresent() ? FileTimes.of(file, footer.get()) : new FileTimes(true, Map.of());
-        Predicate<StagedBatch> isWritten = batch -> written.isPresent() && written.get().batches().contains(batch.id());
+        ParquetTimeRanges times =
+                footer.isPresent() ? ParquetTimeRanges.of(file, footer.get()) : new ParquetTimeRanges(true, Map.of());
+        Predicate<StagedBatchLocation> isWritten =
+                batch -> written.isPresent() && written.get().batches().contains(batch.id());
         Set<DayPartition> leftOut =
-                fresh.stream().filter(isWritten.negate()).map(StagedBatch::partition).collect(toSet());
+                fresh.stream().filter(isWritten.negate()).map(StagedBatchLocation::partition).collect(toSet());
         drop(held.subList(kept, held.size()));
         held.add(new Copy(file, first, batches.size(), footer.map(ParquetFooter::rows).orElse(0L), times,
                 fresh.stream().filter(isWritten).toList(), leftOut, new AtomicInteger(1)));
     }
 
     /// The converter opens the gap. It gets the file at once, because only then can the batch be restored.
-    private void failIfDamaged(StagingFileSnapshot staging, StagedRowReader staged, List<StagedBatch> batches)
+    private void failIfDamaged(StagingFileSnapshot staging, StagedRowReader staged, List<StagedBatchLocation> batches)
             throws IOException, QueryFailedException {
         Optional<String> finding = staged.damaged(batches).values().stream().findFirst();
         if (finding.isPresent()) {
@@ -208,15 +212,15 @@ public final class StagedRowCopies implements AutoCloseable {
                             + "; when the file is converted, send the rows again with `openwit archive restore`");
                 }
             }
-            throw QuerySnapshot.missing(Alarm.STORAGE_BATCH_DAMAGED);
+            throw LocalQueryInputFiles.missing(Alarm.STORAGE_BATCH_DAMAGED);
         }
     }
 
     /// Rows whose conversion has ended two processes may end this one too, so their copy counts as its last attempt.
     private Optional<Encoded> writeCarefully(
-            StagingFileSnapshot staging, StagedRowReader staged, List<StagedBatch> batches, Path file)
+            StagingFileSnapshot staging, StagedRowReader staged, List<StagedBatchLocation> batches, Path file)
             throws IOException, QueryFailedException {
-        for (DayPartition partition : StagedBatch.byPartition(batches).keySet()) {
+        for (DayPartition partition : StagedBatchLocation.byPartition(batches).keySet()) {
             String work = CrashLoopGuard.conversion(staging, partition);
             switch (crashLoopGuard.advice(work)) {
                 case RUN -> {
@@ -233,11 +237,12 @@ public final class StagedRowCopies implements AutoCloseable {
     /// Writes the file to the disk, or into memory if the disk is full.
     ///
     /// @return empty if there are no rows, and so no file
-    private Optional<Encoded> write(StagedRowReader staged, List<StagedBatch> batches, Path file) throws IOException {
+    private Optional<Encoded> write(StagedRowReader staged, List<StagedBatchLocation> batches, Path file)
+            throws IOException {
         try {
             return encode(staged, batches, () -> file);
         } catch (IOException e) {
-            if (!DiskError.isFull(e)) {
+            if (!DiskErrorClassifier.isFull(e)) {
                 throw e;
             }
         }
@@ -252,7 +257,7 @@ public final class StagedRowCopies implements AutoCloseable {
     }
 
     /// Leaves out batches that cannot be written. The converter does the same, and raises the alarm.
-    private Optional<Encoded> encode(StagedRowReader staged, List<StagedBatch> batches,
+    private Optional<Encoded> encode(StagedRowReader staged, List<StagedBatchLocation> batches,
             StagedBatchParquetEncoder.Target target)
             throws IOException {
         return new StagedBatchParquetEncoder(disk, inMemory::checkLimit)

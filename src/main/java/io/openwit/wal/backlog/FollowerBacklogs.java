@@ -1,7 +1,7 @@
 package io.openwit.wal.backlog;
 
 import io.openwit.base.model.FailureText;
-import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.OnDemandStepper;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Wal;
@@ -20,7 +20,7 @@ import java.util.logging.Logger;
 /// The figures follow from the positions of the followers alone, so they are right for a follower that hangs or skips.
 /// The writer reports each new batch. The steps count the batches that earlier starts have left, a segment at a time
 /// and the oldest first: the age is right after the first step, and the rows after the last.
-public final class FollowerBacklogs implements IdleStepper {
+public final class FollowerBacklogs implements OnDemandStepper {
     private static final Logger LOG = Logger.getLogger(FollowerBacklogs.class.getName());
 
     private final Wal wal;

@@ -2,7 +2,7 @@ package io.openwit.wal.ingest;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.telemetry.Alarm;
@@ -77,6 +77,6 @@ final class FingerprintKeyFile {
     }
 
     private static int crcOf(ByteBuffer bytes) {
-        return Crc32cMath.of(bytes.slice(KEY_AT, BYTES - KEY_AT));
+        return Crc32cCombiner.of(bytes.slice(KEY_AT, BYTES - KEY_AT));
     }
 }

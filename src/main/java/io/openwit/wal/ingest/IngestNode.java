@@ -12,10 +12,10 @@ import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.OnDemandStepper;
 import io.openwit.base.stepper.Stepper;
-import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wal.Wal;
 import java.io.IOException;
@@ -50,7 +50,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     private final FingerprintKey fingerprintKey;
     private final Telemetry telemetry;
     private final LongAdder unanswered = new LongAdder();
-    private final Fencing fencing;
+    private final ReplacedProcessGuard fencing;
     private final WalCopyBarrier copy;
     private volatile boolean isCopied;
     private volatile boolean closing;
@@ -124,7 +124,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         this.deduplicator = deduplicator;
         this.fingerprintKey = fingerprintKey;
         this.telemetry = telemetry;
-        fencing = new Fencing(clocks);
+        fencing = new ReplacedProcessGuard(clocks);
         copy = new WalCopyBarrier(fencing, clocks, telemetry.metrics());
         queue = new WriteQueue(clocks, telemetry);
         backlog = new TenantWalShares(wal, clocks);
@@ -199,8 +199,8 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     private void end(PendingBatch pending, Telemetry.Timing timing, Outcome outcome, boolean wasQueued) {
         unanswered.decrement();
         timing.in(pending.trace(telemetry.spans()))
-                .with(SpanAttribute.TENANT, pending.tenant().value())
-                .with(SpanAttribute.ROWS, pending.batch().header().rows());
+                .with(StageSpanAttribute.TENANT, pending.tenant().value())
+                .with(StageSpanAttribute.ROWS, pending.batch().header().rows());
         if (!(outcome instanceof Outcome.Accepted)) {
             timing.failed(outcome instanceof Outcome.Rejected ? "rejected"
                     : outcome instanceof Outcome.Throttled ? "throttled" : "unavailable");
@@ -307,7 +307,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     }
 
     /// Ends when another process has replaced this one.
-    public Fencing fencing() {
+    public ReplacedProcessGuard fencing() {
         return fencing;
     }
 
@@ -351,7 +351,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     /// For the loop `wal-watch`. It opens no file, so that it can throttle waiting batches while a disk blocks the
     /// writer.
     public Stepper queueWatch() {
-        return new IdleStepper() {
+        return new OnDemandStepper() {
             @Override
             public boolean step() {
                 if (queue.expire()) {

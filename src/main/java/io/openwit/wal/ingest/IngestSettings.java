@@ -7,7 +7,7 @@ import static io.openwit.base.keys.ConfigValueType.TIB;
 import static io.openwit.base.keys.ConfigValueType.integer;
 import static io.openwit.base.keys.ConfigValueType.optional;
 import static io.openwit.base.keys.ConfigValueType.size;
-import static io.openwit.base.objects.ObjectSettings.OBJECT_URL;
+import static io.openwit.base.objects.ObjectStoreSettings.OBJECT_URL;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;

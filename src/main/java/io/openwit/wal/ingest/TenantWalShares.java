@@ -1,6 +1,6 @@
 package io.openwit.wal.ingest;
 
-import io.openwit.base.fairness.FairShares;
+import io.openwit.base.fairness.TenantCapacityLimiter;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.TenantId;
 import io.openwit.wal.Wal;
@@ -24,7 +24,7 @@ final class TenantWalShares {
 
     private final Wal wal;
     private final long pieceBytes;
-    private final FairShares shares;
+    private final TenantCapacityLimiter shares;
 
     /// The oldest piece first. Guarded by `this`.
     private final Deque<Piece> pieces = new ArrayDeque<>();
@@ -38,7 +38,7 @@ final class TenantWalShares {
     TenantWalShares(Wal wal, Clocks clocks) {
         this.wal = wal;
         pieceBytes = wal.maxBytes() / PIECES;
-        shares = new FairShares(clocks);
+        shares = new TenantCapacityLimiter(clocks);
     }
 
     /// Whether the WAL has room for more of this tenant, while there is room at all.

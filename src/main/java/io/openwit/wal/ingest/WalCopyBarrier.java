@@ -23,7 +23,7 @@ public final class WalCopyBarrier {
 
     private static final String LATE = "the copy of the WAL at processing.wal.copy.url is behind";
 
-    private final Fencing fencing;
+    private final ReplacedProcessGuard fencing;
     private final Clocks clocks;
     private final Metrics metrics;
 
@@ -44,7 +44,7 @@ public final class WalCopyBarrier {
 
     private record Held(long end, int batches, long sinceNanos, Release release) {}
 
-    WalCopyBarrier(Fencing fencing, Clocks clocks, Metrics metrics) {
+    WalCopyBarrier(ReplacedProcessGuard fencing, Clocks clocks, Metrics metrics) {
         this.fencing = fencing;
         this.clocks = clocks;
         this.metrics = metrics;

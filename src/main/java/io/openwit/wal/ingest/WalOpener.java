@@ -1,13 +1,13 @@
 package io.openwit.wal.ingest;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.DiskError;
+import io.openwit.base.disk.DiskErrorClassifier;
 import io.openwit.base.disk.UnreadableSectorException;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
-import io.openwit.wal.BadSectorDisk;
+import io.openwit.wal.BadSectorTolerantDisk;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalFullException;
 import java.io.IOException;
@@ -21,8 +21,9 @@ public final class WalOpener {
     /// Pause between two tries to open a WAL that has no room.
     private static final long RETRY_MILLIS = 1_000;
 
-    /// Limits how long a start waits for one unreadable place on the disk, in units of [BadSectorDisk#PATIENCE_NANOS].
-    /// A place that stays unreadable for longer is not lost: the whole volume is away.
+    /// Limits how long a start waits for one unreadable place on the disk, in units of
+    /// [BadSectorTolerantDisk#PATIENCE_NANOS]. A place that stays unreadable for longer is not lost: the whole volume
+    /// is away.
     private static final int MAX_PATIENCES = 4;
 
     /// One try to open the WAL, or to recover from it.
@@ -42,7 +43,7 @@ public final class WalOpener {
                 + " failed: data that was not synced was not acknowledged; repair the disk and start again";
         Runnable onPoison = () -> wiring.fatal().accept(failed + "; see docs/recovery.md");
         try {
-            Disk walDisk = new BadSectorDisk(disk, config.walDirectory(), wiring.clocks());
+            Disk walDisk = new BadSectorTolerantDisk(disk, config.walDirectory(), wiring.clocks());
             Wal wal = retry(wiring.clocks(), () -> Wal.open(
                     config.wal(), walDisk, wiring.clocks(), wiring.random(), wiring.telemetry(), () -> epochFloor));
             wal.obey(erased);
@@ -54,7 +55,7 @@ public final class WalOpener {
                 throw e;
             }
         } catch (IOException e) {
-            if (DiskError.isBroken(e)) {
+            if (DiskErrorClassifier.isBroken(e)) {
                 throw CommandException.poisoned(failed + ": " + e.getMessage(), e).see("docs/recovery.md");
             }
             throw e;
@@ -78,7 +79,7 @@ public final class WalOpener {
                 if (!e.place().equals(unreadable)) {
                     unreadable = e.place();
                     began = clocks.monotonicNanos();
-                } else if (clocks.monotonicNanos() - began > MAX_PATIENCES * BadSectorDisk.PATIENCE_NANOS) {
+                } else if (clocks.monotonicNanos() - began > MAX_PATIENCES * BadSectorTolerantDisk.PATIENCE_NANOS) {
                     throw e;
                 }
                 why = "the node waits for its disk: " + e.getMessage();

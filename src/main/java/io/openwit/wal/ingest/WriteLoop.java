@@ -12,8 +12,8 @@ import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.BatchTrace;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.wal.Wal;
@@ -43,7 +43,7 @@ final class WriteLoop implements Stepper {
     private final WriteQueue queue;
     private final TenantWalShares backlog;
     private final IngestThrottleAlarms throttles;
-    private final Fencing fencing;
+    private final ReplacedProcessGuard fencing;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Runnable onPoison;
@@ -68,7 +68,7 @@ final class WriteLoop implements Stepper {
             WriteQueue queue,
             TenantWalShares backlog,
             IngestThrottleAlarms throttles,
-            Fencing fencing,
+            ReplacedProcessGuard fencing,
             Clocks clocks,
             Telemetry telemetry,
             Runnable onPoison) {
@@ -229,7 +229,7 @@ final class WriteLoop implements Stepper {
             BatchTrace trace = telemetry.spans().batch(pending.batch().header(), id);
             pending.appended(trace);
             if (trace.isSampled()) {
-                telemetry.share(force, trace).with(SpanAttribute.BATCHES, batches.size()).close();
+                telemetry.share(force, trace).with(StageSpanAttribute.BATCHES, batches.size()).close();
             }
         }
     }

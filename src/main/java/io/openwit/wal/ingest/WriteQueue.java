@@ -1,7 +1,7 @@
 package io.openwit.wal.ingest;
 
-import io.openwit.base.fairness.FairQueue;
-import io.openwit.base.fairness.FairShares;
+import io.openwit.base.fairness.TenantCapacityLimiter;
+import io.openwit.base.fairness.TenantFairQueue;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.Outcome;
@@ -30,10 +30,10 @@ final class WriteQueue {
     private final MessagePassingQueue<PendingBatch> arrived = new MpscAtomicArrayQueue<>(MAX_QUEUED);
 
     /// Guarded by this object, which also gives [#arrived] one consumer at a time.
-    private final FairQueue<PendingBatch> waiting = new FairQueue<>();
+    private final TenantFairQueue<PendingBatch> waiting = new TenantFairQueue<>();
 
     /// How the waiting batches divide the room of the queue.
-    private final FairShares shares;
+    private final TenantCapacityLimiter shares;
 
     /// Bytes of all batches without an answer: those that wait and those that the writer has taken.
     private final AtomicLong bytes = new AtomicLong();
@@ -43,7 +43,7 @@ final class WriteQueue {
     WriteQueue(Clocks clocks, Telemetry telemetry) {
         this.clocks = clocks;
         this.telemetry = telemetry;
-        shares = new FairShares(clocks);
+        shares = new TenantCapacityLimiter(clocks);
     }
 
     /// Adds a batch.

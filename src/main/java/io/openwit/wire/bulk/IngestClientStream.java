@@ -3,14 +3,14 @@ package io.openwit.wire.bulk;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.openwit.base.fairness.FairThreadQueue;
+import io.openwit.base.fairness.TenantFairWaitQueue;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.base.tls.TlsFailure;
+import io.openwit.base.tls.TlsFailureExplainer;
 import io.openwit.wire.bulk.AppendResponse.Answer;
 import io.openwit.wire.bulk.AppendResponse.Hello;
 import io.openwit.wire.bulk.AppendResponse.Recognised;
@@ -40,7 +40,7 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
     private final Metrics metrics;
     private final String node;
     private final ReentrantLock lock = new ReentrantLock();
-    private final FairThreadQueue line = new FairThreadQueue(lock);
+    private final TenantFairWaitQueue line = new TenantFairWaitQueue(lock);
     private final CompletableFuture<Hello> hello = new CompletableFuture<>();
     /// Batches without an answer, in the order of sending. The next answer is for the first one.
     private final ArrayDeque<Sent> sent = new ArrayDeque<>();
@@ -96,7 +96,7 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
         long bytes = AppendRequest.bytesOf(batch);
         CompletableFuture<Outcome> answer = new CompletableFuture<>();
         lock.lock();
-        try (FairThreadQueue.Place place = line.enter(batch.header().tenant(), bytes)) {
+        try (TenantFairWaitQueue.Place place = line.enter(batch.header().tenant(), bytes)) {
             long nanos = timeout.toNanos();
             while (end == null && !(place.isFirst() && hasRoom(bytes))) {
                 if (nanos <= 0) {
@@ -242,7 +242,7 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
     }
 
     private static String describe(Status status) {
-        Optional<String> certificate = TlsFailure.words(status.getCause());
+        Optional<String> certificate = TlsFailureExplainer.words(status.getCause());
         if (certificate.isPresent()) {
             return certificate.get();
         }

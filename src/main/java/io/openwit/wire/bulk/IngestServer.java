@@ -18,7 +18,7 @@ import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.RowMask;
-import io.openwit.base.model.UnknownVersionException;
+import io.openwit.base.model.UnknownBatchVersionException;
 import io.openwit.base.net.GrpcServerLimits;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
@@ -268,7 +268,7 @@ public final class IngestServer implements AutoCloseable {
         private AppendResponse respond(byte[] message) {
             try {
                 return service.respond(message);
-            } catch (UnknownVersionException e) {
+            } catch (UnknownBatchVersionException e) {
                 // The rows are fine. They wait in the client, or in Kafka, until both ends run the same release.
                 String why = "gateway and ingest node are of different releases: " + e.getMessage();
                 String gateway = "gateway " + client;

@@ -20,7 +20,7 @@ public final class ArrowSchemas {
 
     static {
         for (Signal signal : Signal.values()) {
-            Schema schema = new Schema(BatchColumns.of(signal).fields(), Map.of(VERSION_KEY, signal.schema()));
+            Schema schema = new Schema(OpenBatchColumns.of(signal).fields(), Map.of(VERSION_KEY, signal.schema()));
             SCHEMAS.put(signal, schema);
             MESSAGES.put(signal, schema.serializeAsMessage());
         }
@@ -36,7 +36,7 @@ public final class ArrowSchemas {
     /// What each column of the SQL view holds, by name, in Markdown. The view has the columns of the schema, and those
     /// that storage adds. `docs/reference/columns.md` is generated from this.
     public static Map<String, String> meanings(Signal signal) {
-        Map<String, String> meanings = BatchColumns.of(signal).meanings;
+        Map<String, String> meanings = OpenBatchColumns.of(signal).meanings;
         meanings.put("batch_id", "The batch that brought the row; `./openwit batch ID` looks it up. Not in Flight.");
         if (signal == Signal.LOGS) {
             meanings.put("event_time", "`time`, or `observed_time` if that is null. Only in the view.");

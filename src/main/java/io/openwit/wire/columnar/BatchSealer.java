@@ -66,7 +66,7 @@ public final class BatchSealer {
     private IntBuffer scratchInts = IntBuffer.allocate(0);
     private LongBuffer scratchLongs = LongBuffer.allocate(0);
 
-    final RepeatedValueWriter repeatedValueWriter = new RepeatedValueWriter(this);
+    final RepeatedValueExpander repeatedValueWriter = new RepeatedValueExpander(this);
     private final ArrowMessageMetadata metadata;
     private final IncompressibleBuffers incompressible = new IncompressibleBuffers();
 

@@ -12,7 +12,7 @@ import org.apache.arrow.vector.types.pojo.FieldType;
 public abstract sealed class Column
         permits BoolColumn,
         DictColumn,
-        FixedColumn,
+        FixedWidthColumn,
         IntColumn,
         ListColumn,
         LongColumn,
@@ -28,8 +28,8 @@ public abstract sealed class Column
     final ValidityBitmap validity = new ValidityBitmap();
     int count;
 
-    /// Has runs only in the columns of [BatchColumns#repeated].
-    RepeatedValues repeats = new RepeatedValues();
+    /// Has runs only in the columns of [OpenBatchColumns#repeated].
+    RepeatedValueRuns repeats = new RepeatedValueRuns();
 
     /// Number of values, including nulls, but without the copies of repeated values.
     public final int count() {
@@ -81,7 +81,7 @@ public abstract sealed class Column
     }
 
     /// Adds the dictionaries of this column and its children, in the order of the schema.
-    void dictionaries(List<Dictionary> all) {}
+    void dictionaries(List<StringDictionary> all) {}
 
     /// Writes the nodes and buffers of this column and its children, in Arrow's order.
     abstract void layOut(BatchSealer out);

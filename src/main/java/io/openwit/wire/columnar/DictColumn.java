@@ -13,14 +13,14 @@ public final class DictColumn extends Column {
     /// Stands for null in an array of dictionary indices.
     public static final int NULL = -1;
 
-    final Dictionary dictionary;
+    final StringDictionary dictionary;
     final IntArrayList indices = new IntArrayList(256);
 
     /// Indices of the block that is being appended.
     private final int[] numbers = new int[BLOCK];
 
     DictColumn(CorrectedTextCounter corrected) {
-        dictionary = new Dictionary(corrected);
+        dictionary = new StringDictionary(corrected);
     }
 
     /// Appends a string. Invalid UTF-8 is corrected.
@@ -84,7 +84,7 @@ public final class DictColumn extends Column {
     ///
     /// @param slices the strings in `bytes`
     /// @param keys dictionary keys of the strings that are not empty
-    public void append(byte[] bytes, long[] slices, int times, DictionaryKeys keys) {
+    public void append(byte[] bytes, long[] slices, int times, DictionaryLookupKeys keys) {
         int at = indices.room(times);
         long present = 0;
         for (int i = 0; i < times; i++) {
@@ -154,7 +154,7 @@ public final class DictColumn extends Column {
     }
 
     @Override
-    void dictionaries(List<Dictionary> all) {
+    void dictionaries(List<StringDictionary> all) {
         all.add(dictionary);
     }
 

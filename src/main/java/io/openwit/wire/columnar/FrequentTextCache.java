@@ -5,7 +5,8 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
 
 /// Cache of short strings that occur in many rows, such as methods and routes. It holds the number of a string in a
-/// [Dictionary] and what the string adds to a [Fingerprint], so that a row needs neither a hash nor a look-up.
+/// [StringDictionary] and what the string adds to a [FingerprintHasher], so that a row needs neither a hash nor a
+/// look-up.
 ///
 /// A table of [#SLOTS]; a new string replaces the old one in its slot. Not thread-safe.
 ///
@@ -30,10 +31,10 @@ public final class FrequentTextCache {
     private static final int ONE = 6;
     private static final int TWO = 7;
 
-    private final Fingerprint fingerprint;
+    private final FingerprintHasher fingerprint;
     private final long[] table = new long[SLOTS * SLOT_WORDS];
 
-    public FrequentTextCache(Fingerprint fingerprint) {
+    public FrequentTextCache(FingerprintHasher fingerprint) {
         this.fingerprint = fingerprint;
     }
 
@@ -51,7 +52,7 @@ public final class FrequentTextCache {
             int count,
             long[] high,
             long[] low,
-            Dictionary dictionary,
+            StringDictionary dictionary,
             int[] numbers) {
         if (count < LEAST_STRINGS) {
             return 0;
@@ -95,7 +96,7 @@ public final class FrequentTextCache {
                 return i;
             }
             numbers[i] = (int) known[slot + NUMBER];
-            Fingerprint.addTerms(tag, length, known[slot + ONE], known[slot + TWO], high, low, i);
+            FingerprintHasher.addTerms(tag, length, known[slot + ONE], known[slot + TWO], high, low, i);
         }
         return end;
     }
@@ -103,7 +104,7 @@ public final class FrequentTextCache {
     /// Enters a string into the cache, and into the dictionary if it is new.
     ///
     /// @return false if the string is too long, or must be corrected; the caller counts corrected strings in each row
-    private boolean remember(byte[] bytes, long slice, Dictionary dictionary) {
+    private boolean remember(byte[] bytes, long slice, StringDictionary dictionary) {
         int at = Slice.at(slice);
         int length = Slice.length(slice);
         if (length > MAX_BYTES || !Utf8.isValid(bytes, at, length)) {

@@ -57,7 +57,7 @@ public final class ListColumn<C extends Column> extends Column {
     }
 
     @Override
-    void dictionaries(List<Dictionary> all) {
+    void dictionaries(List<StringDictionary> all) {
         elements.dictionaries(all);
     }
 

@@ -3,7 +3,7 @@ package io.openwit.wire.columnar;
 import io.openwit.base.model.Signal;
 
 /// The columns of log records, in the order of the schema `logs.v1`.
-public final class LogColumns extends BatchColumns {
+public final class LogColumns extends OpenBatchColumns {
     public final LongColumn time = add(
             "time", LongColumn.times(),
             "When the event happened; null if the record does not say.");
@@ -26,11 +26,11 @@ public final class LogColumns extends BatchColumns {
     public final Utf8Column bodyType = add(
             "body_type", utf8(),
             "The type letter of the body; null for a string, and if there is no body.");
-    public final FixedColumn traceId = add(
-            "trace_id", new FixedColumn(16),
+    public final FixedWidthColumn traceId = add(
+            "trace_id", new FixedWidthColumn(16),
             "The id of the trace, 16 bytes; null if it is missing or invalid.");
-    public final FixedColumn spanId = add(
-            "span_id", new FixedColumn(8),
+    public final FixedWidthColumn spanId = add(
+            "span_id", new FixedWidthColumn(8),
             "The id of the span, 8 bytes; null if it is missing or invalid.");
     public final IntColumn flags = add(
             "flags", new IntColumn(false),

@@ -101,7 +101,7 @@ public final class MapColumn extends Column {
     }
 
     /// The dictionary of the values. The caller finds or enters strings in it.
-    public Dictionary texts() {
+    public StringDictionary texts() {
         return values.dictionary;
     }
 
@@ -187,7 +187,7 @@ public final class MapColumn extends Column {
     }
 
     @Override
-    void dictionaries(List<Dictionary> all) {
+    void dictionaries(List<StringDictionary> all) {
         keys.dictionaries(all);
         values.dictionaries(all);
     }

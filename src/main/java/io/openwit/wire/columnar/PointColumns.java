@@ -3,7 +3,7 @@ package io.openwit.wire.columnar;
 import io.openwit.base.model.Signal;
 
 /// The columns of metric data points, in the order of the schema `metrics.v1`.
-public final class PointColumns extends BatchColumns {
+public final class PointColumns extends OpenBatchColumns {
     public final DictColumn name = add(
             "name", dict(),
             "The name of the metric.");
@@ -98,7 +98,7 @@ public final class PointColumns extends BatchColumns {
             "The type letter of each entry of `attributes`, in the order of its entries.");
     private final ResourceScopeColumns envelope = new ResourceScopeColumns(this, serviceName);
 
-    private final RepeatedValues ofMetadata = repeated(metadata, metadataTypes, metadataDropped);
+    private final RepeatedValueRuns ofMetadata = repeated(metadata, metadataTypes, metadataDropped);
 
     PointColumns() {
         super(Signal.METRICS);
@@ -127,8 +127,8 @@ public final class PointColumns extends BatchColumns {
         public final LongColumn time = structs.member("time", LongColumn.times());
         public final LongColumn value = structs.member("value", LongColumn.doubles());
         public final LongColumn valueInt = structs.member("value_int", LongColumn.signed());
-        public final FixedColumn traceId = structs.member("trace_id", new FixedColumn(16));
-        public final FixedColumn spanId = structs.member("span_id", new FixedColumn(8));
+        public final FixedWidthColumn traceId = structs.member("trace_id", new FixedWidthColumn(16));
+        public final FixedWidthColumn spanId = structs.member("span_id", new FixedWidthColumn(8));
         public final MapColumn attributes = structs.member("attributes", map());
         public final DictColumn types = structs.member("types", dict());
         public final ListColumn<StructColumn> list = add(

@@ -18,10 +18,10 @@ public final class ResourceScopeColumns {
     /// It is not next to the other columns of the resource in the schema, but among the first columns.
     public final DictColumn serviceName;
 
-    private final RepeatedValues ofResource;
-    private final RepeatedValues ofScope;
+    private final RepeatedValueRuns ofResource;
+    private final RepeatedValueRuns ofScope;
 
-    ResourceScopeColumns(BatchColumns columns, DictColumn serviceName) {
+    ResourceScopeColumns(OpenBatchColumns columns, DictColumn serviceName) {
         this.serviceName = serviceName;
         resource = columns.add(
                 "resource", columns.map(),

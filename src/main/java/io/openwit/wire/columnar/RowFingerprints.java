@@ -25,7 +25,7 @@ final class RowFingerprints {
         return matchesAlone[row];
     }
 
-    void add(RowBlock rows) {
+    void add(RowBlockMetadata rows) {
         int end = count + rows.count;
         if (end > highs.length) {
             int capacity = Math.max(end, highs.length * 2);
@@ -44,7 +44,7 @@ final class RowFingerprints {
     }
 
     /// Computes the fingerprint of the rows from `from` to before `to`, without a name.
-    SectionFingerprint content(int from, int to, Fingerprint fingerprint) {
+    SectionFingerprint content(int from, int to, FingerprintHasher fingerprint) {
         fingerprint.reset();
         for (int row = from; row < to; row++) {
             fingerprint.add(highs[row], lows[row]);
@@ -71,8 +71,8 @@ final class RowFingerprints {
     void name(int firstRow, long nameHigh, long nameLow, boolean all) {
         for (int row = firstRow; row < count; row++) {
             if (all || !matchesAlone[row]) {
-                highs[row] = Fingerprint.finish(highs[row] ^ nameHigh);
-                lows[row] = Fingerprint.finish(lows[row] ^ nameLow);
+                highs[row] = FingerprintHasher.finish(highs[row] ^ nameHigh);
+                lows[row] = FingerprintHasher.finish(lows[row] ^ nameLow);
                 matchesAlone[row] = true;
             }
         }
@@ -84,8 +84,8 @@ final class RowFingerprints {
         for (int row = firstRow; row < count; row++) {
             int ordinal = ordinals.next(highs[row], lows[row]);
             if (ordinal > 0) {
-                highs[row] = Fingerprint.finish(highs[row] + ordinal);
-                lows[row] = Fingerprint.finish(lows[row] ^ (long) ordinal << 32);
+                highs[row] = FingerprintHasher.finish(highs[row] + ordinal);
+                lows[row] = FingerprintHasher.finish(lows[row] ^ (long) ordinal << 32);
             }
         }
     }

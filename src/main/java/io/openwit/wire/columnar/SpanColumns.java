@@ -3,15 +3,15 @@ package io.openwit.wire.columnar;
 import io.openwit.base.model.Signal;
 
 /// The columns of spans, in the order of the schema `traces.v1`.
-public final class SpanColumns extends BatchColumns {
-    public final FixedColumn traceId = addRequired(
-            "trace_id", new FixedColumn(16),
+public final class SpanColumns extends OpenBatchColumns {
+    public final FixedWidthColumn traceId = addRequired(
+            "trace_id", new FixedWidthColumn(16),
             "The id of the trace, 16 bytes.");
-    public final FixedColumn spanId = addRequired(
-            "span_id", new FixedColumn(8),
+    public final FixedWidthColumn spanId = addRequired(
+            "span_id", new FixedWidthColumn(8),
             "The id of the span, 8 bytes.");
-    public final FixedColumn parentSpanId = add(
-            "parent_span_id", new FixedColumn(8),
+    public final FixedWidthColumn parentSpanId = add(
+            "parent_span_id", new FixedWidthColumn(8),
             "The id of the parent span; null for a root span, and if the id was invalid.");
     public final Utf8Column traceState = add(
             "trace_state", utf8(),
@@ -87,8 +87,8 @@ public final class SpanColumns extends BatchColumns {
     /// `list<struct>`, filled like [Events].
     public final class Links {
         public final StructColumn structs = new StructColumn();
-        public final FixedColumn traceId = structs.member("trace_id", new FixedColumn(16));
-        public final FixedColumn spanId = structs.member("span_id", new FixedColumn(8));
+        public final FixedWidthColumn traceId = structs.member("trace_id", new FixedWidthColumn(16));
+        public final FixedWidthColumn spanId = structs.member("span_id", new FixedWidthColumn(8));
         public final Utf8Column traceState = structs.member("trace_state", utf8());
         public final IntColumn flags = structs.member("flags", new IntColumn(false));
         public final MapColumn attributes = structs.member("attributes", map());

@@ -59,7 +59,7 @@ public final class StructColumn extends Column {
     }
 
     @Override
-    void dictionaries(List<Dictionary> all) {
+    void dictionaries(List<StringDictionary> all) {
         members.forEach(member -> member.column.dictionaries(all));
     }
 

@@ -8,20 +8,21 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
+import io.openwit.wire.loglines.JsonLogLineReader;
 import io.openwit.wire.loglines.JsonToAnyValue;
-import io.openwit.wire.loglines.LogLine;
-import io.openwit.wire.loglines.LogLineSecretGuard;
-import io.openwit.wire.loglines.LogRecordBatcher;
+import io.openwit.wire.loglines.LogLineRequestWriter;
 import io.openwit.wire.loglines.NdjsonTranscoder;
+import io.openwit.wire.loglines.SecretLogMemberFinder;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.transcode.OtlpFieldWriter;
+import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.Arrays;
 import java.util.List;
 
-/// Reads the pairs of lines in a bulk request: an action, and a document that [LogLine] reads. Not thread-safe.
+/// Reads the pairs of lines in a bulk request: an action, and a document that [JsonLogLineReader] reads. Not
+/// thread-safe.
 ///
 /// Source: Elasticsearch reference, "Bulk API".
 final class BulkRequestReader {
@@ -32,9 +33,9 @@ final class BulkRequestReader {
 
     private final JsonTokenizer json = JsonTokenizer.ofLogLines();
     private final JsonToAnyValue values = new JsonToAnyValue(json);
-    private final LogRecordBatcher records = new LogRecordBatcher();
+    private final LogLineRequestWriter records = new LogLineRequestWriter();
     private final ByteSink scratch = new ByteSink(NdjsonTranscoder.MAX_LINE_BYTES);
-    private final LogLine document;
+    private final JsonLogLineReader document;
     private final byte[] body;
     private final int length;
     private final String index;
@@ -56,9 +57,9 @@ final class BulkRequestReader {
         this.length = length;
         this.index = index;
         this.result = result;
-        LogLineSecretGuard secrets = new LogLineSecretGuard(json);
+        SecretLogMemberFinder secrets = new SecretLogMemberFinder(json);
         secrets.rules(rules);
-        document = new LogLine(json, secrets, NdjsonTranscoder.MAX_GROWTH * NdjsonTranscoder.MAX_LINE_BYTES);
+        document = new JsonLogLineReader(json, secrets, NdjsonTranscoder.MAX_GROWTH * NdjsonTranscoder.MAX_LINE_BYTES);
         document.moveHostName();
         to = TextFormatDetector.open(body, 0, length) - 1;
     }
@@ -178,13 +179,13 @@ final class BulkRequestReader {
     private String string() throws MalformedRequestException {
         scratch.clear();
         json.string(scratch);
-        return OtlpFieldWriter.string(scratch.array(), Slice.of(0, scratch.length()));
+        return LabelFieldWriter.string(scratch.array(), Slice.of(0, scratch.length()));
     }
 
     private void attribute(String key, String value) throws MalformedRequestException {
         byte[] bytes = value.getBytes(UTF_8);
         if (bytes.length > 0) {
-            OtlpFieldWriter.attribute(LogTag.ATTRIBUTES, key, bytes, Slice.of(0, bytes.length), attributes);
+            LabelFieldWriter.attribute(LogTag.ATTRIBUTES, key, bytes, Slice.of(0, bytes.length), attributes);
         }
     }
 

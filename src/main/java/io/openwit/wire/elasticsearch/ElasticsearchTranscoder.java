@@ -8,7 +8,7 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.RejectedPositions;
 import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.transcode.ElementLimit;
+import io.openwit.wire.transcode.RequestListLimit;
 import io.openwit.wire.transcode.Transcoder;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -21,7 +21,7 @@ public final class ElasticsearchTranscoder implements Transcoder {
     /// The answer has an item for each action, so their number and the size of the answer are limited.
     public static final int MAX_ACTIONS = 1 << 18;
 
-    private static final ElementLimit ACTION_LIMIT = new ElementLimit(MAX_ACTIONS, "actions");
+    private static final RequestListLimit ACTION_LIMIT = new RequestListLimit(MAX_ACTIONS, "actions");
     static final int MAX_ANSWER_BYTES = 64 << 20;
 
     /// The size of an item without its index and id.

@@ -288,7 +288,7 @@ public final class ByteSink {
         int size = (int) Math.max(doubled, needed) + SLACK_BYTES;
         byte[] larger = memory.grow(bytes, length, size);
         if (larger == null) {
-            throw new NoRoomException(size);
+            throw new NoBufferMemoryException(size);
         }
         bytes = larger;
     }

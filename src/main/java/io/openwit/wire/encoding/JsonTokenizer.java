@@ -442,19 +442,19 @@ public final class JsonTokenizer {
     public long integer(boolean signed, ByteSink scratch) throws MalformedRequestException {
         try {
             if (next() == '"') {
-                int to = JsonNumber.end(bytes, at + 1, end);
+                int to = JsonNumberParser.end(bytes, at + 1, end);
                 if (to >= 0 && to < end && bytes[to] == '"') {
-                    long value = JsonNumber.integer(bytes, at + 1, to, signed);
+                    long value = JsonNumberParser.integer(bytes, at + 1, to, signed);
                     at = to + 1;
                     return value;
                 }
             } else {
                 int from = at;
                 skipNumber();
-                return JsonNumber.integer(bytes, from, at, signed);
+                return JsonNumberParser.integer(bytes, from, at, signed);
             }
             int from = numberInString(scratch);
-            long value = JsonNumber.integer(scratch.array(), from, scratch.length(), signed);
+            long value = JsonNumberParser.integer(scratch.array(), from, scratch.length(), signed);
             scratch.truncate(from);
             return value;
         } catch (ArithmeticException e) {
@@ -471,7 +471,7 @@ public final class JsonTokenizer {
             if (next() != '"') {
                 int from = at;
                 skipNumber();
-                return JsonNumber.decimal(bytes, from, at);
+                return JsonNumberParser.decimal(bytes, from, at);
             }
             // A number in a string may contain escapes, so the string is copied. This is rare: usually only integers
             // are written as strings.
@@ -485,7 +485,7 @@ public final class JsonTokenizer {
                 return Double.NEGATIVE_INFINITY;
             }
             int from = numberInString(scratch);
-            double value = JsonNumber.decimal(scratch.array(), from, scratch.length());
+            double value = JsonNumberParser.decimal(scratch.array(), from, scratch.length());
             scratch.truncate(from);
             return value;
         } catch (ArithmeticException e) {
@@ -524,12 +524,12 @@ public final class JsonTokenizer {
 
     /// Skips a bare number.
     void skipNumber() throws MalformedRequestException {
-        int numberEnd = JsonNumber.end(bytes, at, end);
+        int numberEnd = JsonNumberParser.end(bytes, at, end);
         if (numberEnd < 0) {
             if (nonFinite() != 0) {
                 throw malformed("NaN and infinities must be written as strings");
             }
-            throw malformed("expected a number of at most " + JsonNumber.MAX_BYTES + " characters");
+            throw malformed("expected a number of at most " + JsonNumberParser.MAX_BYTES + " characters");
         }
         at = numberEnd;
     }
@@ -540,8 +540,8 @@ public final class JsonTokenizer {
     private int numberInString(ByteSink scratch) throws MalformedRequestException {
         int from = scratch.length();
         string(scratch);
-        if (JsonNumber.end(scratch.array(), from, scratch.length()) != scratch.length()) {
-            throw malformed("a string is not a number of at most " + JsonNumber.MAX_BYTES + " characters");
+        if (JsonNumberParser.end(scratch.array(), from, scratch.length()) != scratch.length()) {
+            throw malformed("a string is not a number of at most " + JsonNumberParser.MAX_BYTES + " characters");
         }
         return from;
     }

@@ -3,7 +3,7 @@
 /// 1. [ProtobufReader] reads protobuf in place, and [ByteSink] writes it.
 /// 2. [OtlpTags] names the fields for the decoder. [OtlpMessageSchemas] is the table of OTLP's messages;
 ///    [ProtobufValidator] checks bytes against it, and notes [UnknownFields].
-/// 3. [JsonTokenizer] reads JSON token by token, with [JsonMemberReader] and [JsonNumber].
+/// 3. [JsonTokenizer] reads JSON token by token, with [JsonMemberReader] and [JsonNumberParser].
 /// 4. [MalformedRequestException] reports bytes that are not OTLP.
 @NullMarked
 package io.openwit.wire.encoding;

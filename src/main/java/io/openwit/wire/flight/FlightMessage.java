@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// One `FlightData` message, as storage receives it. [FlightWriter] writes such messages.
+/// One `FlightData` message, as storage receives it. [FlightMessageWriter] writes such messages.
 ///
 /// ```
 /// field 1     flight_descriptor { type = PATH, path = [signal] }   on the first message of a stream
@@ -26,7 +26,7 @@ import java.util.List;
 /// megabytes. Here it goes straight from the network to where [#copyBody] puts it.
 ///
 /// Source: `Flight.proto` of Apache Arrow.
-public final class FlightMessage implements PutMessage {
+public final class FlightMessage implements StoragePutMessage {
     static final int DESCRIPTOR = 1;
     static final int HEADER = 2;
     static final int APP_METADATA = 3;

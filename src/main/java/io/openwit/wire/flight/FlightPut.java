@@ -9,7 +9,7 @@ import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.openwit.base.model.GrpcMethod;
-import io.openwit.base.net.BorrowedMessage;
+import io.openwit.base.net.ReusedBufferGrpcMessage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,7 +23,7 @@ public final class FlightPut {
     public static final String SERVICE = GrpcMethod.FLIGHT_PUT.service();
 
     /// For a server. A sender in its process makes its messages with `streamRequest`.
-    public static final MethodDescriptor<PutMessage, byte[]> METHOD = MethodDescriptor.newBuilder(
+    public static final MethodDescriptor<StoragePutMessage, byte[]> METHOD = MethodDescriptor.newBuilder(
             new FlightData(), new PutResult())
             .setType(MethodType.BIDI_STREAMING)
             .setFullMethodName(GrpcMethod.FLIGHT_PUT.fullName())
@@ -31,15 +31,15 @@ public final class FlightPut {
 
     /// For a sender. Over the network, its messages are the pieces of [GrpcMessageCoalescer].
     public static final MethodDescriptor<InputStream, byte[]> JOINED =
-            METHOD.toBuilder(BorrowedMessage.MARSHALLER, new PutResult()).build();
+            METHOD.toBuilder(ReusedBufferGrpcMessage.MARSHALLER, new PutResult()).build();
 
     private FlightPut() {}
 
     /// Carries a message through the process as an object, and refuses to be read.
     private static final class Passed extends InputStream implements KnownLength {
-        final PutMessage message;
+        final StoragePutMessage message;
 
-        Passed(PutMessage message) {
+        Passed(StoragePutMessage message) {
             this.message = message;
         }
 
@@ -58,14 +58,14 @@ public final class FlightPut {
         }
     }
 
-    private static final class FlightData implements Marshaller<PutMessage> {
+    private static final class FlightData implements Marshaller<StoragePutMessage> {
         @Override
-        public InputStream stream(PutMessage message) {
+        public InputStream stream(StoragePutMessage message) {
             return new Passed(message);
         }
 
         @Override
-        public PutMessage parse(InputStream in) {
+        public StoragePutMessage parse(InputStream in) {
             if (in instanceof Passed passed) {
                 return passed.message;
             }

@@ -13,7 +13,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.util.AsciiString;
-import io.openwit.base.net.BorrowedMessage;
+import io.openwit.base.net.ReusedBufferGrpcMessage;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -104,7 +104,7 @@ public final class GrpcMessageCoalescer {
         if (length == 1) {
             return;
         }
-        BorrowedMessage sent = new BorrowedMessage(piece, 0, length);
+        ReusedBufferGrpcMessage sent = new ReusedBufferGrpcMessage(piece, 0, length);
         length = 1;
         call.accept(sent);
         sent.endLoan();

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 /// @param sealed dictionaries, then the record batch, from position to limit; nothing changes them any more
 /// @param isSealedHere whether this process has sealed the rows, so that they need no check
 public record LocalBatchMessage(FlightBatchMetadata metadata, ByteBuffer sealed,
-        boolean isSealedHere) implements PutMessage {
+        boolean isSealedHere) implements StoragePutMessage {
     public int bytes() {
         return sealed.remaining();
     }

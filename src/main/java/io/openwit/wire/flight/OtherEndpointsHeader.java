@@ -6,7 +6,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The header with which a sender names its other endpoints when it tells its [SenderEpoch]. An endpoint may ignore it.
+/// The header with which a sender names its other endpoints when it tells its [SenderEpochAnnouncement]. An endpoint
+/// may ignore it.
 ///
 /// ```
 /// openwit-other-endpoints: store-2:9401,store-3:9401

@@ -35,7 +35,7 @@ public final class ImportLineDefaults {
 
     /// @param json with the defaults
     /// @param isValid whether the line is one JSON object
-    public record Line(String json, boolean isValid, TimeWarning doubt) {}
+    public record Line(String json, boolean isValid, ImportTimeWarning doubt) {}
 
     public ImportLineDefaults(Optional<String> service, ZoneId zone) {
         serviceMember = service.map(JsonStringEncoder.getInstance()::quoteAsUTF8)
@@ -54,8 +54,8 @@ public final class ImportLineDefaults {
         Scan scan = new Scan(object, false);
         StringBuilder out = scan.out.append(object, scan.copied, object.length());
         out.insert(1, scan.hasService || object.indexOf('"') < 0 ? "" : serviceMember);
-        boolean lacksTime = scan.isValid && !scan.hasTime && scan.doubt.equals(TimeWarning.NONE);
-        return new Line(out.toString(), scan.isValid, lacksTime ? TimeWarning.NO_TIME : scan.doubt);
+        boolean lacksTime = scan.isValid && !scan.hasTime && scan.doubt.equals(ImportTimeWarning.NONE);
+        return new Line(out.toString(), scan.isValid, lacksTime ? ImportTimeWarning.NO_TIME : scan.doubt);
     }
 
     /// Reads the members of an object, and copies it up to the last time that the zone changes.
@@ -66,7 +66,7 @@ public final class ImportLineDefaults {
         boolean hasService;
         boolean hasLevel;
         boolean hasTime;
-        TimeWarning doubt = TimeWarning.NONE;
+        ImportTimeWarning doubt = ImportTimeWarning.NONE;
 
         /// @param isWrapped whether the object is the message of another line
         Scan(String object, boolean isWrapped) {
@@ -99,7 +99,8 @@ public final class ImportLineDefaults {
                 Scan inner = new Scan(json.getText(), true);
                 if (inner.isValid && inner.hasLevel) {
                     hasTime |= inner.hasTime;
-                    note(inner.copied > 0 ? new TimeWarning(TimeWarning.Kind.ZONE_NOT_APPLIED, "") : inner.doubt);
+                    note(inner.copied > 0 ? new ImportTimeWarning(ImportTimeWarning.Kind.ZONE_NOT_APPLIED, "")
+                            : inner.doubt);
                 }
             }
         }
@@ -109,7 +110,7 @@ public final class ImportLineDefaults {
             LinePrefixParser.Head time = LineTimeFinder.ofValue(written, zone);
             note(time.doubt());
             // A time with an unknown zone remains an attribute.
-            if (time.nanos() != LogTimeParser.NONE && time.doubt().kind() != TimeWarning.Kind.UNKNOWN_ZONE) {
+            if (time.nanos() != LogTimeParser.NONE && time.doubt().kind() != ImportTimeWarning.Kind.UNKNOWN_ZONE) {
                 hasTime = true;
                 if (!zone.equals(ZoneOffset.UTC) && time.nanos() != LogTimeParser.ofText(written)) {
                     out.append(object, copied, (int) json.currentTokenLocation().getCharOffset());
@@ -119,8 +120,8 @@ public final class ImportLineDefaults {
             }
         }
 
-        private void note(TimeWarning another) {
-            doubt = doubt.equals(TimeWarning.NONE) ? another : doubt;
+        private void note(ImportTimeWarning another) {
+            doubt = doubt.equals(ImportTimeWarning.NONE) ? another : doubt;
         }
     }
 
@@ -153,7 +154,7 @@ public final class ImportLineDefaults {
         return name == null ? null : name.field();
     }
 
-    /// Whether the place is an element of an array with the name of those in [CloudLogEnvelopes].
+    /// Whether the place is an element of an array with the name of those in [CloudLogEnvelopeReader].
     private static boolean isEvent(JsonStreamContext place) {
         return place.getNestingDepth() == 3 && place.getParent().inArray()
                 && !LogFieldNames.marksOfEvents(LinePrefixParser.plain(place.getParent().getParent().getCurrentName()))

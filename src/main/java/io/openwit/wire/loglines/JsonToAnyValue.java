@@ -8,7 +8,7 @@ import io.openwit.wire.encoding.OtlpTags.ArrayTag;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.KvlistTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
-import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 
 /// Converts any JSON value to an AnyValue of OTLP without loss. It also reads `NaN`, `Infinity` and `-Infinity`, which
 /// Python writes. Not thread-safe.
@@ -41,7 +41,7 @@ public final class JsonToAnyValue {
         scratch.truncate(from);
     }
 
-    /// Reads an object and writes its members as GeneratedAttributes.
+    /// Reads an object and writes its members as GeneratedAttributeWriter.
     ///
     /// @param tag the tag to write before each KeyValue
     void writeEntries(int tag, ByteSink out) throws MalformedRequestException {
@@ -49,8 +49,8 @@ public final class JsonToAnyValue {
     }
 
     private void value(ByteSink out, int depth) throws MalformedRequestException {
-        if (depth > JsonTranscoder.MAX_DEPTH) {
-            throw json.malformed("a value is nested deeper than " + JsonTranscoder.MAX_DEPTH);
+        if (depth > OtlpJsonTranscoder.MAX_DEPTH) {
+            throw json.malformed("a value is nested deeper than " + OtlpJsonTranscoder.MAX_DEPTH);
         }
         if (bytesAreText && takeBytes(out)) {
             return;

@@ -55,11 +55,11 @@ public final class LinePrefixParser {
 
     /// @param nanos since 1970; 0 if the line has no time
     /// @param level a name that [LogSeverities] knows; empty if the line has none
-    public record Head(long nanos, String level, TimeWarning doubt) {
+    public record Head(long nanos, String level, ImportTimeWarning doubt) {
         public static final Head NONE = new Head(LogTimeParser.NONE, "");
 
         public Head(long nanos, String level) {
-            this(nanos, level, TimeWarning.NONE);
+            this(nanos, level, ImportTimeWarning.NONE);
         }
 
         Head withLevel(String other) {
@@ -80,7 +80,7 @@ public final class LinePrefixParser {
         String line = LineTimeFinder.withPlainSpaces(plain);
         Head head = ofLine(line);
         boolean hasMissedTime = head.nanos == LogTimeParser.NONE && LineTimeFinder.seemsToHaveTime(line);
-        return hasMissedTime ? new Head(LogTimeParser.NONE, head.level, TimeWarning.UNKNOWN_FORM) : head;
+        return hasMissedTime ? new Head(LogTimeParser.NONE, head.level, ImportTimeWarning.UNKNOWN_FORM) : head;
     }
 
     /// Reads the time that a container runtime has given a line.
@@ -163,7 +163,7 @@ public final class LinePrefixParser {
                     head = time;
                     timeRank = name.rank();
                 } else if (head.nanos == LogTimeParser.NONE && LineTimeFinder.seemsToHaveTime(value)) {
-                    head = new Head(LogTimeParser.NONE, "", TimeWarning.UNKNOWN_FORM);
+                    head = new Head(LogTimeParser.NONE, "", ImportTimeWarning.UNKNOWN_FORM);
                 }
             } else if (name.field() == LogFieldNames.Field.SEVERITY && !name.guarded() && level.isEmpty()) {
                 level = LogSeverities.ofName(value) > 0 ? value : "";

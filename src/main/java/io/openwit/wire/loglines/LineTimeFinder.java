@@ -98,12 +98,14 @@ final class LineTimeFinder {
         if (date == null) {
             return new Head(LogTimeParser.ofText(text), "");
         }
-        ZoneId found = ZoneNames.find(date.zone(), date.time(), local);
+        ZoneId found = TimeZoneNameResolver.find(date.zone(), date.time(), local);
         if (found == null) {
-            return new Head(date.nanosIn(local), "", new TimeWarning(TimeWarning.Kind.UNKNOWN_ZONE, date.zone()));
+            return new Head(date.nanosIn(local), "",
+                    new ImportTimeWarning(ImportTimeWarning.Kind.UNKNOWN_ZONE, date.zone()));
         }
         boolean isUnique = found.getRules().getTransition(date.time()) == null;
-        TimeWarning doubt = isUnique ? TimeWarning.NONE : new TimeWarning(TimeWarning.Kind.CLOCK_CHANGE, found.getId());
+        ImportTimeWarning doubt = isUnique ? ImportTimeWarning.NONE
+                : new ImportTimeWarning(ImportTimeWarning.Kind.CLOCK_CHANGE, found.getId());
         return new Head(date.nanosIn(found), "", doubt);
     }
 
@@ -126,16 +128,16 @@ final class LineTimeFinder {
         String number = hasName ? name.group("number") : null;
         String written = time.group("time") + (hasName && number == null ? ' ' + name.group("name") : "");
         Head head = isYearless ? withYear(written) : ofValue(written, zone);
-        TimeWarning doubt = number == null || head.nanos() == LogTimeParser.NONE
+        ImportTimeWarning doubt = number == null || head.nanos() == LogTimeParser.NONE
                 ? head.doubt()
-                : new TimeWarning(TimeWarning.Kind.UNKNOWN_ZONE, number);
+                : new ImportTimeWarning(ImportTimeWarning.Kind.UNKNOWN_ZONE, number);
         return new Found(new Head(head.nanos(), level == null ? "" : level, doubt), hasName ? name.end() : time.end());
     }
 
     /// @param mayBeHost whether the name is where syslog has the host
     private static boolean isZone(Matcher name, boolean mayBeHost) {
         String word = name.group("word");
-        return word == null || ZoneNames.isAbbreviation(word)
+        return word == null || TimeZoneNameResolver.isAbbreviation(word)
                 || (!mayBeHost && name.group("apart") == null && LIKE_ABBREVIATION.matcher(word).matches());
     }
 

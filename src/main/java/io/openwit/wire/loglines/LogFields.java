@@ -1,7 +1,7 @@
 package io.openwit.wire.loglines;
 
-import static io.openwit.wire.transcode.OtlpFieldWriter.SPAN_ID_BYTES;
-import static io.openwit.wire.transcode.OtlpFieldWriter.TRACE_ID_BYTES;
+import static io.openwit.wire.transcode.LabelFieldWriter.SPAN_ID_BYTES;
+import static io.openwit.wire.transcode.LabelFieldWriter.TRACE_ID_BYTES;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.bytes.Slice;
@@ -14,7 +14,7 @@ import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.loglines.LogFieldNames.Name;
-import io.openwit.wire.transcode.OtlpFieldWriter;
+import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.Arrays;
 
 /// The fields that a log line has besides its attributes. Each field takes the value of the member with the lowest
@@ -30,12 +30,12 @@ final class LogFields {
     /// Longer texts are no levels.
     private static final int MAX_LEVEL_BYTES = 100;
 
-    final LineOrigin origin = new LineOrigin();
+    final LogResourceCollector origin = new LogResourceCollector();
 
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
     private final LogTimeParser times;
-    private final LogLevel level = new LogLevel();
+    private final ParsedLogLevel level = new ParsedLogLevel();
     private final ByteSink resource;
 
     /// The rank of each field's value, and the [Slice] of [#texts] with the value, if it is a text or an id.
@@ -273,11 +273,11 @@ final class LogFields {
         return ranks[field.ordinal()] != NO_VALUE;
     }
 
-    /// The attributes of the line's resource, as GeneratedAttributes of a Resource. Call it once for a line.
+    /// The attributes of the line's resource, as GeneratedAttributeWriter of a Resource. Call it once for a line.
     ByteSink resource() throws MalformedRequestException {
         if (has(Field.SERVICE)) {
             long service = text[Field.SERVICE.ordinal()];
-            OtlpFieldWriter.attribute(ResourceTag.ATTRIBUTES, "service.name", texts.array(), service, resource);
+            LabelFieldWriter.attribute(ResourceTag.ATTRIBUTES, "service.name", texts.array(), service, resource);
         }
         origin.addTo(resource, 0);
         return resource;

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// | .NET's JSON, as PowerShell 5 writes it | `/Date(1769868306123)/` |
 /// | object | `{"seconds":1769868306,"nanos":5}`, `{"$date":"2026-01-31T14:05:06Z"}` |
 ///
-/// A time without a zone is in UTC. A time whose zone [ZoneNames] does not find is no time.
+/// A time without a zone is in UTC. A time whose zone [TimeZoneNameResolver] does not find is no time.
 final class LogTimeParser {
     /// The value is no time.
     static final long NONE = 0;
@@ -165,7 +165,7 @@ final class LogTimeParser {
         if (date == null) {
             return ofNumber(text.startsWith("/") ? DOT_NET.matcher(text).replaceFirst("$1") : text);
         }
-        ZoneId zone = ZoneNames.find(date.zone, date.time, ZoneOffset.UTC);
+        ZoneId zone = TimeZoneNameResolver.find(date.zone, date.time, ZoneOffset.UTC);
         return zone == null ? NONE : date.nanosIn(zone);
     }
 

@@ -8,19 +8,20 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.loglines.CriLines.Line;
+import io.openwit.wire.loglines.CriLogLineReader.Line;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.rules.RowRules;
 
 /// Converts newline-delimited JSON, one object for each line, to an OTLP request of log records. It serves loggers, log
 /// shippers and `curl`, and Kafka topics that applications write to. Reused; not thread-safe.
 ///
-/// [LogLine] reads an object. Objects may also be the elements of an array, follow each other on a line, or extend over
-/// several lines. An object that is itself an OTLP request, as the Collector writes to files, is read as such.
-/// [CloudLogEnvelopes] reads objects with several events, and [CriLines] the lines of container runtimes.
+/// [JsonLogLineReader] reads an object. Objects may also be the elements of an array, follow each other on a line, or
+/// extend over several lines. An object that is itself an OTLP request, as the Collector writes to files, is read as
+/// such. [CloudLogEnvelopeReader] reads objects with several events, and [CriLogLineReader] the lines of container
+/// runtimes.
 ///
 /// Anything else is counted as a rejected row: up to the end of the line, or the element if it is one of an array.
 public final class NdjsonTranscoder {
@@ -37,13 +38,13 @@ public final class NdjsonTranscoder {
 
     private final JsonTokenizer json = JsonTokenizer.ofLogLines();
     private final JsonToAnyValue values = new JsonToAnyValue(json);
-    private final LogLineSecretGuard secrets = new LogLineSecretGuard(json);
-    private final LogLine line = new LogLine(json, secrets, MAX_GROWTH * MAX_LINE_BYTES);
-    private final JsonTranscoder requests = new JsonTranscoder();
+    private final SecretLogMemberFinder secrets = new SecretLogMemberFinder(json);
+    private final JsonLogLineReader line = new JsonLogLineReader(json, secrets, MAX_GROWTH * MAX_LINE_BYTES);
+    private final OtlpJsonTranscoder requests = new OtlpJsonTranscoder();
     private final ByteSink scratch = new ByteSink(MAX_GROWTH * MAX_LINE_BYTES);
-    private final LogRecordBatcher records = new LogRecordBatcher();
-    private final CriLines criLines = new CriLines(json, line, records);
-    private final CloudLogEnvelopes envelopes = new CloudLogEnvelopes(json, secrets, line, records, scratch);
+    private final LogLineRequestWriter records = new LogLineRequestWriter();
+    private final CriLogLineReader criLines = new CriLogLineReader(json, line, records);
+    private final CloudLogEnvelopeReader envelopes = new CloudLogEnvelopeReader(json, secrets, line, records, scratch);
 
     private byte[] text = {};
     private int at;
@@ -73,7 +74,7 @@ public final class NdjsonTranscoder {
     /// @return number of bytes appended
     /// @throws LargeRequestException the request is larger than `out` allows
     /// @throws MalformedRequestException the text is in UTF-16 or UTF-32
-    /// @throws NoRoomException the memory of `out` has no room at the moment
+    /// @throws NoBufferMemoryException the memory of `out` has no room at the moment
     public int toProtobuf(byte[] text, int offset, int length, ByteSink out, RequestReadResult result)
             throws MalformedRequestException {
         int start = out.length();
@@ -109,7 +110,7 @@ public final class NdjsonTranscoder {
         return out.length() - start;
     }
 
-    /// Converts plain text like [TextTranscoder], except for the lines of container runtimes.
+    /// Converts plain text like [PlainTextLogTranscoder], except for the lines of container runtimes.
     ///
     /// @param text borrowed until this returns
     /// @return number of bytes appended
@@ -142,7 +143,7 @@ public final class NdjsonTranscoder {
 
     private void plainLines(int from, int to, ByteSink out) throws MalformedRequestException {
         records.close(out);
-        TextTranscoder.append(text, from, to, out);
+        PlainTextLogTranscoder.append(text, from, to, out);
     }
 
     private void release() {
@@ -255,7 +256,7 @@ public final class NdjsonTranscoder {
         String problem = readLine(limit);
         if (line.mayHaveEvents()) {
             int behind = envelopes.read(at, limit);
-            if (behind != CloudLogEnvelopes.NONE && isEnd(behind)) {
+            if (behind != CloudLogEnvelopeReader.NONE && isEnd(behind)) {
                 envelopes.append(out);
                 moveTo(behind);
                 return "";

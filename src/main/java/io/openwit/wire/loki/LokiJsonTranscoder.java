@@ -13,7 +13,7 @@ import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.transcode.OtlpFieldWriter;
+import io.openwit.wire.transcode.LabelFieldWriter;
 
 /// Converts a Loki push in JSON to OTLP. An entry in another form is rejected, and `null` stands for nothing.
 ///
@@ -27,12 +27,12 @@ public final class LokiJsonTranscoder {
     private final JsonTokenizer json = JsonTokenizer.ofLogLines();
     private final JsonToAnyValue values = new JsonToAnyValue(json);
     private final ByteSink pair = new ByteSink(MAX_PAIR_BYTES);
-    private final LokiStreams streams;
+    private final LokiStreamOtlpWriter streams;
     private final ByteSink out;
     private final RequestReadResult result;
 
     private LokiJsonTranscoder(RowRules rules, ByteSink out, RequestReadResult result) {
-        streams = new LokiStreams(rules, out);
+        streams = new LokiStreamOtlpWriter(rules, out);
         this.out = out;
         this.result = result;
     }
@@ -171,7 +171,7 @@ public final class LokiJsonTranscoder {
 
     private String name() throws MalformedRequestException {
         long key = key();
-        return OtlpFieldWriter.string(pair.array(), key);
+        return LabelFieldWriter.string(pair.array(), key);
     }
 
     /// Reads the name of a member into [#pair].

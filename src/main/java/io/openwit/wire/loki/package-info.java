@@ -1,5 +1,5 @@
-/// Converts a Loki push to OTLP. [LokiTranscoder] reads protobuf, [LokiJsonTranscoder] reads JSON, and [LokiStreams]
-/// writes the streams of both.
+/// Converts a Loki push to OTLP. [LokiProtobufTranscoder] reads protobuf, [LokiJsonTranscoder] reads JSON, and
+/// [LokiStreamOtlpWriter] writes the streams of both.
 @NullMarked
 package io.openwit.wire.loki;
 

@@ -1,20 +1,20 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.Dictionary;
-import io.openwit.wire.columnar.DictionaryKeys;
-import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.DictionaryLookupKeys;
+import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.MapColumn;
+import io.openwit.wire.columnar.StringDictionary;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.rules.AttributeKeyRule;
+import io.openwit.wire.rules.AttributeTypeConverter;
 import io.openwit.wire.rules.SecretKeyRules;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
-import io.openwit.wire.rules.TextHashes;
-import io.openwit.wire.rules.TypeConversions;
+import io.openwit.wire.rules.Sha256TextHasher;
 import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
 /// ```
 final class AttributeColumnWriter {
     private final RequestReaderState row;
-    private final AttributeValues table;
+    private final ParsedAttributeLists table;
     private final ProtobufReader protobuf;
-    private final AnyValues values;
-    private final Fingerprint fingerprint;
+    private final AnyValueReader values;
+    private final FingerprintHasher fingerprint;
     private final NumberTextCache scalars;
 
     /// JSON of nested values, and scratch space for other texts.
@@ -50,7 +50,7 @@ final class AttributeColumnWriter {
     private long[] lows = new long[64];
 
     /// For each value at one position: its dictionary key, and its number in the map's dictionary.
-    private DictionaryKeys textKeys = new DictionaryKeys(64);
+    private DictionaryLookupKeys textKeys = new DictionaryLookupKeys(64);
 
     private int[] numbers = new int[64];
 
@@ -60,7 +60,7 @@ final class AttributeColumnWriter {
     /// The indexes into the table of the group's values that `redact` has made strings.
     private final BitSet masked = new BitSet();
 
-    AttributeColumnWriter(RequestReaderState row, AttributeValues table) {
+    AttributeColumnWriter(RequestReaderState row, ParsedAttributeLists table) {
         this.row = row;
         this.table = table;
         texts = table.texts;
@@ -77,7 +77,7 @@ final class AttributeColumnWriter {
         mapsFrom = new int[lists];
         highs = new long[lists];
         lows = new long[lists];
-        textKeys = new DictionaryKeys(lists);
+        textKeys = new DictionaryLookupKeys(lists);
         numbers = new int[lists];
         ofNames = new SecretKeyHint[lists];
     }
@@ -181,7 +181,7 @@ final class AttributeColumnWriter {
             addOnly(letter, contents, at, count);
             return;
         }
-        Dictionary known = map.texts();
+        StringDictionary known = map.texts();
         int before = known.size();
         boolean expectsNew = keyList.expectsNew(place);
         if (letter == 's') {
@@ -228,13 +228,13 @@ final class AttributeColumnWriter {
 
     /// Whether values of a type are stored with another text than they were received.
     private static boolean changesText(byte letter, byte target) {
-        return target != 0 && (AttributeKeyRule.isHashed(target) || TypeConversions.changeText(letter, target));
+        return target != 0 && (AttributeKeyRule.isHashed(target) || AttributeTypeConverter.changeText(letter, target));
     }
 
     /// Adds values that are not stored to the fingerprints.
     private void addOnly(byte letter, long[] contents, int at, int count) {
         if (letter == 's') {
-            fingerprint.add(AnyValues.TEXT_TAG, protobuf.bytes(), contents, at, 0, count, highs, lows, textKeys);
+            fingerprint.add(AnyValueReader.TEXT_TAG, protobuf.bytes(), contents, at, 0, count, highs, lows, textKeys);
         } else {
             values.addNumbers(letter, contents, at, count, highs, lows);
         }
@@ -248,22 +248,23 @@ final class AttributeColumnWriter {
         return others == 0;
     }
 
-    private void storeTexts(long[] contents, int at, int count, boolean expectsNew, Dictionary known) {
+    private void storeTexts(long[] contents, int at, int count, boolean expectsNew, StringDictionary known) {
         byte[] bytes = protobuf.bytes();
         if (isShared(contents, at, count)) {
             int from = Slice.at(contents[at]);
             int length = Slice.length(contents[at]);
-            int hash = fingerprint.add(AnyValues.TEXT_TAG, bytes, from, length, count, highs, lows);
+            int hash = fingerprint.add(AnyValueReader.TEXT_TAG, bytes, from, length, count, highs, lows);
             Arrays.fill(numbers, 0, count, known.index(bytes, from, length, hash));
             return;
         }
         if (expectsNew) {
-            fingerprint.add(AnyValues.TEXT_TAG, bytes, contents, at, 0, count, highs, lows, textKeys);
+            fingerprint.add(AnyValueReader.TEXT_TAG, bytes, contents, at, 0, count, highs, lows, textKeys);
             known.enter(bytes, contents, at, count, numbers);
             return;
         }
-        int done = row.frequentTexts.add(AnyValues.TEXT_TAG, bytes, contents, at, count, highs, lows, known, numbers);
-        fingerprint.add(AnyValues.TEXT_TAG, bytes, contents, at, done, count, highs, lows, textKeys);
+        int done =
+                row.frequentTexts.add(AnyValueReader.TEXT_TAG, bytes, contents, at, count, highs, lows, known, numbers);
+        fingerprint.add(AnyValueReader.TEXT_TAG, bytes, contents, at, done, count, highs, lows, textKeys);
         known.index(bytes, contents, at, done, count, textKeys, numbers);
     }
 
@@ -328,13 +329,13 @@ final class AttributeColumnWriter {
                 continue;
             }
             byte type = AttributeKeyRule.type(target);
-            if (TypeConversions.changeText(letter, type) && !row.hashedValues.isKept(letter, content)) {
-                content = TypeConversions.converted(letter, content, type, protobuf.bytes());
+            if (AttributeTypeConverter.changeText(letter, type) && !row.hashedValues.isKept(letter, content)) {
+                content = AttributeTypeConverter.converted(letter, content, type, protobuf.bytes());
                 letter = type;
             }
             if (AttributeKeyRule.isHashed(target) && letter != 'n') {
                 byte[] hash = row.hashedValues.of(letter, content, texts);
-                map.value(mapsFrom[i] + entry, map.texts().index(hash, 0, TextHashes.LENGTH));
+                map.value(mapsFrom[i] + entry, map.texts().index(hash, 0, Sha256TextHasher.LENGTH));
             } else {
                 store(letter, content, isString ? verdict : null, map, mapsFrom[i] + entry);
             }
@@ -342,7 +343,7 @@ final class AttributeColumnWriter {
     }
 
     private void store(byte letter, long content, @Nullable Verdict owner, MapColumn map, int at) {
-        Dictionary known = map.texts();
+        StringDictionary known = map.texts();
         Bytes redacted = letter == 's' ? row.redacted(content, owner, row.maxValueBytes()) : null;
         if (redacted != null) {
             map.value(at, known.index(redacted.array(), 0, row.kept(redacted)));

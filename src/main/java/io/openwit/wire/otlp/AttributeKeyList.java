@@ -3,13 +3,13 @@ package io.openwit.wire.otlp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.MapColumn;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.redact.NameValuePairs;
 import io.openwit.wire.redact.SearchedText;
+import io.openwit.wire.redact.SecretPairDetector;
 import io.openwit.wire.rules.AttributeKeyRule;
 import io.openwit.wire.rules.AttributeKeyRules;
 import java.util.BitSet;
@@ -61,7 +61,8 @@ final class AttributeKeyList {
     /// The result of [#namesOfPair]; null until it is needed.
     private int @Nullable [] namesOfPair;
 
-    /// What the schema says of these keys. Only the lists of rows have it, after [SchemaValidator] has seen them.
+    /// What the schema says of these keys. Only the lists of rows have it, after [AttributeSchemaValidator] has seen
+    /// them.
     @Nullable
     AttributeKeyVerdicts checks;
 
@@ -95,7 +96,7 @@ final class AttributeKeyList {
     /// Copies the keys of `source`, which is sorted.
     ///
     /// @param kept whether the list will be looked up again and so needs its [#prefix]
-    AttributeKeyList(AttributeKeySorter source, byte[] protobuf, Fingerprint fingerprint, AttributeKeyRules rules,
+    AttributeKeyList(AttributeKeySorter source, byte[] protobuf, FingerprintHasher fingerprint, AttributeKeyRules rules,
             StoredKeyNames names,
             boolean kept) {
         this.rules = rules;
@@ -159,13 +160,13 @@ final class AttributeKeyList {
         return found;
     }
 
-    /// The positions, in the order received, of the keys that can hold the name of one of the [NameValuePairs]. Empty
-    /// if no key can hold its value. The caller must not change the array.
+    /// The positions, in the order received, of the keys that can hold the name of one of the [SecretPairDetector].
+    /// Empty if no key can hold its value. The caller must not change the array.
     int[] namesOfPair() {
         int[] found = namesOfPair;
         if (found == null) {
-            boolean hasValue = IntStream.range(0, keys.length).anyMatch(i -> NameValuePairs.isValueKey(text(i)));
-            found = IntStream.range(0, hasValue ? keys.length : 0).filter(i -> NameValuePairs.isNameKey(text(i)))
+            boolean hasValue = IntStream.range(0, keys.length).anyMatch(i -> SecretPairDetector.isValueKey(text(i)));
+            found = IntStream.range(0, hasValue ? keys.length : 0).filter(i -> SecretPairDetector.isNameKey(text(i)))
                     .toArray();
             namesOfPair = found;
         }
@@ -173,7 +174,7 @@ final class AttributeKeyList {
     }
 
     boolean isValueOfPair(int i) {
-        return namesOfPair().length > 0 && NameValuePairs.isValueKey(text(i));
+        return namesOfPair().length > 0 && SecretPairDetector.isValueKey(text(i));
     }
 
     private SearchedText text(int i) {
@@ -296,7 +297,7 @@ final class AttributeKeyList {
         return AttributeKeyRule.isHashed(target) ? (byte) 's' : target;
     }
 
-    static AttributeKeyList ofNoKeys(Fingerprint fingerprint) {
+    static AttributeKeyList ofNoKeys(FingerprintHasher fingerprint) {
         return new AttributeKeyList(new AttributeKeySorter(0), new byte[Bytes.SLACK], fingerprint,
                 AttributeKeyRules.NONE, StoredKeyNames.NONE,
                 true);

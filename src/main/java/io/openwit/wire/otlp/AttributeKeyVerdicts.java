@@ -7,11 +7,11 @@ import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.rules.AttributeKeyRule;
 import io.openwit.wire.rules.AttributeKeyRules;
 import io.openwit.wire.rules.AttributeTypeNames;
-import io.openwit.wire.rules.RowSchema;
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.RowSchema.Type;
-import io.openwit.wire.rules.RowSchema.Unknown;
-import io.openwit.wire.rules.SeenKeys;
+import io.openwit.wire.rules.DeclaredAttributeSchema;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Type;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
+import io.openwit.wire.rules.SeenAttributeKeys;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +26,8 @@ final class AttributeKeyVerdicts {
     private static final int MAX_SHOWN = 100;
 
     private final AttributeKeyRules rules;
-    private final SeenKeys seen;
-    private final AttributeKeyCounter keyCounter;
+    private final SeenAttributeKeys seen;
+    private final AttributeKeyUsageCounter keyCounter;
     private final String[] keys;
 
     /// Null for a key that is not declared.
@@ -48,7 +48,7 @@ final class AttributeKeyVerdicts {
     /// Whether all rows with the types in [#keyCounter] fit.
     private boolean allFit;
 
-    AttributeKeyVerdicts(AttributeKeyList list, AttributeKeyRules rules, SeenKeys seen) {
+    AttributeKeyVerdicts(AttributeKeyList list, AttributeKeyRules rules, SeenAttributeKeys seen) {
         this.rules = rules;
         this.seen = seen;
         int count = list.count();
@@ -56,14 +56,14 @@ final class AttributeKeyVerdicts {
         declared = new @Nullable Declared[count];
         expected = new byte[count];
         allowed = new byte[count][][];
-        RowSchema schema = rules.schema();
+        DeclaredAttributeSchema schema = rules.schema();
         for (int i = 0; i < count; i++) {
             Declared declaration = schema == null ? null : schema.attributes().get(keys[i]);
             declared[i] = declaration;
             expected[i] = declaration == null ? 0 : AttributeKeyRule.letter(declaration);
             allowed[i] = declaration == null ? new byte[0][] : texts(declaration);
         }
-        keyCounter = new AttributeKeyCounter(keys, seen);
+        keyCounter = new AttributeKeyUsageCounter(keys, seen);
         String missing = schema == null ? "" : missing(schema);
         String unknown = schema == null ? "" : unknown(schema);
         fault = !missing.isEmpty()
@@ -90,7 +90,7 @@ final class AttributeKeyVerdicts {
         }
     }
 
-    private String missing(RowSchema schema) {
+    private String missing(DeclaredAttributeSchema schema) {
         List<String> present = List.of(keys);
         return schema.attributes().entrySet().stream()
                 .filter(entry -> entry.getValue().required() && !present.contains(entry.getKey()))
@@ -101,7 +101,7 @@ final class AttributeKeyVerdicts {
                 .orElse("");
     }
 
-    private String unknown(RowSchema schema) {
+    private String unknown(DeclaredAttributeSchema schema) {
         for (int i = 0; i < keys.length && schema.unknown() == Unknown.REJECT; i++) {
             if (declared[i] == null && !keys[i].isEmpty()) {
                 return "attribute " + shown(keys[i]) + ": not declared in the schema";
@@ -117,7 +117,7 @@ final class AttributeKeyVerdicts {
     }
 
     /// Whether these checks were made for the same rules and counters.
-    boolean areFor(AttributeKeyRules currentRules, SeenKeys currentSeen) {
+    boolean areFor(AttributeKeyRules currentRules, SeenAttributeKeys currentSeen) {
         return rules == currentRules && seen == currentSeen;
     }
 
@@ -125,7 +125,7 @@ final class AttributeKeyVerdicts {
         return keys.length;
     }
 
-    AttributeKeyCounter keyCounter() {
+    AttributeKeyUsageCounter keyCounter() {
         return keyCounter;
     }
 

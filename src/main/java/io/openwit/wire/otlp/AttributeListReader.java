@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the keys and values of attribute lists from [AttributeEntries] into [AttributeValues].
+/// Reads the keys and values of attribute lists from [UnparsedAttributeSlices] into [ParsedAttributeLists].
 ///
 /// Lists that probably have known keys are read together, position by position. Any other list is read on its own, and
 /// its keys become known. Reused; not thread-safe.
@@ -21,10 +21,10 @@ final class AttributeListReader {
 
     private final RequestReaderState row;
     private final ProtobufReader protobuf;
-    private final AnyValues values;
-    private final AttributeEntries entries;
-    private final AttributeValues table;
-    private final KeyListCache known;
+    private final AnyValueReader values;
+    private final UnparsedAttributeSlices entries;
+    private final ParsedAttributeLists table;
+    private final AttributeKeyListCache known;
     private final int maxEntries;
 
     /// Whether these are the attributes of rows, which are checked against the operator's schema.
@@ -37,19 +37,20 @@ final class AttributeListReader {
     private AttributeKeyRules rules = AttributeKeyRules.NONE;
 
     /// Links lists that probably have the same keys, until they are grouped.
-    private int[] nextAlike = new int[AttributeLists.FIRST_CAPACITY];
+    private int[] nextAlike = new int[AttributeListCollector.FIRST_CAPACITY];
 
     private long round;
 
     /// First entries of the lists that are being grouped.
-    private int[] entriesFrom = new int[AttributeLists.FIRST_CAPACITY];
+    private int[] entriesFrom = new int[AttributeListCollector.FIRST_CAPACITY];
 
     /// The keys of a list whose keys are not known.
     private final AttributeKeySorter order = new AttributeKeySorter(64);
 
     /// @param maxEntries most attributes that are stored of a list
     AttributeListReader(
-            RequestReaderState row, AttributeEntries entries, AttributeValues table, KeyListCache known, int maxEntries,
+            RequestReaderState row, UnparsedAttributeSlices entries, ParsedAttributeLists table,
+            AttributeKeyListCache known, int maxEntries,
             boolean areOfRows) {
         this.row = row;
         this.entries = entries;
@@ -59,7 +60,7 @@ final class AttributeListReader {
         this.areOfRows = areOfRows;
         protobuf = row.protobuf;
         values = row.values;
-        longestShort = Math.min(row.limits.maxValueBytes(), ShortValueReader.LONGEST_TEXT);
+        longestShort = Math.min(row.limits.maxValueBytes(), ShortAttributeValueReader.LONGEST_TEXT);
     }
 
     /// Makes room for more lists.
@@ -143,7 +144,7 @@ final class AttributeListReader {
         }
     }
 
-    /// Reads the `i`th values of a group. Their GeneratedAttributes are stored from `from` to `end`.
+    /// Reads the `i`th values of a group. Their GeneratedAttributeWriter are stored from `from` to `end`.
     ///
     /// @return whether all have been read; a list whose value was not read loses its keys
     private boolean readPlace(SameKeyAttributeLists group, int i, int from, int end) throws MalformedRequestException {
@@ -179,9 +180,10 @@ final class AttributeListReader {
     /// Reads values as long as they have the same type as in the list before and the usual encoding.
     private int readUsual(byte letter, int head, int from, int end) {
         return switch (letter) {
-            case 's' -> ShortValueReader.texts(protobuf.bytes(), table.contents, from, end, head, longestShort);
-            case 'i' -> ShortValueReader.ints(protobuf.bytes(), table.contents, from, end, head);
-            case 'd' -> ShortValueReader.doubles(protobuf.bytes(), table.contents, from, end, head);
+            case 's' ->
+                ShortAttributeValueReader.texts(protobuf.bytes(), table.contents, from, end, head, longestShort);
+            case 'i' -> ShortAttributeValueReader.ints(protobuf.bytes(), table.contents, from, end, head);
+            case 'd' -> ShortAttributeValueReader.doubles(protobuf.bytes(), table.contents, from, end, head);
             default -> from;
         };
     }
@@ -200,9 +202,9 @@ final class AttributeListReader {
         values.open(value, 1);
         byte letter = values.letter;
         long content = values.content;
-        boolean isNested = AnyValues.isNested(letter);
-        long growth = isNested ? AnyValues.JSON_GROWTH : 1;
-        long mostBytes = AnyValues.isSized(letter) ? Slice.length(content) * growth : 0;
+        boolean isNested = AnyValueReader.isNested(letter);
+        long growth = isNested ? AnyValueReader.JSON_GROWTH : 1;
+        long mostBytes = AnyValueReader.isSized(letter) ? Slice.length(content) * growth : 0;
         // The name of a pair may not have been read yet.
         boolean needsWholeList = isNested && row.redactor.isOn() && keys.isValueOfPair(i);
         boolean fits = mostBytes <= row.maxValueBytes() && !needsWholeList;
@@ -253,7 +255,7 @@ final class AttributeListReader {
             long key = values.key;
             order.add(key);
             keyBytes += Slice.length(key);
-            if (AnyValues.isNested(letter)) {
+            if (AnyValueReader.isNested(letter)) {
                 SecretKeyRules secrets = rules.secrets();
                 Verdict owner =
                         secrets.reachesIntoValues() ? secrets.inside(StoredKeyNames.text(protobuf.bytes(), key)) : null;
@@ -265,7 +267,7 @@ final class AttributeListReader {
             }
             table.letters[at + i] = letter;
             table.contents[at + i] = content;
-            group.isCut |= AnyValues.isSized(letter) && Slice.length(content) > row.maxValueBytes();
+            group.isCut |= AnyValueReader.isSized(letter) && Slice.length(content) > row.maxValueBytes();
         }
         table.corrections[list] = row.takeCorrections() | (group.isCut ? CorrectionReason.TRUNCATED.bit() : 0);
         row.correct(correctionsBefore);
@@ -297,7 +299,7 @@ final class AttributeListReader {
         byte[] bytes = protobuf.bytes();
         boolean repeats = order.sort(bytes);
         StoredKeyNames names = StoredKeyNames.of(order, bytes, repeats, unstorable, maxEntries, rules, equality(list));
-        boolean kept = unstorable.isEmpty() && KeyListCache.keeps(count, keyBytes);
+        boolean kept = unstorable.isEmpty() && AttributeKeyListCache.keeps(count, keyBytes);
         AttributeKeyList keys = new AttributeKeyList(order, bytes, row.keysFingerprint, rules, names, kept);
         if (kept) {
             known.keep(signature, keys);
@@ -321,7 +323,7 @@ final class AttributeListReader {
     private BitSet unstorable(int at, int count) {
         BitSet found = new BitSet();
         for (int i = 0; i < count; i++) {
-            if (AnyValues.isNested(table.letters[at + i])
+            if (AnyValueReader.isNested(table.letters[at + i])
                     && Slice.length(table.contents[at + i]) > row.maxValueBytes()) {
                 found.set(i);
             }

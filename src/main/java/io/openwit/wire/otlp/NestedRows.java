@@ -1,6 +1,6 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
 import java.util.Arrays;
@@ -10,8 +10,8 @@ import java.util.Arrays;
 abstract class NestedRows {
     final RequestReaderState row;
     final ProtobufReader protobuf;
-    final Fingerprint fingerprint;
-    final AttributeLists attributes;
+    final FingerprintHasher fingerprint;
+    final AttributeListCollector attributes;
 
     /// For each inner row: the state of its fingerprint.
     long[] high = new long[16];
@@ -19,14 +19,14 @@ abstract class NestedRows {
     long[] low = new long[16];
 
     /// For each row of the block: the end of its inner rows.
-    final int[] ends = new int[RowCollector.ROWS];
+    final int[] ends = new int[RowBlockCollector.ROWS];
 
     /// @param maxAttributes most attributes that are stored of an inner row
     NestedRows(RequestReaderState row, int maxAttributes) {
         this.row = row;
         protobuf = row.protobuf;
         fingerprint = row.fingerprint;
-        attributes = new AttributeLists(row, maxAttributes);
+        attributes = new AttributeListCollector(row, maxAttributes);
     }
 
     /// Size of an inner row in the columns, without its attributes.
@@ -93,7 +93,7 @@ abstract class NestedRows {
 
     /// Adds the inner rows to the fingerprints of their rows. A row without inner rows adds nothing. Call it after all
     /// of them have been stored.
-    final void addTo(RowCollector rows, int count, int tag) {
+    final void addTo(RowBlockCollector rows, int count, int tag) {
         for (int owner = 0; owner < count && count() > 0; owner++) {
             if (first(owner) < ends[owner]) {
                 fingerprint.resume(rows.high[owner], rows.low[owner]);

@@ -1,7 +1,7 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.wire.columnar.Dictionary;
 import io.openwit.wire.columnar.MapColumn;
+import io.openwit.wire.columnar.StringDictionary;
 import io.openwit.wire.columnar.bytes.Bytes;
 import java.util.Arrays;
 
@@ -12,7 +12,7 @@ final class NumberTextCache {
     private static final int SLOTS = 256;
     private static final int NONE = -1;
 
-    private final AnyValues values;
+    private final AnyValueReader values;
     private final Bytes text = new Bytes(64);
 
     /// Version of the map to which the cached dictionary numbers belong.
@@ -22,7 +22,7 @@ final class NumberTextCache {
     private final long[] contents = new long[SLOTS];
     private final int[] numbers = new int[SLOTS];
 
-    NumberTextCache(AnyValues values) {
+    NumberTextCache(AnyValueReader values) {
         this.values = values;
     }
 
@@ -73,7 +73,7 @@ final class NumberTextCache {
         return (int) (scalar * 0x9E3779B97F4A7C15L >>> 56);
     }
 
-    private int enter(byte letter, long scalar, Dictionary known) {
+    private int enter(byte letter, long scalar, StringDictionary known) {
         text.truncate(0);
         values.text(letter, scalar, text);
         return known.index(text.array(), 0, text.size());

@@ -13,10 +13,10 @@ import io.openwit.wire.encoding.OtlpTags.EntryTag;
 import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.otlp.answer.RequestTimePrecision;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
+import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.SeenKeys;
+import io.openwit.wire.rules.SeenAttributeKeys;
 import java.util.function.IntPredicate;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -37,13 +37,13 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// The fields of a message may have any order. In a long scope the first pass looks for the Scope and its URL only
-/// before and after the rows, where encoders write them ([ScopeTailFinder]). If that pass fails, a second one looks at
-/// every field, and its result counts.
+/// before and after the rows, where encoders write them ([ScopeLastRowFinder]). If that pass fails, a second one looks
+/// at every field, and its result counts.
 ///
 /// Source: opentelemetry-proto 1.11; OTLP specification 1.8.
 public final class OtlpReader {
     /// Tag of the scope entries in a resource entry, and of the rows in a scope entry.
-    private static final byte ROW = ScopeTailFinder.TAG;
+    private static final byte ROW = ScopeLastRowFinder.TAG;
 
     /// Tags of the Resource or Scope, and of the schema URL.
     private static final byte ENVELOPE = EntryTag.ENVELOPE;
@@ -52,10 +52,10 @@ public final class OtlpReader {
 
     private final RequestReaderState row;
     private final ProtobufReader protobuf;
-    private final RowCollector rows;
-    private final LogReader logs;
-    private final SpanReader spans;
-    private final PointReader points;
+    private final RowBlockCollector rows;
+    private final OtlpLogRecordReader logs;
+    private final OtlpSpanReader spans;
+    private final OtlpMetricReader points;
 
     /// Results of [#findEnvelope]: the Resource or Scope, and the schema URL. They are 0 if the entry has no such
     /// field.
@@ -74,13 +74,13 @@ public final class OtlpReader {
 
     private boolean hasJumped;
 
-    public OtlpReader(ReaderLimits limits, FingerprintKey key) {
+    public OtlpReader(RowContentLimits limits, FingerprintKey key) {
         row = new RequestReaderState(limits, key);
         protobuf = row.protobuf;
-        rows = new RowCollector(row);
-        logs = new LogReader(row, rows);
-        spans = new SpanReader(row, rows);
-        points = new PointReader(row, rows);
+        rows = new RowBlockCollector(row);
+        logs = new OtlpLogRecordReader(row, rows);
+        spans = new OtlpSpanReader(row, rows);
+        points = new OtlpMetricReader(row, rows);
     }
 
     /// Whether a request has left this reader with so much memory that its owner should replace it.
@@ -125,7 +125,7 @@ public final class OtlpReader {
     /// Sets the operator's rules for the next requests.
     ///
     /// @param seen counts the attributes of their rows, after [#count] and [#publish]
-    public void rules(RowRules rules, SeenKeys seen) {
+    public void rules(RowRules rules, SeenAttributeKeys seen) {
         row.rules(rules);
         row.validator.rules(row.rules.ofRows(), seen);
     }
@@ -146,7 +146,7 @@ public final class OtlpReader {
     }
 
     /// How well the times of the rows identify the request that was read last.
-    public RequestTimePrecision.Precision times() {
+    public TimeUniquenessChecker.Precision times() {
         return row.times.precision();
     }
 
@@ -163,7 +163,7 @@ public final class OtlpReader {
             int offset,
             int length,
             long arrivalNanos,
-            ColumnsProvider target,
+            OpenBatchProvider target,
             RequestReadResult result)
             throws MalformedRequestException {
         int end = offset + length;
@@ -171,7 +171,7 @@ public final class OtlpReader {
             throw new IllegalArgumentException("a request of " + length + " bytes at " + offset + " does not fit in "
                     + body.length + " bytes, of which the last " + Bytes.SLACK + " are slack");
         }
-        RowReader reader =
+        OtlpRowReader reader =
                 switch (signal) {
                     case LOGS -> logs;
                     case TRACES -> spans;
@@ -196,7 +196,7 @@ public final class OtlpReader {
     }
 
     private void pass(
-            Signal signal, RowReader reader, byte[] body, int offset, int length, ColumnsProvider target,
+            Signal signal, OtlpRowReader reader, byte[] body, int offset, int length, OpenBatchProvider target,
             RequestReadResult result)
             throws MalformedRequestException {
         int end = offset + length;
@@ -222,7 +222,8 @@ public final class OtlpReader {
         }
     }
 
-    private void resourceEntry(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
+    private void resourceEntry(Signal signal, OtlpRowReader reader, int from, int end)
+            throws MalformedRequestException {
         protobuf.prefetch(from);
         findEnvelope(OtlpMessageSchemas.RESOURCE, from, end);
         rows.resource(signal, envelope, url, end - from);
@@ -232,7 +233,7 @@ public final class OtlpReader {
         }
     }
 
-    private void scopeEntry(RowReader reader, int from, int end) throws MalformedRequestException {
+    private void scopeEntry(OtlpRowReader reader, int from, int end) throws MalformedRequestException {
         findEnvelope(OtlpMessageSchemas.SCOPE, from, end);
         long scope = envelope;
         long unseenFields = laterFields;
@@ -267,7 +268,7 @@ public final class OtlpReader {
     /// write the URL after the rows, and may write the fields in any order. Parts of a split Resource or Scope are
     /// merged.
     ///
-    /// In a long scope the first pass jumps to [ScopeTailFinder]. The caller compares [#laterFields] with the fields
+    /// In a long scope the first pass jumps to [ScopeLastRowFinder]. The caller compares [#laterFields] with the fields
     /// that it sees when it reads the rows.
     private void findEnvelope(MessageType type, int from, int end) throws MalformedRequestException {
         envelope = 0;
@@ -291,7 +292,7 @@ public final class OtlpReader {
                     if (firstRow == end) {
                         firstRow = field;
                         boolean jumps = mayJump && type == OtlpMessageSchemas.SCOPE;
-                        int next = jumps ? ScopeTailFinder.find(protobuf.bytes(), at, at - field, end) : at;
+                        int next = jumps ? ScopeLastRowFinder.find(protobuf.bytes(), at, at - field, end) : at;
                         hasJumped |= next != at;
                         at = next;
                     }

@@ -3,13 +3,13 @@ package io.openwit.wire.otlp;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.wire.columnar.Column;
-import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.PointColumns;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MetricKind;
 import java.util.Arrays;
 
-/// The fields of a block's metric points. [PointReader] fills them, and they are stored together. Not thread-safe.
+/// The fields of a block's metric points. [OtlpMetricReader] fills them, and they are stored together. Not thread-safe.
 final class PointFields {
     /// Bits of [#has]: optional fields that a point has.
     static final int SUM = 1;
@@ -19,7 +19,7 @@ final class PointFields {
     static final int POSITIVE = 8;
     static final int NEGATIVE = 16;
 
-    private static final int ROWS = RowCollector.ROWS;
+    private static final int ROWS = RowBlockCollector.ROWS;
 
     /// Names of the metric kinds, followed by bytes that may be read over the end.
     private static final byte[] NAMES = "gauge sum histogram exponential_histogram summary        ".getBytes(US_ASCII);
@@ -123,7 +123,7 @@ final class PointFields {
     }
 
     /// Adds the fields of a point, without its attributes and exemplars, to the open fingerprint.
-    void addTo(Fingerprint fingerprint, int i) {
+    void addTo(FingerprintHasher fingerprint, int i) {
         fingerprint.add(start[i], time[i]);
         fingerprint.add(flags[i], count[i]);
         switch (kind[i]) {
@@ -136,7 +136,7 @@ final class PointFields {
             case EXPONENTIAL_HISTOGRAM -> {
                 addSums(fingerprint, i);
                 fingerprint.add(scale[i], zeroCount[i]);
-                fingerprint.add(Fingerprint.canonical(zeroThreshold[i]), 0);
+                fingerprint.add(FingerprintHasher.canonical(zeroThreshold[i]), 0);
                 fingerprint.add(positiveOffset[i], negativeOffset[i]);
                 positive.addTo(fingerprint, i, false);
                 negative.addTo(fingerprint, i, false);
@@ -149,9 +149,9 @@ final class PointFields {
         }
     }
 
-    private void addSums(Fingerprint fingerprint, int i) {
-        fingerprint.add(has[i], Fingerprint.canonical(sum[i]));
-        fingerprint.add(Fingerprint.canonical(min[i]), Fingerprint.canonical(max[i]));
+    private void addSums(FingerprintHasher fingerprint, int i) {
+        fingerprint.add(has[i], FingerprintHasher.canonical(sum[i]));
+        fingerprint.add(FingerprintHasher.canonical(min[i]), FingerprintHasher.canonical(max[i]));
     }
 
     /// Stores the points, without their metadata, attributes and exemplars.

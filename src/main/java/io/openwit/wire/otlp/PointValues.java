@@ -1,6 +1,6 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.LongColumn;
 import java.util.Arrays;
 
@@ -33,8 +33,8 @@ final class PointValues {
         values[i] = value;
     }
 
-    void addTo(Fingerprint fingerprint, int i) {
-        fingerprint.add(kinds[i], kinds[i] == DOUBLE ? Fingerprint.canonical(values[i]) : values[i]);
+    void addTo(FingerprintHasher fingerprint, int i) {
+        fingerprint.add(kinds[i], kinds[i] == DOUBLE ? FingerprintHasher.canonical(values[i]) : values[i]);
     }
 
     /// Stores a block of values in two columns. Each row has a value in at most one of them.

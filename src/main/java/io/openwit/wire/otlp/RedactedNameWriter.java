@@ -1,7 +1,7 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.DictionaryKeys;
+import io.openwit.wire.columnar.DictionaryLookupKeys;
 import io.openwit.wire.columnar.Utf8Column;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.redact.SecretKeyHint;
@@ -19,7 +19,7 @@ record RedactedNameWriter(RequestReaderState row) {
         }
     }
 
-    void append(DictColumn column, long[] texts, int count, DictionaryKeys keys) {
+    void append(DictColumn column, long[] texts, int count, DictionaryLookupKeys keys) {
         if (areClean(texts, 0, count)) {
             column.append(row.protobuf.bytes(), texts, count, keys);
         } else {

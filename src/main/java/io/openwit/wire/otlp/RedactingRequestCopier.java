@@ -13,8 +13,8 @@ import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.rules.AttributeKeyRule;
 import io.openwit.wire.rules.AttributeKeyRules;
-import io.openwit.wire.rules.ReaderLimits;
-import io.openwit.wire.rules.RedactedJson;
+import io.openwit.wire.rules.JsonMemberRedactor;
+import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SecretKeyRules;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
@@ -34,7 +34,7 @@ final class RedactingRequestCopier {
     private final AttributeKeySorter keys = new AttributeKeySorter(64);
 
     /// @param limits of the reader, because they determine the text that is hashed
-    RedactingRequestCopier(ReaderLimits limits) {
+    RedactingRequestCopier(RowContentLimits limits) {
         row = new RequestReaderState(limits, new FingerprintKey(0, 1));
         values = new RedactingValueCopier(row);
     }
@@ -73,7 +73,7 @@ final class RedactingRequestCopier {
         SecretKeyRules secrets = row.rules.secrets();
         Bytes rest = !secrets.searchesRejectedInput()
                 ? null
-                : RedactedJson.ofRejected(
+                : JsonMemberRedactor.ofRejected(
                         secrets, row.hashedValues.hashes, text, Slice.at(line), Slice.end(line), maxBytes);
         row.redactor.clear();
         Bytes redacted = row.redacted(text, line, rest, SecretKeyHint.NONE, maxBytes);

@@ -11,14 +11,14 @@ import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
-import io.openwit.wire.rules.TextHashes;
+import io.openwit.wire.rules.Sha256TextHasher;
 import org.jspecify.annotations.Nullable;
 
-/// Copies AnyValues in protobuf without the secrets in them, for [RedactingRequestCopier]. Not thread-safe.
+/// Copies AnyValueReader in protobuf without the secrets in them, for [RedactingRequestCopier]. Not thread-safe.
 final class RedactingValueCopier {
     private final RequestReaderState row;
     private final ProtobufReader protobuf;
-    private final AnyValues values;
+    private final AnyValueReader values;
     private final Bytes texts = new Bytes(256);
 
     RedactingValueCopier(RequestReaderState row) {
@@ -27,7 +27,7 @@ final class RedactingValueCopier {
         values = row.values;
     }
 
-    /// Writes the KeyValue that [AnyValues#openEntry] has opened.
+    /// Writes the KeyValue that [AnyValueReader#openEntry] has opened.
     ///
     /// @param verdict on its key; it is not dropped
     void entry(int tag, Verdict verdict, int depth, ByteSink out) throws MalformedRequestException {
@@ -46,15 +46,15 @@ final class RedactingValueCopier {
     private void hash(ByteSink out) throws MalformedRequestException {
         byte letter = values.letter;
         long content =
-                AnyValues.isNested(letter) ? values.rendered(letter, values.content, texts, null) : values.content;
+                AnyValueReader.isNested(letter) ? values.rendered(letter, values.content, texts, null) : values.content;
         byte[] hash = row.hashedValues.of(letter, content, texts);
         texts.truncate(0);
         int start = out.openShort(KeyValueTag.VALUE);
-        out.putField(ValueTag.STRING_VALUE, hash, Slice.of(0, TextHashes.LENGTH));
+        out.putField(ValueTag.STRING_VALUE, hash, Slice.of(0, Sha256TextHasher.LENGTH));
         out.closeShort(start);
     }
 
-    /// Writes the AnyValue that [AnyValues#open] has opened.
+    /// Writes the AnyValue that [AnyValueReader#open] has opened.
     void value(int tag, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
         long content = values.content;
         int start = out.openShort(tag);

@@ -14,7 +14,7 @@ import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.RejectedPositions;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
@@ -38,7 +38,7 @@ public final class RejectedRowCopier {
     private int copied;
 
     /// @param limits of the reader
-    public RejectedRowCopier(ReaderLimits limits) {
+    public RejectedRowCopier(RowContentLimits limits) {
         redacted = new RedactingRequestCopier(limits);
         protobuf = redacted.protobuf();
     }
@@ -64,7 +64,7 @@ public final class RejectedRowCopier {
     public byte[] request(Signal signal, byte[] body, int offset, int length, RequestReadResult result, int maxBytes) {
         this.maxBytes = maxBytes;
         // The rest of the last row's resource and scope may follow the limit.
-        out = new ByteSink(Math.clamp((long) maxBytes + ReaderLimits.MAX_ROW_BYTES, 1, ByteSink.MAX_BYTES));
+        out = new ByteSink(Math.clamp((long) maxBytes + RowContentLimits.MAX_ROW_BYTES, 1, ByteSink.MAX_BYTES));
         places = result.rejectedRows();
         places.sort();
         rowLevel = signal == Signal.METRICS ? POINT_LEVEL : ROW_LEVEL;

@@ -1,7 +1,7 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.Column;
-import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.ListColumn;
 import io.openwit.wire.columnar.LongColumn;
 import io.openwit.wire.columnar.bytes.Slice;
@@ -24,7 +24,7 @@ public final class RepeatedNumbers {
     private int first;
 
     /// For each row: the end of its numbers, and one bit that says whether it has a list.
-    private final int[] ends = new int[RowCollector.ROWS];
+    private final int[] ends = new int[RowBlockCollector.ROWS];
 
     private long present;
 
@@ -113,7 +113,7 @@ public final class RepeatedNumbers {
     }
 
     /// Adds the numbers of a row to the open fingerprint.
-    void addTo(Fingerprint fingerprint, int row, boolean doubles) {
+    void addTo(FingerprintHasher fingerprint, int row, boolean doubles) {
         int from = row == 0 ? 0 : ends[row - 1];
         int end = ends[row];
         fingerprint.add(end - from, 0);
@@ -121,7 +121,8 @@ public final class RepeatedNumbers {
             long value = values[i];
             long next = i + 1 < end ? values[i + 1] : 0;
             fingerprint.add(
-                    doubles ? Fingerprint.canonical(value) : value, doubles ? Fingerprint.canonical(next) : next);
+                    doubles ? FingerprintHasher.canonical(value) : value,
+                    doubles ? FingerprintHasher.canonical(next) : next);
         }
     }
 

@@ -3,8 +3,8 @@ package io.openwit.wire.otlp;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.DictionaryKeys;
-import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.DictionaryLookupKeys;
+import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.FrequentTextCache;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
@@ -14,12 +14,12 @@ import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.encoding.ProtobufValidator;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.answer.RequestTimePrecision;
+import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
 import io.openwit.wire.redact.SecretKeyHint;
-import io.openwit.wire.rules.ReaderLimits;
-import io.openwit.wire.rules.ReaderRules;
-import io.openwit.wire.rules.RedactedJson;
+import io.openwit.wire.rules.CompiledRowRulesCache;
+import io.openwit.wire.rules.JsonMemberRedactor;
 import io.openwit.wire.rules.Redactor;
+import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.time.Instant;
@@ -32,26 +32,26 @@ import org.jspecify.annotations.Nullable;
 final class RequestReaderState {
     final ProtobufReader protobuf = new ProtobufReader();
     final ProtobufValidator check;
-    final ReaderLimits limits;
-    final Fingerprint fingerprint;
+    final RowContentLimits limits;
+    final FingerprintHasher fingerprint;
 
     /// Fingerprint of key lists. They are hashed once, not with every row.
-    final Fingerprint keysFingerprint;
+    final FingerprintHasher keysFingerprint;
 
     final FrequentTextCache frequentTexts;
 
-    final AnyValues values;
+    final AnyValueReader values;
 
     /// The operator's rules for the current request.
-    final ReaderRules rules = new ReaderRules();
+    final CompiledRowRulesCache rules = new CompiledRowRulesCache();
 
-    final SchemaValidator validator;
+    final AttributeSchemaValidator validator;
     final ValueHasher hashedValues = new ValueHasher(this);
     final Redactor redactor = new Redactor(hashedValues.hashes);
     final SecretValueMasker secretMasker = new SecretValueMasker(this);
     final RedactedNameWriter names = new RedactedNameWriter(this);
 
-    final RequestTimePrecision times = new RequestTimePrecision();
+    final TimeUniquenessChecker times = new TimeUniquenessChecker();
 
     /// The year 1 in nanoseconds since 1970, modulo 2^64. It is the zero value of a time in Go and .NET, and some
     /// clients send it for a missing time.
@@ -80,22 +80,22 @@ final class RequestReaderState {
     private int maxValueBytes;
 
     /// Lengths of the values of a large row.
-    final ValueLengths lengths = new ValueLengths();
+    final TruncationLengthFinder lengths = new TruncationLengthFinder();
 
     /// What was corrected in the current row, one bit for each [CorrectionReason].
     private int corrections;
 
     private @Nullable RejectReason reject;
 
-    RequestReaderState(ReaderLimits limits, FingerprintKey key) {
+    RequestReaderState(RowContentLimits limits, FingerprintKey key) {
         this.limits = limits;
         maxValueBytes = limits.maxValueBytes();
-        fingerprint = new Fingerprint(key);
+        fingerprint = new FingerprintHasher(key);
         frequentTexts = new FrequentTextCache(fingerprint);
-        keysFingerprint = new Fingerprint(key);
+        keysFingerprint = new FingerprintHasher(key);
         check = new ProtobufValidator(protobuf, limits.maxDepth());
-        values = new AnyValues(this);
-        validator = new SchemaValidator(this);
+        values = new AnyValueReader(this);
+        validator = new AttributeSchemaValidator(this);
     }
 
     void rules(RowRules next) {
@@ -265,7 +265,7 @@ final class RequestReaderState {
     /// Adds one string to each of several fingerprints. Empty strings add nothing.
     ///
     /// @param keys receives the dictionary keys of the strings that are not empty
-    void addOptional(int tag, long[] texts, int count, long[] high, long[] low, DictionaryKeys keys) {
+    void addOptional(int tag, long[] texts, int count, long[] high, long[] low, DictionaryLookupKeys keys) {
         int from = 0;
         while (from < count) {
             if (Slice.length(texts[from]) == 0) {
@@ -333,7 +333,7 @@ final class RequestReaderState {
     /// Whether a string of the request may have members of JSON that the rules look for.
     boolean mayHaveKeys(long text) {
         return rules.secrets().searchesJson()
-                && RedactedJson.mayHaveKeys(protobuf.bytes(), Slice.at(text), Slice.end(text));
+                && JsonMemberRedactor.mayHaveKeys(protobuf.bytes(), Slice.at(text), Slice.end(text));
     }
 
     /// Returns a string of the request without the secrets in it; null if it has none.
@@ -346,7 +346,7 @@ final class RequestReaderState {
             return null;
         }
         // The redactor must see the whole of a value that the limit will cut.
-        Bytes rest = !mayHaveKeys(text) ? null : RedactedJson.of(
+        Bytes rest = !mayHaveKeys(text) ? null : JsonMemberRedactor.of(
                 rules.secrets(), hashedValues.hashes, owner, protobuf.bytes(), Slice.at(text), Slice.end(text),
                 redactor.isOn() ? Redactor.MAX_TEXT_BYTES : maxBytes);
         return redacted(protobuf.bytes(), text, rest, owner.hint(), maxBytes);
@@ -371,7 +371,7 @@ final class RequestReaderState {
     /// @param texts holds the JSON of nested values; other texts are written after its end
     /// @return a slice of `texts`, valid until the next write to it
     long storedText(byte letter, long content, Bytes texts) {
-        if (AnyValues.isNested(letter)) {
+        if (AnyValueReader.isNested(letter)) {
             return content;
         }
         int from = texts.size();

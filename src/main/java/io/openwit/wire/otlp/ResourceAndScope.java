@@ -3,11 +3,11 @@ package io.openwit.wire.otlp;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.IntColumn;
 import io.openwit.wire.columnar.MapColumn;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.ResourceScopeColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
@@ -51,7 +51,7 @@ final class ResourceAndScope {
 
     private final RequestReaderState row;
     private final ProtobufReader protobuf;
-    private final Fingerprint fingerprint;
+    private final FingerprintHasher fingerprint;
     private final Level resource;
     private final Level scope;
 
@@ -170,7 +170,7 @@ final class ResourceAndScope {
     /// Reads the scope of a ScopeLogs, ScopeSpans or ScopeMetrics for the rows of a tenant.
     ///
     /// @param message the InstrumentationScope message, or 0 if there is none
-    void readScope(BatchColumns columns, long message, long url) throws MalformedRequestException {
+    void readScope(OpenBatchColumns columns, long message, long url) throws MalformedRequestException {
         scope.begin(message, url);
         name = 0;
         version = 0;
@@ -219,7 +219,7 @@ final class ResourceAndScope {
     }
 
     /// Stores the resource of the next row, which is the first row with this resource in these columns.
-    void storeResource(BatchColumns columns) {
+    void storeResource(OpenBatchColumns columns) {
         ResourceScopeColumns out = columns.envelope();
         long correctedBefore = columns.correctedTexts();
         int before = row.maxValueBytes(resource.longest);
@@ -233,7 +233,7 @@ final class ResourceAndScope {
     }
 
     /// Stores the scope of the next row, which is the first row with this scope in these columns.
-    void storeScope(BatchColumns columns) {
+    void storeScope(OpenBatchColumns columns) {
         ResourceScopeColumns out = columns.envelope();
         long correctedBefore = columns.correctedTexts();
         row.names.append(out.scopeName, name, SecretKeyHint.NONE);
@@ -270,7 +270,7 @@ final class ResourceAndScope {
 
     /// What a resource and a scope have in common.
     private final class Level {
-        final AttributeLists attributes;
+        final AttributeListCollector attributes;
         final int maxBytes;
 
         boolean isPresent;
@@ -289,7 +289,7 @@ final class ResourceAndScope {
         long low;
 
         Level(int maxAttributes, int share) {
-            attributes = new AttributeLists(row, maxAttributes);
+            attributes = new AttributeListCollector(row, maxAttributes);
             maxBytes = row.limits.maxRowBytes() / share;
         }
 

@@ -1,7 +1,7 @@
 package io.openwit.wire.otlp;
 
-/// A group of attribute lists that have the same keys. The arrays of [AttributeValues] hold their values position by
-/// position, because values at the same position usually have the same type. Reused.
+/// A group of attribute lists that have the same keys. The arrays of [ParsedAttributeLists] hold their values position
+/// by position, because values at the same position usually have the same type. Reused.
 ///
 /// ```
 /// 1st value of list 0, of list 1, … │ 2nd value of list 0, of list 1, … │ …
@@ -9,7 +9,7 @@ package io.openwit.wire.otlp;
 final class SameKeyAttributeLists {
     AttributeKeyList keys;
 
-    /// The group's list numbers are `members[membersAt]` to `members[membersAt + size - 1]` of [AttributeValues].
+    /// The group's list numbers are `members[membersAt]` to `members[membersAt + size - 1]` of [ParsedAttributeLists].
     int membersAt;
 
     int size;

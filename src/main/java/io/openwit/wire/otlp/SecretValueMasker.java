@@ -2,14 +2,14 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.redact.NameValuePairs;
 import io.openwit.wire.redact.SearchedText;
 import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.redact.SecretPairDetector;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /// Applies what `redact` concludes from names to the values of a request: to numbers and bytes under a secret's name,
-/// and to the values of [NameValuePairs]. Letters and contents are as in [AnyValues]. Not thread-safe.
+/// and to the values of [SecretPairDetector]. Letters and contents are as in [AnyValueReader]. Not thread-safe.
 final class SecretValueMasker {
     private final RequestReaderState row;
     private final Bytes scratch = new Bytes(64);
@@ -40,19 +40,19 @@ final class SecretValueMasker {
     }
 
     boolean isNameKey(long key) {
-        return row.redactor.isOn() && NameValuePairs.isNameKey(text(key));
+        return row.redactor.isOn() && SecretPairDetector.isNameKey(text(key));
     }
 
     boolean isValueKey(long key) {
-        return row.redactor.isOn() && NameValuePairs.isValueKey(text(key));
+        return row.redactor.isOn() && SecretPairDetector.isValueKey(text(key));
     }
 
     /// The hint that the value of a name key gives to the value keys beside it.
     SecretKeyHint hintOfName(byte letter, long content) {
-        return letter == 's' ? NameValuePairs.hintOfName(text(content)) : SecretKeyHint.NONE;
+        return letter == 's' ? SecretPairDetector.hintOfName(text(content)) : SecretKeyHint.NONE;
     }
 
-    /// As [#hintOfName], for any entry that [AnyValues#openEntry] has opened.
+    /// As [#hintOfName], for any entry that [AnyValueReader#openEntry] has opened.
     SecretKeyHint hintOfOpenEntry() {
         return isNameKey(row.values.key) ? hintOfName(row.values.letter, row.values.content) : SecretKeyHint.NONE;
     }
@@ -67,7 +67,8 @@ final class SecretValueMasker {
     /// @param previous the element before it, if that is a string; otherwise 0
     /// @param isPair whether the array has only these two elements
     Verdict ofElement(Verdict ofArray, long previous, boolean isPair) {
-        return previous != 0 && row.redactor.isOn() ? ofArray.or(NameValuePairs.hintOfElement(text(previous), isPair))
+        return previous != 0 && row.redactor.isOn()
+                ? ofArray.or(SecretPairDetector.hintOfElement(text(previous), isPair))
                 : ofArray;
     }
 

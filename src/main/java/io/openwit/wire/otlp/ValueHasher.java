@@ -2,12 +2,12 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.rules.TextHashes;
+import io.openwit.wire.rules.Sha256TextHasher;
 import java.util.Arrays;
 
 /// Replaces the values of a request by the hashes of their texts. Not thread-safe.
 final class ValueHasher {
-    final TextHashes hashes = new TextHashes();
+    final Sha256TextHasher hashes = new Sha256TextHasher();
 
     private final RequestReaderState row;
 
@@ -22,13 +22,13 @@ final class ValueHasher {
 
     /// Returns the hash of a value's text, as it would be stored without the rule.
     ///
-    /// @param letter with `content`: the value, as in [AttributeValues]; it is not unset
+    /// @param letter with `content`: the value, as in [ParsedAttributeLists]; it is not unset
     /// @param texts holds the JSON of nested values; also used as scratch space
-    /// @return [TextHashes#LENGTH] digits, followed by [Bytes#SLACK] bytes; must not be changed
+    /// @return [Sha256TextHasher#LENGTH] digits, followed by [Bytes#SLACK] bytes; must not be changed
     byte[] of(byte letter, long content, Bytes texts) {
         if (isKept(letter, content)) {
             int at = Slice.at(content);
-            return Arrays.copyOfRange(row.protobuf.bytes(), at, at + TextHashes.LENGTH + Bytes.SLACK);
+            return Arrays.copyOfRange(row.protobuf.bytes(), at, at + Sha256TextHasher.LENGTH + Bytes.SLACK);
         }
         if (letter == 's') {
             return hashes.of(row.protobuf.bytes(), Slice.at(content), row.kept(letter, content));

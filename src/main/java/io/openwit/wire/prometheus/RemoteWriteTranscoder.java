@@ -24,7 +24,7 @@ import java.util.Map;
 public final class RemoteWriteTranscoder implements Transcoder {
     private static final int MAX_EXEMPLAR_SERIES = 1 << 16;
     private static final String NOT_EXPRESSIBLE = "native histogram that OTLP cannot express: it has float counts, is a"
-            + " gauge, is inconsistent, or spans more than " + NativeHistogram.MAX_BUCKETS + " buckets";
+            + " gauge, is inconsistent, or spans more than " + NativeHistogramConverter.MAX_BUCKETS + " buckets";
 
     private final boolean isV2;
     private WrittenSampleCounter written = new WrittenSampleCounter();
@@ -41,7 +41,7 @@ public final class RemoteWriteTranscoder implements Transcoder {
         protobuf.open(body, length, length);
         written = new WrittenSampleCounter();
         long request = Slice.of(0, length);
-        SeriesReader series = new SeriesReader(protobuf, request, isV2);
+        RemoteWriteSeriesReader series = new RemoteWriteSeriesReader(protobuf, request, isV2);
         SeriesMetricWriter metric = new SeriesMetricWriter(body, series, new SecretKeyRules(rules), out);
         SeriesPointWriter points = new SeriesPointWriter(protobuf, series, metric, written, out);
         Map<ByteBuffer, List<Long>> exemplars = findExemplars(protobuf, request, series);
@@ -63,7 +63,8 @@ public final class RemoteWriteTranscoder implements Transcoder {
     }
 
     /// The series that have only exemplars, by their labels.
-    private static Map<ByteBuffer, List<Long>> findExemplars(ProtobufReader protobuf, long request, SeriesReader series)
+    private static Map<ByteBuffer, List<Long>> findExemplars(ProtobufReader protobuf, long request,
+            RemoteWriteSeriesReader series)
             throws MalformedRequestException {
         Map<ByteBuffer, List<Long>> found = new LinkedHashMap<>();
         int count = 0;

@@ -14,7 +14,7 @@ import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.ScopeTag;
 import io.openwit.wire.rules.SecretKeyRules;
-import io.openwit.wire.transcode.OtlpFieldWriter;
+import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,7 @@ final class SeriesMetricWriter {
             List.of("", "counter", "gauge", "histogram", "gaugehistogram", "summary", "info", "stateset");
 
     private final byte[] body;
-    private final SeriesReader series;
+    private final RemoteWriteSeriesReader series;
     private final SecretKeyRules secrets;
     private final ByteSink out;
 
@@ -55,7 +55,7 @@ final class SeriesMetricWriter {
 
     private record Shape(MetricKind kind, boolean isOfExemplars, long type, long help, long unit) {}
 
-    SeriesMetricWriter(byte[] body, SeriesReader series, SecretKeyRules secrets, ByteSink out) {
+    SeriesMetricWriter(byte[] body, RemoteWriteSeriesReader series, SecretKeyRules secrets, ByteSink out) {
         this.body = body;
         this.series = series;
         this.secrets = secrets;
@@ -69,7 +69,7 @@ final class SeriesMetricWriter {
         name = 0;
         for (int i = 0; i < series.labels.size; i += 2) {
             long key = series.labels.get(i);
-            if (name == 0 && OtlpFieldWriter.is("__name__", body, key)) {
+            if (name == 0 && LabelFieldWriter.is("__name__", body, key)) {
                 name = series.labels.get(i + 1);
             } else if (Slice.length(series.labels.get(i + 1)) > 0) { // In Prometheus, an empty label is no label.
                 LongArrayList to = isShared(key) ? shared : own;
@@ -90,13 +90,13 @@ final class SeriesMetricWriter {
     }
 
     private boolean isShared(long key) {
-        return (OtlpFieldWriter.is("job", body, key) || OtlpFieldWriter.is("instance", body, key)
-                || OtlpFieldWriter.begins(SCOPE, body, key)) && mayLose(key);
+        return (LabelFieldWriter.is("job", body, key) || LabelFieldWriter.is("instance", body, key)
+                || LabelFieldWriter.begins(SCOPE, body, key)) && mayLose(key);
     }
 
     /// Whether a label may lose its name. The operator's rules find a value only by its name.
     boolean mayLose(long key) {
-        return secrets.isEmpty() || !secrets.of(OtlpFieldWriter.string(body, key)).isSecret();
+        return secrets.isEmpty() || !secrets.of(LabelFieldWriter.string(body, key)).isSecret();
     }
 
     private boolean areEqual(long one, long other) {
@@ -111,9 +111,9 @@ final class SeriesMetricWriter {
         for (int i = 0; i < shared.size; i += 2) {
             openShared.put(shared.get(i));
             openShared.put(shared.get(i + 1));
-            if (!OtlpFieldWriter.begins(SCOPE, body, shared.get(i))) {
-                String key = OtlpFieldWriter.is("job", body, shared.get(i)) ? "service.name" : "service.instance.id";
-                OtlpFieldWriter.attribute(ResourceTag.ATTRIBUTES, key, body, shared.get(i + 1), out);
+            if (!LabelFieldWriter.begins(SCOPE, body, shared.get(i))) {
+                String key = LabelFieldWriter.is("job", body, shared.get(i)) ? "service.name" : "service.instance.id";
+                LabelFieldWriter.attribute(ResourceTag.ATTRIBUTES, key, body, shared.get(i + 1), out);
             }
         }
         out.closeShort(resource);
@@ -125,14 +125,14 @@ final class SeriesMetricWriter {
         int scope = out.openShort(EntryTag.ENVELOPE);
         long url = 0;
         for (int i = 0; i < shared.size; i += 2) {
-            if (OtlpFieldWriter.begins(SCOPE, body, shared.get(i))) {
-                String key = OtlpFieldWriter.string(body, shared.get(i)).substring(SCOPE.length());
+            if (LabelFieldWriter.begins(SCOPE, body, shared.get(i))) {
+                String key = LabelFieldWriter.string(body, shared.get(i)).substring(SCOPE.length());
                 long value = shared.get(i + 1);
                 switch (key) {
                     case "name" -> out.putField(ScopeTag.NAME, body, value);
                     case "version" -> out.putField(ScopeTag.VERSION, body, value);
                     case "schema_url" -> url = value;
-                    default -> OtlpFieldWriter.attribute(ScopeTag.ATTRIBUTES, key, body, value, out);
+                    default -> LabelFieldWriter.attribute(ScopeTag.ATTRIBUTES, key, body, value, out);
                 }
             }
         }
@@ -152,7 +152,7 @@ final class SeriesMetricWriter {
         }
         int point = out.openMedium(DataTag.DATA_POINTS);
         for (int i = 0; i < own.size; i += 2) {
-            OtlpFieldWriter.attribute(attributesTag, body, own.get(i), own.get(i + 1), out);
+            LabelFieldWriter.attribute(attributesTag, body, own.get(i), own.get(i + 1), out);
         }
         return point;
     }
@@ -169,7 +169,7 @@ final class SeriesMetricWriter {
         out.putField(MetricTag.UNIT, body, shape.unit);
         if (shape.type > 0 && shape.type < TYPES.size()) {
             byte[] type = TYPES.get((int) shape.type).getBytes(UTF_8);
-            OtlpFieldWriter.attribute(MetricTag.METADATA, "prometheus.type", type, Slice.of(0, type.length), out);
+            LabelFieldWriter.attribute(MetricTag.METADATA, "prometheus.type", type, Slice.of(0, type.length), out);
         }
         dataAt = out.openMessage(shape.kind.tag);
         if (shape.kind.isTemporal()) {

@@ -16,7 +16,7 @@ import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.NumberTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.transcode.OtlpFieldWriter;
+import io.openwit.wire.transcode.LabelFieldWriter;
 import io.openwit.wire.transcode.ProtobufFieldCursor;
 import java.util.List;
 
@@ -36,11 +36,11 @@ final class SeriesPointWriter {
     private static final int EXEMPLAR_TIME = 3 << 3 | VARINT;
 
     private final ProtobufReader protobuf;
-    private final SeriesReader series;
+    private final RemoteWriteSeriesReader series;
     private final SeriesMetricWriter metric;
     private final WrittenSampleCounter written;
     private final ByteSink out;
-    private final NativeHistogram histogram;
+    private final NativeHistogramConverter histogram;
     private final LongArrayList labels = new LongArrayList(32);
 
     /// The open point, and the tag of its exemplars.
@@ -51,14 +51,14 @@ final class SeriesPointWriter {
     private long exemplarValue;
     private long exemplarMillis;
 
-    SeriesPointWriter(ProtobufReader protobuf, SeriesReader series, SeriesMetricWriter metric,
+    SeriesPointWriter(ProtobufReader protobuf, RemoteWriteSeriesReader series, SeriesMetricWriter metric,
             WrittenSampleCounter written, ByteSink out) {
         this.protobuf = protobuf;
         this.series = series;
         this.metric = metric;
         this.written = written;
         this.out = out;
-        histogram = new NativeHistogram(protobuf);
+        histogram = new NativeHistogramConverter(protobuf);
     }
 
     /// Writes the samples and histograms of the series that was read last. Its last point stays open for [#end].
@@ -67,7 +67,7 @@ final class SeriesPointWriter {
     boolean begin() throws MalformedRequestException {
         metric.nextSeries();
         for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, series.data); field.next();) {
-            if (field.tag() == SeriesReader.SAMPLES) {
+            if (field.tag() == RemoteWriteSeriesReader.SAMPLES) {
                 sample(field.value());
             } else if (field.tag() == series.histogramsTag) {
                 histogram(field.value());
@@ -163,9 +163,9 @@ final class SeriesPointWriter {
         out.putNumber(ExemplarTag.TIME_UNIX_NANO, nanos(exemplarMillis));
         out.putNumber(ExemplarTag.AS_DOUBLE, exemplarValue);
         for (int i = 0; i < labels.size; i += 2) {
-            if (!id(i, "trace_id", ExemplarTag.TRACE_ID, OtlpFieldWriter.TRACE_ID_BYTES)
-                    && !id(i, "span_id", ExemplarTag.SPAN_ID, OtlpFieldWriter.SPAN_ID_BYTES)) {
-                OtlpFieldWriter.attribute(
+            if (!id(i, "trace_id", ExemplarTag.TRACE_ID, LabelFieldWriter.TRACE_ID_BYTES)
+                    && !id(i, "span_id", ExemplarTag.SPAN_ID, LabelFieldWriter.SPAN_ID_BYTES)) {
+                LabelFieldWriter.attribute(
                         ExemplarTag.FILTERED_ATTRIBUTES, protobuf.bytes(), labels.get(i), labels.get(i + 1), out);
             }
         }
@@ -175,9 +175,9 @@ final class SeriesPointWriter {
 
     /// Writes a label of an exemplar as an id, if it is one.
     private boolean id(int label, String name, int tag, int bytes) throws MalformedRequestException {
-        return OtlpFieldWriter.is(name, protobuf.bytes(), labels.get(label))
+        return LabelFieldWriter.is(name, protobuf.bytes(), labels.get(label))
                 && metric.mayLose(labels.get(label))
-                && OtlpFieldWriter.id(tag, bytes, protobuf.bytes(), labels.get(label + 1), out);
+                && LabelFieldWriter.id(tag, bytes, protobuf.bytes(), labels.get(label + 1), out);
     }
 
     private void openPoint(MetricKind kind, boolean isOfExemplars) throws MalformedRequestException {

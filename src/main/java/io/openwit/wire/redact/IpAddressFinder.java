@@ -1,10 +1,10 @@
 package io.openwit.wire.redact;
 
-import static io.openwit.wire.redact.SearchTrigger.NOT_FOUND;
+import static io.openwit.wire.redact.SensitiveValueClue.NOT_FOUND;
 
 import java.util.regex.Pattern;
 
-/// Marks IP addresses. Each method returns as [SearchTrigger#follow] does.
+/// Marks IP addresses. Each method returns as [SensitiveValueClue#follow] does.
 final class IpAddressFinder {
     private static final int OCTETS = 4;
     private static final int OCTET_DIGITS = 3;
@@ -76,7 +76,8 @@ final class IpAddressFinder {
 
     /// Recognises `5.0.2.7.dsl.example.net` and `ec2-192-0-2-7.compute.amazonaws.com`.
     private static boolean isInHostName(SearchedText text, int from, int end) {
-        return text.isIn(end, ".-") && text.has(end, REST_OF_HOST_NAME) && !SecretNames.isTechnical(text, from);
+        return text.isIn(end, ".-") && text.has(end, REST_OF_HOST_NAME)
+                && !SecretNameClassifier.isTechnical(text, from);
     }
 
     /// Recognises `ip-10-0-0-1`, which is also written without a domain.
@@ -97,7 +98,8 @@ final class IpAddressFinder {
         boolean beginsWithOneDigit = text.at(from + 1) == '.';
         boolean followsPackageName = text.isIn(from - 1, "-~") && !text.isDigit(from - 2);
         boolean hasQualifier = text.isIn(end, "-.") && text.isLetter(end + 1);
-        return (beginsWithOneDigit && (followsPackageName || hasQualifier)) || SecretNames.isTechnical(text, from);
+        return (beginsWithOneDigit && (followsPackageName || hasQualifier))
+                || SecretNameClassifier.isTechnical(text, from);
     }
 
     private static boolean isProductOfUserAgent(SearchedText text, int slash) {

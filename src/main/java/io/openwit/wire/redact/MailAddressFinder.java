@@ -1,6 +1,6 @@
 package io.openwit.wire.redact;
 
-import static io.openwit.wire.redact.SearchTrigger.NOT_FOUND;
+import static io.openwit.wire.redact.SensitiveValueClue.NOT_FOUND;
 
 import java.util.Set;
 
@@ -12,7 +12,7 @@ final class MailAddressFinder {
 
     private MailAddressFinder() {}
 
-    /// Returns as [SearchTrigger#follow] does.
+    /// Returns as [SensitiveValueClue#follow] does.
     static int mark(SearchedText text, int atSign) {
         int from = atSign;
         while (isOfUser(text, from - 1)) {

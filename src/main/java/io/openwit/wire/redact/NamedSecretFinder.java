@@ -1,12 +1,12 @@
 package io.openwit.wire.redact;
 
-import static io.openwit.wire.redact.SearchTrigger.NOT_FOUND;
 import static io.openwit.wire.redact.SearchedText.QUOTES;
 import static io.openwit.wire.redact.SearchedText.WHITE_SPACE;
+import static io.openwit.wire.redact.SensitiveValueClue.NOT_FOUND;
 
 import java.util.regex.Pattern;
 
-/// Marks the secrets that their name gives away. Each method returns as [SearchTrigger#follow] does.
+/// Marks the secrets that their name gives away. Each method returns as [SensitiveValueClue#follow] does.
 final class NamedSecretFinder {
     private static final String BLANKS = " \t" + SearchedText.COLOUR;
 
@@ -31,17 +31,17 @@ final class NamedSecretFinder {
         if (followsNumberAlone(text, sign)) {
             return NOT_FOUND;
         }
-        int nameEnd = SecretNames.endOfName(text, sign, BLANKS + QUOTES + "]");
+        int nameEnd = SecretNameClassifier.endOfName(text, sign, BLANKS + QUOTES + "]");
         SecretKeyHint ofName = hintOfName(text, nameEnd, sign);
-        boolean isValueOfRecord = !ofName.namesSecret() && NameValuePairs.isValueKey(text, nameEnd);
-        SecretKeyHint hint = isValueOfRecord ? NameValuePairs.hintOfRecord(text, sign) : ofName;
+        boolean isValueOfRecord = !ofName.namesSecret() && SecretPairDetector.isValueKey(text, nameEnd);
+        SecretKeyHint hint = isValueOfRecord ? SecretPairDetector.hintOfRecord(text, sign) : ofName;
         if (!hint.namesSecret() || onlyResemblesAssignment(text, sign) || isEmptyBeforeNextPair(text, sign)) {
             return NOT_FOUND;
         }
         boolean hasLongSign = text.has(sign, "=>") || text.has(sign, "== ");
         int value = text.after(hasLongSign ? sign + 2 : sign + 1, BLANKS);
         boolean isFieldOfGoStruct = isValueOfRecord && text.at(sign) == ':' && value == sign + 1;
-        return SecretValueBounds.mark(text, sign, value, hint, hasQuotedName(text, sign) || isFieldOfGoStruct);
+        return SecretValueMarker.mark(text, sign, value, hint, hasQuotedName(text, sign) || isFieldOfGoStruct);
     }
 
     /// Recognises most colons of times, which are frequent.
@@ -51,7 +51,7 @@ final class NamedSecretFinder {
     }
 
     private static SecretKeyHint hintOfName(SearchedText text, int nameEnd, int sign) {
-        SecretKeyHint hint = SecretNames.hint(text, nameEnd);
+        SecretKeyHint hint = SecretNameClassifier.hint(text, nameEnd);
         if (!hint.namesSecret()) {
             boolean mayBeKey = text.at(sign) == '='
                     && (isQueryParameter(text, sign, "key") || isQueryParameter(text, sign, "code"));
@@ -74,7 +74,7 @@ final class NamedSecretFinder {
 
     /// Recognises `?sig=…` and `&X-Amz-Signature=…`.
     private static boolean signsUrl(SearchedText text, int sign) {
-        int name = text.startOfWord(sign, NameValuePairs.IN_NAME);
+        int name = text.startOfWord(sign, SecretPairDetector.IN_NAME);
         boolean isInQuery = text.isIn(name - 1, "?&") || text.hasBefore(name, "&amp;");
         return isInQuery && !isPlural(text, sign) && text.has(sign + 1, SIGNATURE_IN_QUERY);
     }
@@ -108,7 +108,7 @@ final class NamedSecretFinder {
     /// Recognises `password= user=ann`.
     private static boolean isEmptyBeforeNextPair(SearchedText text, int sign) {
         boolean hasBlankOnlyAfter = text.has(sign, "= ") && text.at(sign - 1) != ' ';
-        return hasBlankOnlyAfter && SecretValueBounds.beginsAssignment(text, sign + 2);
+        return hasBlankOnlyAfter && SecretValueMarker.beginsAssignment(text, sign + 2);
     }
 
     private static boolean hasQuotedName(SearchedText text, int sign) {
@@ -124,37 +124,37 @@ final class NamedSecretFinder {
             return NOT_FOUND;
         }
         int blank = text.afterWord(name, "-");
-        SecretKeyHint hint = SecretNames.hint(text, blank);
+        SecretKeyHint hint = SecretNameClassifier.hint(text, blank);
         boolean hasValue = text.at(blank) == ' ' && text.at(blank + 1) != '-' && !isPlural(text, blank);
         boolean isSecret = hasValue && hint.namesSecret() && !text.has(blank, NOUN_FOR_OPTION);
-        return isSecret ? SecretValueBounds.mark(text, blank, blank + 1, hint, false) : NOT_FOUND;
+        return isSecret ? SecretValueMarker.mark(text, blank, blank + 1, hint, false) : NOT_FOUND;
     }
 
     /// Marks the second string of `('x-api-key', 'x')` or `"--password", "x"`.
     static int nextInList(SearchedText text, int comma) {
         int nameEnd = comma - 1;
-        if (!SecretNames.hint(text, nameEnd).namesSecret()) {
+        if (!SecretNameClassifier.hint(text, nameEnd).namesSecret()) {
             return NOT_FOUND;
         }
-        int name = text.startOfWord(nameEnd, NameValuePairs.IN_NAME);
-        int quote = SecretValueBounds.afterPrefix(text, text.after(comma + 1, WHITE_SPACE));
+        int name = text.startOfWord(nameEnd, SecretPairDetector.IN_NAME);
+        int quote = SecretValueMarker.afterPrefix(text, text.after(comma + 1, WHITE_SPACE));
         boolean areBothStrings = text.at(name - 1) == text.at(nameEnd) && text.isIn(quote, QUOTES);
         if (!areBothStrings) {
             return NOT_FOUND;
         }
-        int beforeName = SecretNames.endOfName(text, text.startOfWord(name - 1, ""), WHITE_SPACE) - 1;
-        int afterValue = text.after(SecretValueBounds.closingQuote(text, quote, text.length()) + 1, WHITE_SPACE);
+        int beforeName = SecretNameClassifier.endOfName(text, text.startOfWord(name - 1, ""), WHITE_SPACE) - 1;
+        int afterValue = text.after(SecretValueMarker.closingQuote(text, quote, text.length()) + 1, WHITE_SPACE);
         boolean isNextKeyOfObject = text.isIn(afterValue, ":=");
         boolean isPair = text.isIn(beforeName, "([") && text.isIn(afterValue, ")]");
         SecretKeyHint hint =
-                isNextKeyOfObject ? SecretKeyHint.NONE : NameValuePairs.hintOfElement(text, name, nameEnd, isPair);
-        return hint.namesSecret() ? SecretValueBounds.markQuoted(text, quote, hint) : NOT_FOUND;
+                isNextKeyOfObject ? SecretKeyHint.NONE : SecretPairDetector.hintOfElement(text, name, nameEnd, isPair);
+        return hint.namesSecret() ? SecretValueMarker.markQuoted(text, quote, hint) : NOT_FOUND;
     }
 
     /// Marks the content of `<password>x</password>`.
     private static int inXmlElement(SearchedText text, int tagEnd) {
-        SecretKeyHint hint = SecretNames.hint(text, tagEnd);
-        int name = hint.namesSecret() ? text.startOfWord(tagEnd, NameValuePairs.IN_NAME + ":") : tagEnd;
+        SecretKeyHint hint = SecretNameClassifier.hint(text, tagEnd);
+        int name = hint.namesSecret() ? text.startOfWord(tagEnd, SecretPairDetector.IN_NAME + ":") : tagEnd;
         boolean isOpeningTag = name < tagEnd && text.at(name - 1) == '<';
         if (!isOpeningTag) {
             return NOT_FOUND;

@@ -74,7 +74,8 @@ final class NestedSecretFinder {
         boolean mustBeValue = followsSign;
         followsSign = text.isIn(at, SIGNS);
         if (followsSign) {
-            followsReference = SecretNames.isReference(text, SecretNames.endOfName(text, at, QUOTES + BLANKS));
+            followsReference =
+                    SecretNameClassifier.isReference(text, SecretNameClassifier.endOfName(text, at, QUOTES + BLANKS));
             return text.has(at, "=>") ? at + 2 : at + 1;
         }
         if (text.isIn(at, OPENING + CLOSING + ",")) {
@@ -82,7 +83,7 @@ final class NestedSecretFinder {
             hint = text.at(at) == '{' ? hint.ofAnyMember() : hint;
             return at + 1;
         }
-        int quote = SecretValueBounds.afterPrefix(text, at);
+        int quote = SecretValueMarker.afterPrefix(text, at);
         SecretKeyHint ofValue = mustBeValue && followsReference ? SecretKeyHint.NONE : hint;
         return text.isIn(quote, QUOTES) ? string(quote, ofValue) : word(at, mustBeValue, ofValue);
     }
@@ -95,11 +96,11 @@ final class NestedSecretFinder {
             }
             quoteWidth = quoteWidth == 0 ? text.width(quote) : quoteWidth;
         }
-        int closing = SecretValueBounds.closingQuote(text, quote, text.length());
+        int closing = SecretValueMarker.closingQuote(text, quote, text.length());
         boolean isClosed = text.at(closing) == text.at(quote) && text.width(closing) == text.width(quote);
         boolean isKey = isClosed && text.isIn(text.after(closing + 1, BLANKS), SIGNS);
         if (!isKey) {
-            SecretValueBounds.markQuoted(text, quote, ofValue);
+            SecretValueMarker.markQuoted(text, quote, ofValue);
         }
         isCutOff = !isClosed;
         return isClosed ? closing + 1 : closing;

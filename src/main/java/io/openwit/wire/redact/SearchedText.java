@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A text that is being searched, and the marks on the values found in it. Positions count from 0. Not thread-safe.
 ///
-/// After [UnescapedCopy#removedFrom], each escape of JSON or of a URL and each colour code is one character. So the
+/// After [TextUnescaper#removedFrom], each escape of JSON or of a URL and each colour code is one character. So the
 /// finders see `ann%40example.com` as an address, and no mark covers half of an escape.
 public final class SearchedText {
     /// Stands for a colour code.

@@ -1,15 +1,15 @@
 package io.openwit.wire.redact;
 
-import static io.openwit.wire.redact.SearchTrigger.NOT_FOUND;
+import static io.openwit.wire.redact.SensitiveValueClue.NOT_FOUND;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.util.Base64;
 import java.util.regex.Pattern;
 
-/// Marks the secrets that their form gives away. The methods that mark return as [SearchTrigger#follow] does.
+/// Marks the secrets that their form gives away. The methods that mark return as [SensitiveValueClue#follow] does.
 final class SecretFormatFinder {
     /// The keys of AWS, Google, GitHub, GitLab, Slack, Stripe, OpenAI and Anthropic, npm, PyPI, Hugging Face, SendGrid
-    /// and OpenWit. Each needs a [SearchTrigger].
+    /// and OpenWit. Each needs a [SensitiveValueClue].
     static final String[] PREFIXES = {"AKIA", "ASIA", "AIza", "ghp_", "gho_", "ghu_", "ghs_", "ghr_",
         "github_pat_", "glpat-", "xoxb-", "xoxp-", "xoxr-", "xoxs-", "xapp-", "sk_live_", "sk_test_", "rk_live_",
         "rk_test_", "whsec_", "sk-", "npm_", "pypi-", "hf_", "SG.", "owt_"};

@@ -35,7 +35,7 @@ public enum SecretKeyHint {
 
     public static SecretKeyHint of(String key) {
         SearchedText name = SearchedText.of(key);
-        return SecretNames.hint(name, name.length());
+        return SecretNameClassifier.hint(name, name.length());
     }
 
     /// The stronger of two hints.
@@ -46,8 +46,8 @@ public enum SecretKeyHint {
     /// The hint for a member of an object that has this hint.
     public SecretKeyHint ofMember(String key) {
         SearchedText name = SearchedText.of(key);
-        SecretKeyHint inherited = SecretNames.isReference(name, name.length()) ? NONE : ofAnyMember();
-        return this == EXCEPTED || key.equals("value") ? this : inherited.or(SecretNames.hint(name, name.length()));
+        SecretKeyHint inherited = SecretNameClassifier.isReference(name, name.length()) ? NONE : ofAnyMember();
+        return this == EXCEPTED || key.equals("value") ? this : inherited.or(SecretNameClassifier.hint(name, name.length()));
     }
 
     /// What all members of an object inherit from its hint.

@@ -11,17 +11,18 @@ public final class SensitiveValueFinder {
     public static final int MAX_PATTERNS = 100;
 
     private static final int HASH_DIGITS = 64;
-    private static final long ESCAPES = SearchTrigger.ESCAPE.end();
-    private static final long CARDS_AND_IPV4 = SearchTrigger.CARD.end() | SearchTrigger.IPV4.end();
-    private static final SearchTrigger[] CLUES = SearchTrigger.OWNERS.toArray(SearchTrigger[]::new);
+    private static final long ESCAPES = SensitiveValueClue.ESCAPE.end();
+    private static final long CARDS_AND_IPV4 = SensitiveValueClue.CARD.end() | SensitiveValueClue.IPV4.end();
+    private static final SensitiveValueClue[] CLUES = SensitiveValueClue.OWNERS.toArray(SensitiveValueClue[]::new);
 
     private final long clues;
     private final boolean findsSecrets;
-    private final List<UserPattern> patterns;
+    private final List<CustomRedactionPattern> patterns;
     private final List<String> names;
 
-    public SensitiveValueFinder(Set<SensitiveKind> kinds, SortedMap<String, UserPattern> patterns) {
-        clues = Stream.of(SearchTrigger.values()).filter(trigger -> trigger.isFor(kinds)).mapToLong(SearchTrigger::end)
+    public SensitiveValueFinder(Set<SensitiveKind> kinds, SortedMap<String, CustomRedactionPattern> patterns) {
+        clues = Stream.of(SensitiveValueClue.values()).filter(trigger -> trigger.isFor(kinds))
+                .mapToLong(SensitiveValueClue::end)
                 .sum();
         findsSecrets = kinds.contains(SensitiveKind.SECRET);
         this.patterns = List.copyOf(patterns.values());
@@ -45,7 +46,7 @@ public final class SensitiveValueFinder {
         SearchedText text = original;
         long wanted = hint == SecretKeyHint.TECHNICAL ? clues & ~CARDS_AND_IPV4 : clues;
         if (!followClues(text, wanted)) {
-            text = UnescapedCopy.removedFrom(original);
+            text = TextUnescaper.removedFrom(original);
             followClues(text, wanted & ~ESCAPES);
         }
         for (int i = 0; i < patterns.size(); i++) {
@@ -57,7 +58,7 @@ public final class SensitiveValueFinder {
             }
         }
         if (findsSecrets && hint.namesSecret()) {
-            SecretValueBounds.markWhole(text, hint);
+            SecretValueMarker.markWhole(text, hint);
         }
         if (!text.hasMarks()) {
             return null;
@@ -75,12 +76,12 @@ public final class SensitiveValueFinder {
     private static boolean followClues(SearchedText text, long wanted) {
         byte[] bytes = text.bytes;
         int end = text.offset + text.length();
-        long state = SearchTrigger.STARTS & SearchTrigger.PLACES[0];
+        long state = SensitiveValueClue.STARTS & SensitiveValueClue.PLACES[0];
         int resumeAt = 0;
         for (int at = text.offset; at < end; at++) {
             // The inner loop calls nothing, so its variables stay in registers.
             for (; at < end; at++) {
-                state = (state << 1 | SearchTrigger.STARTS) & SearchTrigger.PLACES[bytes[at] & 0xFF];
+                state = (state << 1 | SensitiveValueClue.STARTS) & SensitiveValueClue.PLACES[bytes[at] & 0xFF];
                 if ((state & wanted) != 0) {
                     break;
                 }

@@ -1,8 +1,8 @@
 package io.openwit.wire.redact;
 
-import static io.openwit.wire.redact.SearchTrigger.NOT_FOUND;
 import static io.openwit.wire.redact.SearchedText.QUOTES;
 import static io.openwit.wire.redact.SearchedText.WHITE_SPACE;
+import static io.openwit.wire.redact.SensitiveValueClue.NOT_FOUND;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -47,13 +47,13 @@ final class SqlSecretFinder {
 
     private SqlSecretFinder() {}
 
-    /// Returns as [SearchTrigger#follow] does.
+    /// Returns as [SensitiveValueClue#follow] does.
     static int afterKeyword(SearchedText text, int keywordEnd) {
         if (text.endsWith(keywordEnd, "identified")) {
             int value = text.after(keywordEnd, METHOD);
             return value > keywordEnd && isInStatement(text, keywordEnd) ? newAndOldPassword(text, value) : NOT_FOUND;
         }
-        SecretKeyHint hint = SecretNames.hint(text, keywordEnd);
+        SecretKeyHint hint = SecretNameClassifier.hint(text, keywordEnd);
         if (!hint.namesSecret()) {
             return NOT_FOUND;
         }
@@ -94,14 +94,14 @@ final class SqlSecretFinder {
     }
 
     private static boolean beginsString(SearchedText text, int value) {
-        int quote = SecretValueBounds.afterPrefix(text, value);
-        boolean isQuoted = text.isIn(quote, QUOTES) && !SecretValueBounds.endsJsonString(text, quote);
+        int quote = SecretValueMarker.afterPrefix(text, value);
+        boolean isQuoted = text.isIn(quote, QUOTES) && !SecretValueMarker.endsJsonString(text, quote);
         return isQuoted || (text.at(value) == '$' && text.has(value, DOLLAR_QUOTE));
     }
 
     private static int markString(SearchedText text, int value, SecretKeyHint hint) {
         if (text.at(value) != '$') {
-            return SecretValueBounds.markQuoted(text, SecretValueBounds.afterPrefix(text, value), hint);
+            return SecretValueMarker.markQuoted(text, SecretValueMarker.afterPrefix(text, value), hint);
         }
         int from = text.after(value, DOLLAR_QUOTE);
         String quote = text.string(value, from);

@@ -1,14 +1,14 @@
 package io.openwit.wire.redact;
 
-import static io.openwit.wire.redact.SearchTrigger.NOT_FOUND;
+import static io.openwit.wire.redact.SensitiveValueClue.NOT_FOUND;
 
 import java.util.regex.Pattern;
 
-/// Marks the secrets before the query of a URL. Each method returns as [SearchTrigger#follow] does.
+/// Marks the secrets before the query of a URL. Each method returns as [SensitiveValueClue#follow] does.
 final class UrlSecretFinder {
     /// A URL whose path is its credential. Logs often have the path without the host.
     ///
-    /// @param before stays, and must end with a [SearchTrigger#WEBHOOK]
+    /// @param before stays, and must end with a [SensitiveValueClue#WEBHOOK]
     /// @param beginning of the secret, which reaches to the end of the path
     private record Webhook(String before, Pattern beginning) {
         Webhook(String before, String beginning) {

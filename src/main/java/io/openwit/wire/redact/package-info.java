@@ -1,21 +1,22 @@
 /// Finds personal data and secrets in texts, in linear time.
 ///
-/// [SensitiveValueFinder] passes once over a [SearchedText], and at each [SearchTrigger] asks one of these classes to
-/// mark a value:
+/// [SensitiveValueFinder] passes once over a [SearchedText], and at each [SensitiveValueClue] asks one of these classes
+/// to mark a value:
 ///
 /// | class | recognises |
 /// |---|---|
 /// | [MailAddressFinder], [IpAddressFinder] | `ann@example.com`, `192.0.2.7` |
-/// | [AccountNumberFinder] | card numbers and IBANs |
+/// | [CardAndIbanFinder] | card numbers and IBANs |
 /// | [SecretFormatFinder] | JWTs, API keys, private keys, `Bearer x` |
 /// | [UrlSecretFinder] | passwords in URLs, the paths of webhooks, the tokens of bots |
 /// | [SqlSecretFinder] | `PASSWORD 'x'`, `IDENTIFIED BY 'x'` |
 /// | [NamedSecretFinder] | `password=x`, `--token x`, `('api-key', 'x')` |
 ///
-/// For a named secret, [SecretNames] and [NameValuePairs] turn the name into a [SecretKeyHint], which says how the
-/// value must look. [SecretValueBounds] and [NestedSecretFinder] find where the value ends.
+/// For a named secret, [SecretNameClassifier] and [SecretPairDetector] turn the name into a [SecretKeyHint], which says
+/// how the value must look. [SecretValueMarker] and [NestedSecretFinder] find where the value ends.
 ///
-/// A [UserPattern] marks its matches too. [JsonSyntaxMap] tells which bytes must stay for JSON to remain valid.
+/// A [CustomRedactionPattern] marks its matches too. [JsonSyntaxMap] tells which bytes must stay for JSON to remain
+/// valid.
 ///
 /// The time is linear because a finder reads a bounded number of bytes before it rejects a candidate, and the search
 /// continues after a value that it accepts.

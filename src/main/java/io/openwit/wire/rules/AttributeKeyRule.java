@@ -1,6 +1,6 @@
 package io.openwit.wire.rules;
 
-import io.openwit.wire.rules.RowSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
 import org.jspecify.annotations.Nullable;
 
 /// What the operator's rules say of one attribute key.

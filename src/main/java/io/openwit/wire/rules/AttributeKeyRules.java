@@ -1,7 +1,7 @@
 package io.openwit.wire.rules;
 
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.RowSchema.Unknown;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.util.HashMap;
 import java.util.Map;
@@ -20,8 +20,8 @@ public final class AttributeKeyRules {
     /// Longer keys are evaluated each time.
     private static final int MAX_KNOWN_LENGTH = 256;
 
-    private final Normalisation normalisation;
-    private final @Nullable RowSchema schema;
+    private final AttributeNormalisation normalisation;
+    private final @Nullable DeclaredAttributeSchema schema;
     private final boolean isPlain;
     private final boolean rejectsConflicts;
     private final SecretKeyRules secrets;
@@ -33,7 +33,7 @@ public final class AttributeKeyRules {
         this.secrets = secrets;
         normalisation = source.normalisation();
         schema = ofRows ? source.schema().orElse(null) : null;
-        isPlain = schema == null && normalisation.equals(Normalisation.NONE);
+        isPlain = schema == null && normalisation.equals(AttributeNormalisation.NONE);
         rejectsConflicts = ofRows && source.schema().isEmpty() && source.rejectConflicts();
     }
 
@@ -58,7 +58,7 @@ public final class AttributeKeyRules {
         return schema != null || rejectsConflicts;
     }
 
-    public @Nullable RowSchema schema() {
+    public @Nullable DeclaredAttributeSchema schema() {
         return schema;
     }
 

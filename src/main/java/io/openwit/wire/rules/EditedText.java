@@ -4,7 +4,7 @@ import io.openwit.wire.columnar.bytes.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /// A copy of a text with changes. Nothing is copied before the first change.
-final class EditedText implements TextEdits {
+final class EditedText implements TextEditReceiver {
     private final byte[] text;
     private final int end;
     private final int maxBytes;

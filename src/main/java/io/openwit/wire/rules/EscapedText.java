@@ -11,7 +11,7 @@ import java.util.Arrays;
 ///
 /// Changes to the content are passed on as changes to the text that has the string, so all other escapes stay as they
 /// were written.
-final class EscapedText implements TextEdits {
+final class EscapedText implements TextEditReceiver {
     private static final String LETTERS = "\"\\/bfnrt";
     private static final String CHARACTERS = "\"\\/\b\f\n\r\t";
     private static final int UNIT_BYTES = 6;
@@ -20,7 +20,7 @@ final class EscapedText implements TextEdits {
 
     private final byte[] text;
     private final int end;
-    private final TextEdits outer;
+    private final TextEditReceiver outer;
     private final byte[] content;
     private final int length;
 
@@ -31,7 +31,7 @@ final class EscapedText implements TextEdits {
 
     /// @param from with `end`: the string without its quotes
     /// @param outer receives the changes to `text`
-    EscapedText(byte[] text, int from, int end, TextEdits outer) {
+    EscapedText(byte[] text, int from, int end, TextEditReceiver outer) {
         this.text = text;
         this.end = end;
         this.outer = outer;

@@ -24,8 +24,8 @@ public final class Redactor {
     /// No row holds a longer text. The rest is cut off, because a search takes several times the size of its text.
     public static final int MAX_TEXT_BYTES = 4 << 20;
 
-    private final TextHashes hashes;
-    private Redaction rules = Redaction.NONE;
+    private final Sha256TextHasher hashes;
+    private RedactionRules rules = RedactionRules.NONE;
 
     /// Null if the rules look for nothing.
     private @Nullable SensitiveValueFinder finder;
@@ -39,16 +39,16 @@ public final class Redactor {
     private long grownBytes;
     private boolean hasCut;
 
-    public Redactor(TextHashes hashes) {
+    public Redactor(Sha256TextHasher hashes) {
         this.hashes = hashes;
         hashes.onText(hash -> {
             if (finder != null) {
-                spared.add(new String(hash, 0, TextHashes.LENGTH, US_ASCII));
+                spared.add(new String(hash, 0, Sha256TextHasher.LENGTH, US_ASCII));
             }
         });
     }
 
-    public void rules(Redaction next) {
+    public void rules(RedactionRules next) {
         if (!next.equals(rules)) {
             rules = next;
             finder = next.isOn() ? new SensitiveValueFinder(next.find(), next.patterns()) : null;

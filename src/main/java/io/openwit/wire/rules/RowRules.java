@@ -5,21 +5,23 @@ import java.util.Optional;
 /// The operator's rules for the rows of one tenant and signal. Immutable; compared by identity, so the same object is
 /// used until the rules change.
 public final class RowRules {
-    public static final RowRules NONE = new RowRules(Optional.empty(), false, Normalisation.NONE);
+    public static final RowRules NONE = new RowRules(Optional.empty(), false, AttributeNormalisation.NONE);
 
-    private final Optional<RowSchema> schema;
+    private final Optional<DeclaredAttributeSchema> schema;
     private final boolean rejectConflicts;
-    private final Normalisation normalisation;
+    private final AttributeNormalisation normalisation;
     private final boolean areForLines;
     private final RowRules forLines;
 
     /// @param rejectConflicts without a schema: whether a row is rejected if one of its keys had another type before
-    public RowRules(Optional<RowSchema> schema, boolean rejectConflicts, Normalisation normalisation) {
+    public RowRules(Optional<DeclaredAttributeSchema> schema, boolean rejectConflicts,
+            AttributeNormalisation normalisation) {
         this(schema, rejectConflicts, normalisation, false);
     }
 
     private RowRules(
-            Optional<RowSchema> schema, boolean rejectConflicts, Normalisation normalisation, boolean areForLines) {
+            Optional<DeclaredAttributeSchema> schema, boolean rejectConflicts, AttributeNormalisation normalisation,
+            boolean areForLines) {
         this.schema = schema;
         this.rejectConflicts = rejectConflicts;
         this.normalisation = normalisation;
@@ -39,7 +41,7 @@ public final class RowRules {
         return areForLines;
     }
 
-    public Optional<RowSchema> schema() {
+    public Optional<DeclaredAttributeSchema> schema() {
         return schema;
     }
 
@@ -47,7 +49,7 @@ public final class RowRules {
         return rejectConflicts;
     }
 
-    public Normalisation normalisation() {
+    public AttributeNormalisation normalisation() {
         return normalisation;
     }
 }

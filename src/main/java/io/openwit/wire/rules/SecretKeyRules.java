@@ -26,7 +26,7 @@ public final class SecretKeyRules {
     /// Longer keys are evaluated each time.
     private static final int MAX_KNOWN_LENGTH = 256;
 
-    private final Normalisation normalisation;
+    private final AttributeNormalisation normalisation;
     private final Patterns dropped;
     private final Patterns hashed;
     private final boolean isEmpty;
@@ -58,7 +58,7 @@ public final class SecretKeyRules {
 
     /// Keys, and the beginnings of keys that were written with a `*` at their end.
     private record Patterns(Set<String> keys, List<String> beginnings) {
-        static Patterns of(List<String> written, Normalisation normalisation) {
+        static Patterns of(List<String> written, AttributeNormalisation normalisation) {
             Set<String> keys = written.stream()
                     .flatMap(pattern -> Stream.of(pattern, normalisation.keys().apply(pattern)))
                     .collect(Collectors.toUnmodifiableSet());
@@ -149,7 +149,7 @@ public final class SecretKeyRules {
         return renamedToSecrets.contains(key);
     }
 
-    /// Whether [RedactedJson#ofRejected] has any key to look for.
+    /// Whether [JsonMemberRedactor#ofRejected] has any key to look for.
     public boolean searchesRejectedInput() {
         return !isEmpty || !renamedToSecrets.isEmpty();
     }
@@ -179,8 +179,8 @@ public final class SecretKeyRules {
     ///
     /// @param owner the verdict on the value's key
     public boolean isFoundByPath(Verdict owner, JsonTokenizer json, int from, int end) {
-        return RedactedJson.countSecrets(this, owner, json.bytes(), from, end)
-                != RedactedJson.countSecrets(this, KEPT, json.bytes(), from, end);
+        return JsonMemberRedactor.countSecrets(this, owner, json.bytes(), from, end)
+                != JsonMemberRedactor.countSecrets(this, KEPT, json.bytes(), from, end);
     }
 
     private Verdict evaluate(Verdict owner, String key) {

@@ -1,12 +1,13 @@
 /// The limits and the operator's rules that the decoder applies to rows.
 ///
-/// 1. [ReaderLimits] limits the content of a row.
-/// 2. [RowRules] holds a tenant's [Normalisation] and [RowSchema]. [AttributeKeyRules] derives a [AttributeKeyRule] for
-///    each attribute key from them, and [TypeConversions] converts values to the declared types.
-/// 3. [SecretKeyRules] decides which values are dropped or hashed. [RedactedJson] removes them from texts, and
-///    [DamagedProtobufRedactor] from requests that cannot be read. [TextHashes] computes the hashes.
+/// 1. [RowContentLimits] limits the content of a row.
+/// 2. [RowRules] holds a tenant's [AttributeNormalisation] and [DeclaredAttributeSchema]. [AttributeKeyRules] derives a
+///    [AttributeKeyRule] for each attribute key from them, and [AttributeTypeConverter] converts values to the declared
+///    types.
+/// 3. [SecretKeyRules] decides which values are dropped or hashed. [JsonMemberRedactor] removes them from texts, and
+///    [DamagedProtobufRedactor] from requests that cannot be read. [Sha256TextHasher] computes the hashes.
 ///    [LenientJsonScanner] tells the members of JSON in a text from prose.
-/// 4. [SeenKeys] counts the keys and types that rows have had.
+/// 4. [SeenAttributeKeys] counts the keys and types that rows have had.
 @NullMarked
 package io.openwit.wire.rules;
 

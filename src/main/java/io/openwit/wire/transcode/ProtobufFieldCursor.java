@@ -63,7 +63,7 @@ public final class ProtobufFieldCursor {
     /// Appends the numbers of a repeated field, which may be packed.
     ///
     /// @param type the wire type of a single number
-    public void addTo(LongArrayList numbers, int type, ElementLimit limit) throws MalformedRequestException {
+    public void addTo(LongArrayList numbers, int type, RequestListLimit limit) throws MalformedRequestException {
         if ((tag & 7) != LEN) {
             limit.add(numbers, value);
             return;

@@ -1,6 +1,6 @@
 /// What the translations of other protocols share: their contract [Transcoder], a cursor over protobuf
-/// ([ProtobufFieldCursor]), a writer of attributes and ids ([OtlpFieldWriter]), and the limit of a list
-/// ([ElementLimit]).
+/// ([ProtobufFieldCursor]), a writer of attributes and ids ([LabelFieldWriter]), and the limit of a list
+/// ([RequestListLimit]).
 @NullMarked
 package io.openwit.wire.transcode;
 

@@ -16,8 +16,8 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.SourceFixture;
@@ -44,7 +44,7 @@ class FailedRequestLetterTest {
         StepperThreads loops = new StepperThreads(telemetry, Duration.ofSeconds(1), Assertions::fail);
         StepperThreads.Group threads = loops.group(() -> Duration.ofSeconds(30));
         RejectedInputRecorder refused = new RejectedInputRecorder(config, directory, clocks, telemetry, threads);
-        DeadLetterCollection rows = refused.letters().getLast();
+        DeadLettersOfKind rows = refused.letters().getLast();
         try (SourceFixture source = new SourceFixture(refused)) {
             refused.redriveThrough(source.gateway);
             source.reading = () -> {
@@ -75,7 +75,7 @@ class FailedRequestLetterTest {
         }
     }
 
-    private static Map<String, Object> only(DeadLetterCollection letters) throws Exception {
+    private static Map<String, Object> only(DeadLettersOfKind letters) throws Exception {
         List<Record> newest = letters.newest(AdminCaller.EVERYTHING, 10);
         assertThat(newest).hasSize(1);
         return PageFields.of(newest.getFirst());
@@ -86,7 +86,8 @@ class FailedRequestLetterTest {
         try (RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "http")) {
             body.write(request, 0, request.length);
             Caller caller = new Caller(new TenantId("acme"), "test", Set.of(Signal.LOGS));
-            return source.gateway.submit(new ExportRequest(caller, Signal.LOGS, Encoding.PROTOBUF, body, null, "http"))
+            return source.gateway
+                    .submit(new ExportRequest(caller, Signal.LOGS, RequestEncoding.PROTOBUF, body, null, "http"))
                     .outcome()
                     .join();
         }

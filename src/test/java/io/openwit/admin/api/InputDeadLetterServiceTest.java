@@ -11,13 +11,13 @@ import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
 import io.openwit.base.deadletter.RedriveResult;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.source.SourceFixture;
-import io.openwit.source.kafka.PayloadFormat;
+import io.openwit.source.kafka.KafkaPayloadFormat;
 import io.openwit.source.kafka.TopicMapping;
 import io.openwit.wal.ManualClocks;
 import java.io.ByteArrayOutputStream;
@@ -42,9 +42,9 @@ class InputDeadLetterServiceTest {
 
     @BeforeEach
     void open() throws IOException {
-        letters = new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 1 << 20, source.telemetry);
-        InputRedrive redrive = new InputRedrive(
-                List.of(new TopicMapping("orders", PayloadFormat.OTLP_JSON, Signal.LOGS, null, false, false)));
+        letters = new InputDeadLetterStore(new FileSystemDisk(), directory, Kind.RECORDS, 1 << 20, source.telemetry);
+        InputDeadLetterRedriver redrive = new InputDeadLetterRedriver(
+                List.of(new TopicMapping("orders", KafkaPayloadFormat.OTLP_JSON, Signal.LOGS, null, false, false)));
         redrive.through(source.gateway);
         service = new InputDeadLetterService(letters, redrive);
     }
@@ -103,14 +103,14 @@ class InputDeadLetterServiceTest {
         InputDeadLetter.Payload payload =
                 new InputDeadLetter.Payload("protobuf", null, List.of(), request.build().toByteArray());
         InputDeadLetterStore letters = new InputDeadLetterStore(
-                new FileDisk(), own, InputDeadLetterStore.Kind.ROWS, 64 << 20,
+                new FileSystemDisk(), own, InputDeadLetterStore.Kind.ROWS, 64 << 20,
                 new Telemetry(new ManualClocks(), OpenTelemetry.noop()));
         letters.keep(
                 new InputDeadLetter(Instant.EPOCH, "http", TenantId.DEFAULT, Signal.LOGS, "too long", 1, null,
                         payload));
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
 
-        new InputDeadLetterService(letters, new InputRedrive(List.of())).show("rows-1-0", shown);
+        new InputDeadLetterService(letters, new InputDeadLetterRedriver(List.of())).show("rows-1-0", shown);
 
         assertThat(shown.size()).isLessThan(5 << 20);
         assertThat(shown.toString(UTF_8).substring(0, 300)).contains("\"value_base64\":");

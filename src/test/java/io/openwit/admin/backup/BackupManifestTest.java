@@ -2,7 +2,7 @@ package io.openwit.admin.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,7 +16,7 @@ final class BackupManifestTest {
             manifest.files().put("wal/größe 100%\n" + file, new BackupManifest.Entry(file, -file, "1-2-3"));
         }
 
-        manifest.write(new FileDisk(), directory.resolve("manifest"));
+        manifest.write(new FileSystemDisk(), directory.resolve("manifest"));
 
         assertThat(BackupManifest.read(directory.resolve("manifest"))).isEqualTo(manifest);
     }

@@ -137,17 +137,18 @@ class BackupTest {
     @Test
     void aNodeRefusesABackupThatIsIncompleteOrMixedWithOtherFiles() throws Exception {
         assertThatThrownBy(() -> run(failingFrom(0))).isInstanceOf(IOException.class);
-        assertRefused(() -> BackupRestore.prepare(disk, backup),
+        assertRefused(() -> RestoredBackupPreparer.prepare(disk, backup),
                 "incomplete backup: `openwit backup` has not finished");
 
         run(disk);
         Path stranger = Files.createFile(backup.resolve("wal/000009.wal"));
-        assertRefused(() -> BackupRestore.prepare(disk, backup), "000009.wal does not belong to the backup");
+        assertRefused(() -> RestoredBackupPreparer.prepare(disk, backup), "000009.wal does not belong to the backup");
         assertRefused(() -> run(disk), "000009.wal does not belong to the backup");
 
         Files.delete(stranger);
         Files.delete(backup.resolve("wal/000001.wal"));
-        assertRefused(() -> BackupRestore.prepare(disk, backup), "is an incomplete backup: wal/000001.wal is missing");
+        assertRefused(() -> RestoredBackupPreparer.prepare(disk, backup),
+                "is an incomplete backup: wal/000001.wal is missing");
     }
 
     @Test
@@ -182,7 +183,7 @@ class BackupTest {
         node = new TinyNode(node.data, 2);
         assertRefused(() -> run(disk), "has the backup of another data directory");
 
-        BackupRestore.prepare(disk, backup);
+        RestoredBackupPreparer.prepare(disk, backup);
         assertRefused(() -> run(disk, directory.resolve("lost"), backup), "a node has run on it");
     }
 
@@ -317,8 +318,8 @@ class BackupTest {
         return new TestClocks(Long.MAX_VALUE / 2);
     }
 
-    private BackupCheck check() throws IOException {
-        return BackupCheck.of(disk, backup, _ -> {});
+    private BackupVerificationResult check() throws IOException {
+        return BackupVerificationResult.of(disk, backup, _ -> {});
     }
 
     /// A disk that changes nothing from this change on, like a killed process.

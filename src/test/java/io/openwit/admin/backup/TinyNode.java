@@ -8,11 +8,11 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.DataDirectory;
-import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
+import io.openwit.follower.archive.ArchiveWriter;
 import io.openwit.follower.archive.SmallArchives;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
@@ -53,7 +53,7 @@ final class TinyNode implements AutoCloseable {
     private final TestClocks clocks;
     private final Random random;
     private final SteppedStore storage;
-    private final Archive archive;
+    private final ArchiveWriter archive;
     private final FollowerCursor handoff;
     private final FollowerCursor metastore;
     private int appended;
@@ -68,14 +68,14 @@ final class TinyNode implements AutoCloseable {
         this.acknowledged = acknowledged;
         random = new Random(seed);
         Files.writeString(Files.createDirectories(data).resolve(DataDirectory.LOCK), "" + seed);
-        BackupRestore.prepare(disk, data);
+        RestoredBackupPreparer.prepare(disk, data);
         storage = new SteppedStore(disk, RunningStorage.eager(data.resolve("storage")), clocks, seed);
         WalConfig config = new WalConfig(
                 data.resolve("wal"), new NodeId("n1"), SEGMENT_BYTES, 64 << 20, 0, true, Duration.ofSeconds(60), 0);
         wal = Wal.open(config, disk, clocks, random, storage.telemetry, () -> 0);
         handoff = wal.follower("handoff", true);
         metastore = wal.follower("metastore", false);
-        archive = new Archive(
+        archive = new ArchiveWriter(
                 SmallArchives.keeping(data.resolve("archive"), 1_000, 1 << 30)
                         .withFiles(16 << 10, 8, 8),
                 wal.follower("archive", true), disk, clocks, random, storage.telemetry);

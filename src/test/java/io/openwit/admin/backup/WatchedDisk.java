@@ -2,7 +2,7 @@ package io.openwit.admin.backup;
 
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.system.FileSystemVolume;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -22,7 +22,7 @@ final class WatchedDisk extends DelegatingDisk {
     }
 
     WatchedDisk(Action beforeRead, Action beforeChange) {
-        super(new FileDisk());
+        super(new FileSystemDisk());
         this.beforeRead = beforeRead;
         this.beforeChange = beforeChange;
     }

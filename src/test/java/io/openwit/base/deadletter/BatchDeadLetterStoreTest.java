@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
@@ -113,7 +113,7 @@ class BatchDeadLetterStoreTest {
     void aLetterThatShrinksDuringACrashHasItsOldOrItsNewRows(int renames, int count, int bytes) throws IOException {
         open().keep(letter(1, "x"), rows(70));
         AtomicInteger left = new AtomicInteger(renames);
-        Disk crashing = new DelegatingDisk(new FileDisk()) {
+        Disk crashing = new DelegatingDisk(new FileSystemDisk()) {
             @Override
             public void rename(Path from, Path to) throws IOException {
                 if (left.getAndDecrement() <= 0) {

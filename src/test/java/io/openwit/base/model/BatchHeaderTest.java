@@ -97,7 +97,7 @@ class BatchHeaderTest {
         ByteBuffer bytes = copyOf(small()).put(0, (byte) 2);
 
         assertThatThrownBy(() -> BatchHeader.decode(bytes))
-                .isInstanceOf(UnknownVersionException.class)
+                .isInstanceOf(UnknownBatchVersionException.class)
                 .hasMessageContaining("version 2");
     }
 
@@ -106,7 +106,7 @@ class BatchHeaderTest {
         ByteBuffer bytes = copyOf(small()).put(2, (byte) 2);
 
         assertThatThrownBy(() -> BatchHeader.decode(bytes))
-                .isInstanceOf(UnknownVersionException.class)
+                .isInstanceOf(UnknownBatchVersionException.class)
                 .hasMessage("the logs of the batch have schema version 2, but only version 1 is supported");
     }
 

@@ -78,7 +78,7 @@ class BucketEnvironmentTest {
                         Optional.of(URI.create(text.split(" ", 2)[0])), Optional.empty(), text.endsWith("true"),
                         Optional.empty()), new Metrics()));
                 try {
-                    store.put(ObjectUrl.parse("s3://telemetry/one"), ObjectContent.of(new byte[] {1}));
+                    store.put(ObjectUrl.parse("s3://telemetry/one"), ObjectUploadBody.of(new byte[] {1}));
                     System.out.println("written");
                 } catch (IOException e) {
                     System.out.println((e instanceof ObjectStoreRejectedException ? "refused: " : "away: ")

@@ -65,10 +65,10 @@ class RoutingObjectStoreTest {
         new Random(1).nextBytes(bytes);
         try (ObjectStore store = open(inBucket ? server(kind).config() : at(1))) {
             store.probe(home, "n1");
-            store.put(large, ObjectContent.of(new byte[] {1}));
-            store.put(large, ObjectContent.of(bytes));
-            store.put(empty, ObjectContent.of(new byte[0]));
-            store.put(home.resolve("ab"), ObjectContent.of(new byte[] {2}));
+            store.put(large, ObjectUploadBody.of(new byte[] {1}));
+            store.put(large, ObjectUploadBody.of(bytes));
+            store.put(empty, ObjectUploadBody.of(new byte[0]));
+            store.put(home.resolve("ab"), ObjectUploadBody.of(new byte[] {2}));
 
             assertThat(store.readAll(large)).isEqualTo(bytes);
             assertThat(store.readAll(empty)).isEmpty();
@@ -162,7 +162,7 @@ class RoutingObjectStoreTest {
             headers.addAll(exchange.getRequestHeaders().keySet());
             answer(exchange, 200, "");
         })) {
-            store.put(OBJECT, ObjectContent.of(new byte[] {1}));
+            store.put(OBJECT, ObjectUploadBody.of(new byte[] {1}));
             var _ = store.readAll(OBJECT);
         }
 
@@ -182,10 +182,10 @@ class RoutingObjectStoreTest {
 
             way.correct();
 
-            right.put(home.resolve("a"), ObjectContent.of(new byte[1]));
+            right.put(home.resolve("a"), ObjectUploadBody.of(new byte[1]));
             assertThat(sizes(right, home)).containsOnlyKeys(home.resolve("a"));
             for (ThrowingCallable use : List.<ThrowingCallable>of(
-                    () -> wrong.put(home.resolve("b"), ObjectContent.of(new byte[1])),
+                    () -> wrong.put(home.resolve("b"), ObjectUploadBody.of(new byte[1])),
                     () -> sizes(wrong, home),
                     () -> wrong.probe(home, "n1"))) {
                 assertThatThrownBy(use).isInstanceOf(ObjectStoreRejectedException.class)

@@ -2,7 +2,7 @@ package io.openwit.base.objects;
 
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.faults.Command;
 import io.openwit.faults.Needs;
 import io.openwit.pipeline.Installation;
@@ -125,7 +125,7 @@ public final class SharedS3 {
     private static List<Integer> freePorts() throws IOException {
         Set<Integer> ports = new HashSet<>();
         while (ports.size() < PORTS.size()) {
-            ports.add(BrokerProcess.freePort());
+            ports.add(KafkaBrokerProcess.freePort());
         }
         return List.copyOf(ports);
     }

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.model.NodeId;
-import io.openwit.base.postgres.address.PostgresAddress;
 import io.openwit.base.postgres.address.PostgresAddressException;
+import io.openwit.base.postgres.address.PostgresConnector;
 import io.openwit.follower.metastore.BatchTables;
-import io.openwit.follower.metastore.NodeStart;
+import io.openwit.follower.metastore.NodeStartRecord;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -149,7 +149,7 @@ public class EmbeddedPostgresServerTest {
     /// @param connectionString in the form of `metastore.postgres.connection_string`
     public static Connection connect(String connectionString) throws SQLException, MetastoreConfigException {
         try {
-            return PostgresAddress.parse(connectionString, Optional.empty()).connect();
+            return PostgresConnector.parse(connectionString, Optional.empty()).connect();
         } catch (PostgresAddressException e) {
             throw new MetastoreConfigException(e.getMessage());
         }
@@ -162,7 +162,8 @@ public class EmbeddedPostgresServerTest {
     private static void remember(EmbeddedPostgresServer server, long epoch) throws Exception {
         try (MetadataDatabase database = new MetadataDatabase(server.connectionString(), 2)) {
             database.prepare();
-            new BatchTables(database, 1, Long.MAX_VALUE).recordStart(new NodeStart(NODE, epoch, 1, true, 0), List.of(),
+            new BatchTables(database, 1, Long.MAX_VALUE).recordStart(new NodeStartRecord(NODE, epoch, 1, true, 0),
+                    List.of(),
                     0);
         }
     }

@@ -9,13 +9,13 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.cluster.control.ControlTables;
+import io.openwit.cluster.control.PostgresControlPlaneStore;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.follower.metastore.BatchInfo.State;
-import io.openwit.follower.metastore.BatchSearch;
+import io.openwit.follower.metastore.BatchSearchCriteria;
+import io.openwit.follower.metastore.BatchStatus.State;
 import io.openwit.follower.metastore.BatchTables;
-import io.openwit.follower.metastore.MetadataTables;
-import io.openwit.follower.metastore.NodeStart;
+import io.openwit.follower.metastore.MetastoreTables;
+import io.openwit.follower.metastore.NodeStartRecord;
 import io.openwit.follower.metastore.PostgresBatchLookup;
 import io.openwit.follower.metastore.PostgresStartupQueries;
 import io.openwit.guards.Effort;
@@ -200,17 +200,17 @@ class MetadataDatabaseTest {
 
         try (MetadataDatabase newer = new MetadataDatabase(postgres.connectionString(), 2)) {
             newer.prepare();
-            ControlTables control = new ControlTables(newer);
+            PostgresControlPlaneStore control = new PostgresControlPlaneStore(newer);
             assertThat(control.lease("c1", 0, Duration.ofSeconds(10)).holder()).isEqualTo("c1");
             assertThat(control.orders()).isEmpty();
             PostgresBatchLookup finder = new PostgresBatchLookup(newer);
-            assertThat(finder.search(new BatchSearch(
+            assertThat(finder.search(new BatchSearchCriteria(
                     Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 10)))
-                    .extracting(BatchSearch.Found::state)
+                    .extracting(BatchSearchCriteria.Found::state)
                     .containsExactly(State.WAL_WRITTEN, State.HANDED_OFF, State.STORED);
             assertThat(new BatchTables(newer, 1, 1)
-                    .recordStart(new NodeStart(new NodeId("n1"), 5, 1, false, 0), List.of("handoff"), 0))
-                    .isEqualTo(new MetadataTables.Known(new NodeId("n1"), 5, 3, 300, 1));
+                    .recordStart(new NodeStartRecord(new NodeId("n1"), 5, 1, false, 0), List.of("handoff"), 0))
+                    .isEqualTo(new MetastoreTables.Known(new NodeId("n1"), 5, 3, 300, 1));
         }
     }
 
@@ -221,7 +221,7 @@ class MetadataDatabaseTest {
 
         try (MetadataDatabase newer = new MetadataDatabase(postgres.connectionString(), 2)) {
             newer.prepare();
-            assertThat(new ControlTables(newer).orders()).isEmpty();
+            assertThat(new PostgresControlPlaneStore(newer).orders()).isEmpty();
             assertThat(newer.<String>ask(connection -> {
                 try (ResultSet rows = connection
                         .createStatement()

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.NodeId;
-import io.openwit.cluster.control.ControlTables;
+import io.openwit.cluster.control.PostgresControlPlaneStore;
 import io.openwit.follower.metastore.BatchTablePartitionsTest;
 import io.openwit.follower.metastore.BatchTableRow;
 import io.openwit.follower.metastore.BatchTables;
-import io.openwit.follower.metastore.MetadataTables;
-import io.openwit.follower.metastore.NodeStart;
-import io.openwit.follower.metastore.PositionSample;
+import io.openwit.follower.metastore.FollowerPositionSample;
+import io.openwit.follower.metastore.MetastoreTables;
+import io.openwit.follower.metastore.NodeStartRecord;
 import io.openwit.follower.metastore.PostgresBatchLookup;
 import io.openwit.follower.metastore.PostgresStartupQueries;
 import io.openwit.guards.Effort;
@@ -70,15 +70,17 @@ class PgBouncerTest {
             try (MetadataDatabase database = pooled.open(1)) {
                 NodeId node = new NodeId(name);
                 BatchTables tables = new BatchTables(database, 3, Long.MAX_VALUE);
-                new PostgresStartupQueries(database, PostgresPrivilegesTest.alarms()).lastEpoch(tables, node, false);
-                MetadataTables.Known known = tables.recordStart(new NodeStart(node, epoch, 1, false, 0), List.of(), 0);
+                new PostgresStartupQueries(database, PostgresPrivilegeCheckerTest.alarms()).lastEpoch(tables, node,
+                        false);
+                MetastoreTables.Known known =
+                        tables.recordStart(new NodeStartRecord(node, epoch, 1, false, 0), List.of(), 0);
                 for (int i = 0; i < WRITES; i++) {
                     BatchTableRow row = BatchTablePartitionsTest.row(node, epoch * WRITES + i, Instant.EPOCH);
-                    known = tables.write(known, 0, List.of(row), List.of(new PositionSample("handoff", i, 0)));
+                    known = tables.write(known, 0, List.of(row), List.of(new FollowerPositionSample("handoff", i, 0)));
                     assertThat(new PostgresBatchLookup(database).find(row.id())).isPresent();
                 }
-                new ControlTables(database).lease(name, 0, Duration.ofSeconds(1));
-                new ControlTables(database).orders();
+                new PostgresControlPlaneStore(database).lease(name, 0, Duration.ofSeconds(1));
+                new PostgresControlPlaneStore(database).orders();
             }
             return null;
         };

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.pkitesting.X509Bundle;
-import io.openwit.base.postgres.address.PostgresAddress;
+import io.openwit.base.postgres.address.PostgresConnector;
 import io.openwit.base.tls.Authority;
 import io.openwit.guards.Effort;
 import java.nio.file.Files;
@@ -107,7 +107,8 @@ class PostgresTlsTest {
     @Test
     void aFileIsReadForEachConnectionAndNamedIfItIsGone() throws Exception {
         Path file = Files.copy(directory.resolve("ours"), directory.resolve("renewed"));
-        PostgresAddress address = PostgresAddress.parse(with("sslrootcert=DIR/renewed").address(), Optional.empty());
+        PostgresConnector address =
+                PostgresConnector.parse(with("sslrootcert=DIR/renewed").address(), Optional.empty());
         address.connect().close();
 
         Files.delete(file);

@@ -1,7 +1,7 @@
 package io.openwit.base.postgres;
 
-import io.openwit.base.postgres.address.PostgresAddress;
 import io.openwit.base.postgres.address.PostgresAddressException;
+import io.openwit.base.postgres.address.PostgresConnector;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -66,9 +66,9 @@ public record TestDatabase(String address) {
         }
     }
 
-    private PostgresAddress parsed() {
+    private PostgresConnector parsed() {
         try {
-            return PostgresAddress.parse(address, Optional.empty());
+            return PostgresConnector.parse(address, Optional.empty());
         } catch (PostgresAddressException e) {
             throw new IllegalArgumentException(e);
         }

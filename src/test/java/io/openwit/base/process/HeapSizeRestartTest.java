@@ -24,7 +24,7 @@ class HeapSizeRestartTest {
         Process process = start(Planner.class, "a b", "");
 
         assertThat(new String(process.getInputStream().readAllBytes(), UTF_8))
-                .contains(process.pid() + " [" + JvmFlags.NATIVE_ACCESS + ", -Xmx96m] [a b, ]")
+                .contains(process.pid() + " [" + JvmFlagChecker.NATIVE_ACCESS + ", -Xmx96m] [a b, ]")
                 .contains("inherited: /dev/zero", "open before the restart: []");
         assertThat(process.waitFor()).isZero();
     }
@@ -45,7 +45,8 @@ class HeapSizeRestartTest {
     private static Process start(Class<?> program, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 "sh", "-c", "exec \"$@\" 7</dev/zero", "sh", ProcessHandle.current().info().command().orElseThrow(),
-                JvmFlags.NATIVE_ACCESS, "-Xmx64m", HeapSizeRestart.MARK, "-cp", System.getProperty("java.class.path"),
+                JvmFlagChecker.NATIVE_ACCESS, "-Xmx64m", HeapSizeRestart.MARK, "-cp",
+                System.getProperty("java.class.path"),
                 program.getName()));
         command.addAll(List.of(arguments));
         return new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -198,7 +198,7 @@ class SpanSamplerTest {
         Runnable request = () -> {
             RequestTrace trace = spans.request("http", SAMPLED);
             trace.received(TenantId.DEFAULT, Signal.TRACES, body, body.length);
-            timing.in(trace).in(spans.batch(origin, null, Signal.LOGS)).with(SpanAttribute.BATCH, origin.get());
+            timing.in(trace).in(spans.batch(origin, null, Signal.LOGS)).with(StageSpanAttribute.BATCH, origin.get());
             trace.end();
         };
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -216,7 +216,7 @@ class SpanSamplerTest {
     void everySpanIsCountedAsSentOrDropped() {
         Metrics metrics = telemetry.metrics();
         kept.result = new CompletableResultCode();
-        SpanQueue queue = new SpanQueue(kept, 3, Duration.ofMinutes(1), metrics);
+        SpanExportQueue queue = new SpanExportQueue(kept, 3, Duration.ofMinutes(1), metrics);
         spans.sendTo(sdk(queue), 1);
 
         for (int i = 0; i < 5; i++) {

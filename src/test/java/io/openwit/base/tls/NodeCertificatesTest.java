@@ -203,7 +203,7 @@ class NodeCertificatesTest {
             socket.getInputStream().read();
             return Optional.empty();
         } catch (IOException e) {
-            return TlsFailure.words(e);
+            return TlsFailureExplainer.words(e);
         }
     }
 

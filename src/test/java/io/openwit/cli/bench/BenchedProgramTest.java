@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class BenchedProgramTest {
     @Test
     void aNodeThatForwardsGetsValidSettingsWithOneOutput(@TempDir Path directory) throws Exception {
-        PeerBenchPlan plan =
-                new PeerBenchPlan(Optional.empty(), true, List.of(LoadShape.SDK), LoadOptions.Protocol.HTTP,
+        ComparisonBenchPlan plan =
+                new ComparisonBenchPlan(Optional.empty(), true, List.of(BenchClientKind.SDK), LoadOptions.Protocol.HTTP,
                         Signal.LOGS, 1, Duration.ZERO, Duration.ZERO);
 
         List<String> command = new BenchedProgram.OpenWit(Path.of("openwit"), plan)

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A shell script stands in for the Collector.
 class LoadCostMeterTest {
-    private static final PeerBenchPlan PLAN = new PeerBenchPlan(
-            Optional.empty(), false, List.of(LoadShape.SDK), Protocol.HTTP, Signal.LOGS, 1, Duration.ZERO,
+    private static final ComparisonBenchPlan PLAN = new ComparisonBenchPlan(
+            Optional.empty(), false, List.of(BenchClientKind.SDK), Protocol.HTTP, Signal.LOGS, 1, Duration.ZERO,
             Duration.ZERO);
 
     @TempDir
@@ -31,10 +31,10 @@ class LoadCostMeterTest {
         try (BenchedProcess process = start("exec sleep 600")) {
             LoadCostMeter meter = new LoadCostMeter(process, PLAN, sink::get, Duration.ofMillis(1));
             sink.addAndGet(150);
-            meter.awaitArrival(LoadShape.SDK, 100);
+            meter.awaitArrival(BenchClientKind.SDK, 100);
             sink.addAndGet(97);
 
-            assertThatThrownBy(() -> meter.awaitArrival(LoadShape.SDK, 100))
+            assertThatThrownBy(() -> meter.awaitArrival(BenchClientKind.SDK, 100))
                     .hasMessage("Collector acknowledged 100 rows of the shape sdk, but 3 of them did not reach the"
                             + " sink");
         }

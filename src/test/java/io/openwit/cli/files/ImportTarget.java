@@ -6,11 +6,11 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.LogsData;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.ClientExportRequest;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.loglines.ImportTimeWarning;
 import io.openwit.wire.loglines.NdjsonTranscoder;
-import io.openwit.wire.loglines.TimeWarning;
 import io.openwit.wire.otlp.answer.RequestReadResult;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -24,18 +24,19 @@ import java.util.NavigableMap;
 import java.util.Optional;
 
 /// Keeps what a file yields. Also the fuzzing target: treats any bytes as a file to import.
-public final class ImportTarget implements FileImport.Target {
-    static final FileImport.Options USUAL =
-            new FileImport.Options(Optional.empty(), Optional.empty(), ZoneOffset.UTC, false);
-    static final FileImport.Options SHOP =
-            new FileImport.Options(Optional.empty(), Optional.of("shöp"), ZoneOffset.ofHours(1), false);
+public final class ImportTarget implements ImportFileReader.Target {
+    static final ImportFileReader.Options USUAL =
+            new ImportFileReader.Options(Optional.empty(), Optional.empty(), ZoneOffset.UTC, false);
+    static final ImportFileReader.Options SHOP =
+            new ImportFileReader.Options(Optional.empty(), Optional.of("shöp"), ZoneOffset.ofHours(1), false);
 
-    final List<LoadRequest> requests = new ArrayList<>();
+    final List<ClientExportRequest> requests = new ArrayList<>();
     final List<String> faults = new ArrayList<>();
     final List<String> doubts = new ArrayList<>();
 
     /// @param step most bytes of a read
-    static ImportTarget of(byte[] file, String name, FileImport.Options options, int step) throws CommandException {
+    static ImportTarget of(byte[] file, String name, ImportFileReader.Options options, int step)
+            throws CommandException {
         ImportTarget target = new ImportTarget();
         InputStream in = new ByteArrayInputStream(file) {
             @Override
@@ -44,7 +45,7 @@ public final class ImportTarget implements FileImport.Target {
             }
         };
         try {
-            FileImport.run(in, name, Instant.parse("2026-02-10T00:00:00Z"), options, target);
+            ImportFileReader.run(in, name, Instant.parse("2026-02-10T00:00:00Z"), options, target);
         } catch (IOException e) {
             target.faults.add(e.getMessage());
         }
@@ -59,7 +60,7 @@ public final class ImportTarget implements FileImport.Target {
     }
 
     @Override
-    public void send(LoadRequest request, NavigableMap<Integer, Long> lines) {
+    public void send(ClientExportRequest request, NavigableMap<Integer, Long> lines) {
         requests.add(request);
     }
 
@@ -74,8 +75,8 @@ public final class ImportTarget implements FileImport.Target {
     }
 
     @Override
-    public void doubt(long line, TimeWarning doubt) {
-        if (!doubt.equals(TimeWarning.NONE)) {
+    public void doubt(long line, ImportTimeWarning doubt) {
+        if (!doubt.equals(ImportTimeWarning.NONE)) {
             doubts.add(line + ": " + doubt.warning());
         }
     }
@@ -87,7 +88,7 @@ public final class ImportTarget implements FileImport.Target {
     /// All requests of a signal as one, as the node reads them.
     byte[] protobuf(Signal signal) throws MalformedRequestException {
         ByteSink out = new ByteSink(ByteSink.MAX_BYTES);
-        for (LoadRequest request : requests.stream().filter(each -> each.signal() == signal).toList()) {
+        for (ClientExportRequest request : requests.stream().filter(each -> each.signal() == signal).toList()) {
             byte[] body = request.body().array();
             if (request.isLines()) {
                 new NdjsonTranscoder().toProtobuf(body, 0, body.length, out, new RequestReadResult());

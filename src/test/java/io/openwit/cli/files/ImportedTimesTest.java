@@ -219,7 +219,8 @@ final class ImportedTimesTest {
     }
 
     private static ImportTarget read(String zone, String text) throws Exception {
-        var options = new FileImport.Options(Optional.empty(), Optional.empty(), ZoneId.of(zone).normalized(), false);
+        var options =
+                new ImportFileReader.Options(Optional.empty(), Optional.empty(), ZoneId.of(zone).normalized(), false);
         return ImportTarget.of(text.replace('\'', '"').getBytes(UTF_8), "a", options, Integer.MAX_VALUE);
     }
 

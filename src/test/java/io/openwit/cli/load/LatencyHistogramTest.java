@@ -11,7 +11,7 @@ final class LatencyHistogramTest {
 
     @Test
     void nothingRecordedIsZero() {
-        assertThat(histogram.snapshot()).isEqualTo(new Latency(0, 0, 0, 0));
+        assertThat(histogram.snapshot()).isEqualTo(new LatencyPercentiles(0, 0, 0, 0));
     }
 
     @Test
@@ -20,7 +20,7 @@ final class LatencyHistogramTest {
             histogram.record(time * 1_000);
         }
 
-        Latency latency = histogram.snapshot();
+        LatencyPercentiles latency = histogram.snapshot();
         assertThat(latency.p50Nanos()).isBetween(50_000_000L, 50_000_000L * 17 / 16);
         assertThat(latency.p99Nanos()).isBetween(99_000_000L, 100_000_000L);
         assertThat(latency.p999Nanos()).isBetween(99_900_000L, 100_000_000L);
@@ -32,7 +32,7 @@ final class LatencyHistogramTest {
     void oneTimeIsEachOfItsPercentiles(long time) {
         histogram.record(time);
 
-        assertThat(histogram.snapshot()).isEqualTo(new Latency(time, time, time, time));
+        assertThat(histogram.snapshot()).isEqualTo(new LatencyPercentiles(time, time, time, time));
     }
 
     @Test
@@ -40,6 +40,6 @@ final class LatencyHistogramTest {
         histogram.record(-5);
         histogram.record(7);
 
-        assertThat(histogram.snapshot()).isEqualTo(new Latency(0, 7, 7, 7));
+        assertThat(histogram.snapshot()).isEqualTo(new LatencyPercentiles(0, 7, 7, 7));
     }
 }

@@ -37,7 +37,7 @@ final class LoadReportTest {
                 Instant.parse("2026-11-05T10:00:00.123456789Z"),
                 Duration.ofMillis(2_000),
                 Duration.ofMillis(1_250),
-                new Latency(1_500_000, 9_000_000, 12_345_678, 20_000_000),
+                new LatencyPercentiles(1_500_000, 9_000_000, 12_345_678, 20_000_000),
                 signals,
                 refusal,
                 "");

@@ -10,7 +10,7 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceResponse;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.Target.Received;
 import io.openwit.cli.load.Target.Reply;
@@ -330,7 +330,7 @@ final class LoadRunTest {
     @ParameterizedTest
     @EnumSource(names = {"GRPC", "HTTP"})
     void nothingListensAndTheRunStillEndsWithItsAccount(Protocol protocol) throws Exception {
-        int port = BrokerProcess.freePort();
+        int port = KafkaBrokerProcess.freePort();
 
         LoadReport report = finish(start(
                 options(protocol, port).duration(Duration.ofMillis(200)).grace(Duration.ofMillis(500))));

@@ -3,8 +3,8 @@ package io.openwit.cli.terminal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.admin.AdminPageJson;
-import io.openwit.admin.console.flow.FlowView;
-import io.openwit.admin.console.flow.TenantsPage;
+import io.openwit.admin.console.flow.FlowPageResponse;
+import io.openwit.admin.console.flow.TenantTrafficPage;
 import io.openwit.base.telemetry.Alarm;
 import java.util.Collections;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class TopScreenTest {
     @Test
     void theBacklogOfAnOutputIsCalledAnUpperBound() {
-        FlowView flow = AdminPageJson.as(FlowView.class, Map.of(
+        FlowPageResponse flow = AdminPageJson.as(FlowPageResponse.class, Map.of(
                 "time", "2026-12-27T05:45:00Z",
                 "started", "2026-12-27T05:40:00Z",
                 "verdict", Map.of("level", "bad", "sentence", "An output fails."),
@@ -31,7 +31,7 @@ class TopScreenTest {
     @Test
     void eachAlarmIsShownWithItsWholeRemedy() {
         for (Alarm alarm : Alarm.values()) {
-            FlowView flow = AdminPageJson.as(FlowView.class, Map.of(
+            FlowPageResponse flow = AdminPageJson.as(FlowPageResponse.class, Map.of(
                     "time", "2026-12-27T05:45:00Z",
                     "started", "2026-12-27T05:40:00Z",
                     "verdict", Map.of("level", "bad", "sentence", "An alarm is active."),
@@ -47,7 +47,7 @@ class TopScreenTest {
         List<String> outputs = Stream.of("a", "b", "c").map(name -> "output " + name + " word".repeat(200)).toList();
         Map<String, String> alarm =
                 Map.of("name", "output-failing", "detail", String.join("\n", outputs) + "\u001b", "remedy", "Wait.");
-        FlowView flow = flowWith("alarms", Collections.nCopies(5, alarm));
+        FlowPageResponse flow = flowWith("alarms", Collections.nCopies(5, alarm));
 
         assertThat(TopScreen.of(flow, List.of(), true))
                 .containsSequence(
@@ -64,7 +64,7 @@ class TopScreenTest {
 
     @Test
     void kafkaShowsItsLagOrThatItIsUnknown() {
-        FlowView flow = flowWith("doors", List.of(
+        FlowPageResponse flow = flowWith("doors", List.of(
                 Map.of("name", "kafka", "lag_records", 201), Map.of("name", "kafka"), Map.of("name", "http")));
 
         assertThat(TopScreen.of(flow, List.of(), true)).filteredOn(line -> line.contains("source "))
@@ -74,8 +74,8 @@ class TopScreenTest {
                         line -> assertThat(line).endsWith("/s"));
     }
 
-    private static FlowView flowWith(String member, Object value) {
-        return AdminPageJson.as(FlowView.class, Map.of(
+    private static FlowPageResponse flowWith(String member, Object value) {
+        return AdminPageJson.as(FlowPageResponse.class, Map.of(
                 "time", "2026-12-27T05:45:00Z",
                 "started", "2026-12-27T05:40:00Z",
                 "verdict", Map.of("level", "bad", "sentence", "An alarm is active."),
@@ -92,7 +92,7 @@ class TopScreenTest {
         List<Object> many = Collections.nCopies(9, huge);
 
         List<String> lines = TopScreen.of(
-                AdminPageJson.as(FlowView.class, Map.of(
+                AdminPageJson.as(FlowPageResponse.class, Map.of(
                         "node", hostile,
                         "time", "2026-12-27T05:45:00Z",
                         "started", "2026-12-27T05:40:00Z",
@@ -101,7 +101,7 @@ class TopScreenTest {
                         "wal", huge,
                         "followers", many,
                         "alarms", many)),
-                AdminPageJson.as(TenantsPage.Tenants.class, Map.of("tenants", many)).tenants(),
+                AdminPageJson.as(TenantTrafficPage.Tenants.class, Map.of("tenants", many)).tenants(),
                 false);
 
         assertThat(Stream.concat(lines.stream(), TopScreen.ofFailure(hostile).stream())).allSatisfy(line -> {

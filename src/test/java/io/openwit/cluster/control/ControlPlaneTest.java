@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
 import java.util.HashMap;
@@ -37,7 +37,7 @@ class ControlPlaneTest {
                 start,
                 store,
                 this::view,
-                new LoadThresholds(1000, 10_000, 85),
+                new NodeOverloadThresholds(1000, 10_000, 85),
                 ControlPlane.LEASE,
                 ControlPlane.INTERVAL,
                 clocks,
@@ -52,7 +52,7 @@ class ControlPlaneTest {
     private void load(NodeId node, int usedPercent, int waiting) {
         members.put(node, new Member(
                 node, 1, Set.of(MemberRole.INGEST), Map.of(), MemberState.READY, Member.IDLE - usedPercent, waiting,
-                RoutingPlan.NONE, 1, ""));
+                IngestRoutingExclusions.NONE, 1, ""));
     }
 
     private void step(ControlPlane plane) {
@@ -67,7 +67,7 @@ class ControlPlaneTest {
         ControlPlane plane = plane("c1");
 
         step(plane);
-        assertThat(plane.plan()).isEqualTo(new RoutingPlan(1, 1, Set.of(), Set.of(N2)));
+        assertThat(plane.plan()).isEqualTo(new IngestRoutingExclusions(1, 1, Set.of(), Set.of(N2)));
         assertThat(telemetry.alarms().standing().get("node-overloaded")).contains("n2").contains("85 %");
 
         load(N2, 75, 0);
@@ -76,7 +76,7 @@ class ControlPlaneTest {
 
         load(N2, 65, 0);
         step(plane);
-        assertThat(plane.plan()).isEqualTo(new RoutingPlan(1, 2, Set.of(), Set.of()));
+        assertThat(plane.plan()).isEqualTo(new IngestRoutingExclusions(1, 2, Set.of(), Set.of()));
         assertThat(telemetry.alarms().standing()).isEmpty();
     }
 
@@ -135,19 +135,19 @@ class ControlPlaneTest {
         store.away = true;
         load(N3, 100, 0);
         step(plane);
-        assertThat(plane.plan()).isEqualTo(new RoutingPlan(1, 2, Set.of(N1), Set.of(N3)));
+        assertThat(plane.plan()).isEqualTo(new IngestRoutingExclusions(1, 2, Set.of(N1), Set.of(N3)));
         assertThat(telemetry.alarms().standing()).containsKey("control-without-postgres");
 
         clocks.advanceMillis(7_000);
         assertThat(plane.isLeading()).isFalse();
         assertThat(plane.plan())
                 .as("N3 may have room again, and an operator may have taken N1 back")
-                .isEqualTo(RoutingPlan.NONE);
+                .isEqualTo(IngestRoutingExclusions.NONE);
 
         store.away = false;
         clocks.advanceMillis(60_000);
         step(plane);
-        assertThat(plane.plan()).isEqualTo(new RoutingPlan(2, 1, Set.of(N1), Set.of(N3)));
+        assertThat(plane.plan()).isEqualTo(new IngestRoutingExclusions(2, 1, Set.of(N1), Set.of(N3)));
         assertThat(telemetry.alarms().standing()).doesNotContainKey("control-without-postgres");
     }
 
@@ -158,7 +158,7 @@ class ControlPlaneTest {
         ControlPlane second = plane("c2");
         step(first);
         step(second);
-        assertThat(second.plan()).isEqualTo(RoutingPlan.NONE);
+        assertThat(second.plan()).isEqualTo(IngestRoutingExclusions.NONE);
 
         first.stop();
         second.step();
@@ -172,7 +172,7 @@ class ControlPlaneTest {
         Member old = members.get(N1);
         members.put(N2, new Member(
                 N2, 1, Set.of(MemberRole.CONTROL), Map.of(), MemberState.READY, 100, 0,
-                new RoutingPlan(41, 7, Set.of(), Set.of()), old.protocol(), ""));
+                new IngestRoutingExclusions(41, 7, Set.of(), Set.of()), old.protocol(), ""));
         ControlPlane plane = plane("c1");
 
         step(plane);

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.TenantId;
 import io.openwit.cluster.control.RoutingPlanner.Fitness;
@@ -22,14 +22,15 @@ class RoutingPlannerTest {
     private static final int RESOURCES = 10_000;
 
     private final List<SeenMember> members = new ArrayList<>();
-    private RoutingPlan plan = RoutingPlan.NONE;
+    private IngestRoutingExclusions plan = IngestRoutingExclusions.NONE;
     private Set<NodeId> failing = Set.of();
 
     private static NodeId node(String name) {
         return new NodeId(name);
     }
 
-    private static SeenMember member(String name, boolean alive, MemberState state, int capacity, RoutingPlan plan) {
+    private static SeenMember member(String name, boolean alive, MemberState state, int capacity,
+            IngestRoutingExclusions plan) {
         Member member = new Member(
                 node(name), 1, Set.of(MemberRole.INGEST), Map.of(RoutingPlanner.PORT_NAME, "127.0.0.1:1"), state,
                 capacity, 0, plan,
@@ -45,7 +46,7 @@ class RoutingPlannerTest {
     }
 
     private void add(String name, boolean alive, MemberState state, int capacity) {
-        members.add(member(name, alive, state, capacity, RoutingPlan.NONE));
+        members.add(member(name, alive, state, capacity, IngestRoutingExclusions.NONE));
     }
 
     private Map<NodeId, Fitness> fitness() {
@@ -65,7 +66,7 @@ class RoutingPlannerTest {
         add("stops", true, MemberState.LEAVING, Member.IDLE);
         add("full", true, MemberState.READY, 0);
         add("busy", true, MemberState.READY, 10);
-        plan = new RoutingPlan(1, 1, Set.of(node("drained")), Set.of(node("overloaded")));
+        plan = new IngestRoutingExclusions(1, 1, Set.of(node("drained")), Set.of(node("overloaded")));
         failing = Set.of(node("failing"));
 
         assertThat(used()).containsExactly("busy", "free");
@@ -85,9 +86,10 @@ class RoutingPlannerTest {
         Member gateway = new Member(
                 node("g1"), 1, Set.of(MemberRole.GATEWAY), Map.of("grpc", "127.0.0.1:1"), MemberState.READY,
                 Member.IDLE, 0,
-                RoutingPlan.NONE, 1, "test");
+                IngestRoutingExclusions.NONE, 1, "test");
         Member closed = new Member(
-                node("n2"), 1, Set.of(MemberRole.INGEST), Map.of(), MemberState.READY, Member.IDLE, 0, RoutingPlan.NONE,
+                node("n2"), 1, Set.of(MemberRole.INGEST), Map.of(), MemberState.READY, Member.IDLE, 0,
+                IngestRoutingExclusions.NONE,
                 1,
                 "test");
         members.add(new SeenMember(gateway, true, 0));
@@ -125,7 +127,7 @@ class RoutingPlannerTest {
         List<List<String>> tables = new ArrayList<>();
 
         for (int i = 0; i < 3; i++) {
-            members.set(i, member("n" + (i + 1), true, MemberState.READY, 0, RoutingPlan.NONE));
+            members.set(i, member("n" + (i + 1), true, MemberState.READY, 0, IngestRoutingExclusions.NONE));
             tables.add(used());
         }
 
@@ -144,8 +146,8 @@ class RoutingPlannerTest {
 
     @Test
     void theNewestPlanOfALivingControlNodeIsInForce() {
-        RoutingPlan first = new RoutingPlan(1, 9, Set.of(node("a")), Set.of());
-        RoutingPlan second = new RoutingPlan(2, 1, Set.of(node("b")), Set.of());
+        IngestRoutingExclusions first = new IngestRoutingExclusions(1, 9, Set.of(node("a")), Set.of());
+        IngestRoutingExclusions second = new IngestRoutingExclusions(2, 1, Set.of(node("b")), Set.of());
         members.add(member("c1", true, MemberState.READY, 100, first));
         members.add(member("c2", true, MemberState.READY, 100, second));
 
@@ -155,14 +157,14 @@ class RoutingPlannerTest {
     /// Postgres may be set up anew after the last control node has died, and then the terms start low again.
     @Test
     void thePlanOfALostControlNodeHidesNeitherNodesWithRoomNorPlansOfALowerTerm() {
-        RoutingPlan old = new RoutingPlan(41, 1, Set.of(node("n1")), Set.of(node("n2")));
+        IngestRoutingExclusions old = new IngestRoutingExclusions(41, 1, Set.of(node("n1")), Set.of(node("n2")));
         add("n1", "n2", "n3");
         members.add(member("c1", false, MemberState.READY, 100, old));
         plan = RoutingPlanner.plan(new ClusterView(members));
-        assertThat(plan).isEqualTo(RoutingPlan.NONE);
+        assertThat(plan).isEqualTo(IngestRoutingExclusions.NONE);
         assertThat(used()).containsExactly("n1", "n2", "n3");
 
-        RoutingPlan fresh = new RoutingPlan(1, 1, Set.of(node("n3")), Set.of());
+        IngestRoutingExclusions fresh = new IngestRoutingExclusions(1, 1, Set.of(node("n3")), Set.of());
         members.add(member("c2", true, MemberState.READY, 100, fresh));
         assertThat(RoutingPlanner.plan(new ClusterView(members))).isEqualTo(fresh);
     }
@@ -171,7 +173,7 @@ class RoutingPlannerTest {
     void threeNodesShareTheResourcesEquallyAndOnlyTheShareOfALostNodeMoves() {
         add("n1", "n2", "n3");
         RoutingTable all = RoutingPlanner.table(fitness()).orElseThrow();
-        members.set(1, member("n2", false, MemberState.READY, 100, RoutingPlan.NONE));
+        members.set(1, member("n2", false, MemberState.READY, 100, IngestRoutingExclusions.NONE));
         RoutingTable left = RoutingPlanner.table(fitness()).orElseThrow();
 
         int[] shares = new int[3];

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 
 /// Keeps what Postgres would keep, and can be away.
-public final class TestStore implements ControlStore {
+public final class TestStore implements ControlPlaneStore {
     public final Map<NodeId, DrainCommandRecord> orders = new HashMap<>();
 
     /// Drains without a time, as in a Postgres that has no record of undrains.

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.wal.ManualClocks;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ class KnownMembersTest {
     private static Member member(String node, long epoch) {
         return new Member(
                 new NodeId(node), epoch, Set.of(MemberRole.INGEST), Map.of(), MemberState.READY, 100, 0,
-                RoutingPlan.NONE, 1, "test");
+                IngestRoutingExclusions.NONE, 1, "test");
     }
 
     private SeenMember n1() {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.process.SystemClocks;
-import io.openwit.cluster.gossip.MemberRecords.Entry;
 import io.openwit.cluster.gossip.Membership.LeaveMessageFilter;
+import io.openwit.cluster.gossip.ScalecubeMemberRecordCodec.Entry;
 import io.scalecube.cluster.Member;
 import io.scalecube.cluster.gossip.GossipProtocolImpl;
 import io.scalecube.cluster.membership.MemberStatus;
@@ -33,16 +33,17 @@ class LeaveMessageFilterTest {
     }
 
     private static Message table(Entry... entries) {
-        return Message.withData(MemberRecords.tableOf(List.of(entries))).qualifier(MembershipProtocolImpl.SYNC).build();
+        return Message.withData(ScalecubeMemberRecordCodec.tableOf(List.of(entries)))
+                .qualifier(MembershipProtocolImpl.SYNC).build();
     }
 
     private static Message news(Entry entry) {
-        Message inner = Message.withData(MemberRecords.recordOf(entry))
+        Message inner = Message.withData(ScalecubeMemberRecordCodec.recordOf(entry))
                 .qualifier(MembershipProtocolImpl.MEMBERSHIP_GOSSIP)
                 .build();
-        Object gossip = MemberRecords.create(GossipMessageFormat.type("gossip.Gossip"),
+        Object gossip = ScalecubeMemberRecordCodec.create(GossipMessageCodec.type("gossip.Gossip"),
                 new Class<?>[] {String.class, Message.class, long.class}, entry.member().id(), inner, 0L);
-        Object request = MemberRecords.create(GossipMessageFormat.type("gossip.GossipRequest"),
+        Object request = ScalecubeMemberRecordCodec.create(GossipMessageCodec.type("gossip.GossipRequest"),
                 new Class<?>[] {List.class, String.class}, List.of(gossip), entry.member().id());
         return Message.withData(request).qualifier(GossipProtocolImpl.GOSSIP_REQ).build();
     }
@@ -71,12 +72,12 @@ class LeaveMessageFilterTest {
         DatagramPacket answer = new DatagramPacket(new byte[GossipPacket.MAX_BYTES], GossipPacket.MAX_BYTES);
         peer.receive(answer);
         byte[] bytes = Arrays.copyOf(answer.getData(), answer.getLength());
-        return MemberRecords.table(GossipMessageFormat.decode(GossipPacket.read(bytes).content()));
+        return ScalecubeMemberRecordCodec.table(GossipMessageCodec.decode(GossipPacket.read(bytes).content()));
     }
 
     private void send(DatagramSocket peer, TestMember to, Message message) throws IOException {
         byte[] content =
-                GossipMessageFormat.encode(Message.with(message).sender("127.0.0.1:" + peer.getLocalPort()).build());
+                GossipMessageCodec.encode(Message.with(message).sender("127.0.0.1:" + peer.getLocalPort()).build());
         byte[] bytes = new GossipPacket(1, packets++, new SystemClocks().wallNanos(), "127.0.0.1:" + to.port(), content)
                 .sign(TestMember.SECRET, 0);
         peer.send(new DatagramPacket(bytes, bytes.length, InetAddress.getLoopbackAddress(), to.port()));
@@ -85,11 +86,11 @@ class LeaveMessageFilterTest {
     @Test
     void aGoodbyePassesOnlyWhileTheLibraryHasTheMember() {
         goodbyes.follow(MembershipEvent.createAdded(GOODBYE.member(), null, 0));
-        assertThat(goodbyes.filter(table(GOODBYE)).map(MemberRecords::table)).contains(List.of(GOODBYE));
+        assertThat(goodbyes.filter(table(GOODBYE)).map(ScalecubeMemberRecordCodec::table)).contains(List.of(GOODBYE));
         assertThat(goodbyes.filter(news(GOODBYE))).isPresent();
 
         goodbyes.follow(MembershipEvent.createLeaving(GOODBYE.member(), null, 0));
-        assertThat(goodbyes.filter(table(GOODBYE)).map(MemberRecords::table)).contains(List.of());
+        assertThat(goodbyes.filter(table(GOODBYE)).map(ScalecubeMemberRecordCodec::table)).contains(List.of());
 
         goodbyes.follow(MembershipEvent.createRemoved(GOODBYE.member(), null, 0));
         assertThat(goodbyes.filter(news(GOODBYE))).isEmpty();

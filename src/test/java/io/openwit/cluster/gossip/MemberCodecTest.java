@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.DrainCommandRecord;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -30,7 +30,7 @@ class MemberCodecTest {
             MemberState.READY,
             90,
             12,
-            new RoutingPlan(3, 5, Set.of(new NodeId("n2")), Set.of(new NodeId("n3"))),
+            new IngestRoutingExclusions(3, 5, Set.of(new NodeId("n2")), Set.of(new NodeId("n3"))),
             1,
             "1.2.0");
 
@@ -50,7 +50,7 @@ class MemberCodecTest {
         draining.removeIf(node -> !orders.get(node).drains());
         Member leader = new Member(
                 MEMBER.node(), 7, MEMBER.roles(), MEMBER.ports(), MEMBER.state(), 90, 0,
-                new RoutingPlan(3, 5, draining, Set.of(), orders), 1, "1.2.0");
+                new IngestRoutingExclusions(3, 5, draining, Set.of(), orders), 1, "1.2.0");
 
         assertThat(MemberCodec.decode(ByteBuffer.wrap(MemberCodec.encode(leader)))).isEqualTo(leader);
     }

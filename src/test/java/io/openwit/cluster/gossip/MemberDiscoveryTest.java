@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.gossip.MemberDiscovery.FormerMembers;
-import io.openwit.cluster.gossip.MemberRecords.Entry;
 import io.openwit.cluster.gossip.PacketAuthenticator.Rejection;
+import io.openwit.cluster.gossip.ScalecubeMemberRecordCodec.Entry;
 import io.openwit.wal.ManualClocks;
 import io.scalecube.cluster.Member;
 import io.scalecube.cluster.membership.MemberStatus;
@@ -62,7 +62,7 @@ class MemberDiscoveryTest {
 
     private void answer(String address, Member... members) {
         List<Entry> table = Stream.of(members).map(member -> new Entry(member, MemberStatus.ALIVE, 0)).toList();
-        Message answer = Message.withData(MemberRecords.tableOf(table))
+        Message answer = Message.withData(ScalecubeMemberRecordCodec.tableOf(table))
                 .qualifier(MembershipProtocolImpl.SYNC_ACK)
                 .correlationId(questions.get(address).correlationId())
                 .sender(members[0].address())

@@ -184,7 +184,7 @@ class MembershipTest {
             }
             GossipPacket elsewhere = new GossipPacket(
                     GossipPacket.read(sync).run() + 1, 0, new SystemClocks().wallNanos(), "n9:7946",
-                    GossipMessageFormat.encode(Message.withQualifier("sc/fdetector/ping").build()));
+                    GossipMessageCodec.encode(Message.withQualifier("sc/fdetector/ping").build()));
             byte[] ping = elsewhere.sign(TestMember.SECRET, 0);
             recorder.send(new DatagramPacket(ping, ping.length, toN1));
             Random random = new Random(22);

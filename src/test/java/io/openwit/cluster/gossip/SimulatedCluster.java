@@ -1,11 +1,11 @@
 package io.openwit.cluster.gossip;
 
 import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
@@ -43,7 +43,7 @@ final class SimulatedCluster {
     private final List<Gateway> gateways = new ArrayList<>();
     private final Map<String, Long> epochs = new HashMap<>();
     private final int nodes;
-    private RoutingPlan plan = RoutingPlan.NONE;
+    private IngestRoutingExclusions plan = IngestRoutingExclusions.NONE;
     private double loss;
     private int tick;
 
@@ -78,7 +78,7 @@ final class SimulatedCluster {
         long epoch = epochs.merge(node, 1L, Long::sum);
         Start start = new Start(new Member(
                 new NodeId(node), epoch, Set.of(role), Map.of(RoutingPlanner.PORT_NAME, node + ":1"), MemberState.READY,
-                Member.IDLE, 0, RoutingPlan.NONE, 1, "test"));
+                Member.IDLE, 0, IngestRoutingExclusions.NONE, 1, "test"));
         starts.add(start);
         return start;
     }
@@ -155,7 +155,8 @@ final class SimulatedCluster {
                 .toList();
         Start leader = able.isEmpty() ? start("c2", MemberRole.CONTROL) : able.get(random.nextInt(able.size()));
         NodeId drained = new NodeId("n" + random.nextInt(nodes));
-        plan = new RoutingPlan(plan.term() + 1, 1, random.nextBoolean() ? Set.of(drained) : Set.of(), Set.of());
+        plan = new IngestRoutingExclusions(plan.term() + 1, 1, random.nextBoolean() ? Set.of(drained) : Set.of(),
+                Set.of());
         Member member = leader.member;
         leader.member = new Member(
                 member.node(), member.epoch(), member.roles(), member.ports(), member.state(), member.capacity(), 0,

@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
@@ -82,7 +82,7 @@ final class TestMember {
     static Member self(String node, long epoch, MemberState state) {
         return new Member(
                 new NodeId(node), epoch, Set.of(MemberRole.INGEST), Map.of("bulk", node + ":50051"), state, 100, 0,
-                RoutingPlan.NONE, Membership.PROTOCOL, "test");
+                IngestRoutingExclusions.NONE, Membership.PROTOCOL, "test");
     }
 
     int port() {

@@ -9,7 +9,7 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
@@ -25,7 +25,7 @@ import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.wal.ingest.IngestSettings;
 import io.openwit.wire.bulk.IngestLinkSettings;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,8 +147,8 @@ class ConfigTest {
         }
     }
 
-    private ReaderLimits rowLimits(String yaml) throws ConfigException {
-        return GatewayLimits.of(read(yaml)).reader();
+    private RowContentLimits rowLimits(String yaml) throws ConfigException {
+        return GatewayConfigFactory.of(read(yaml)).reader();
     }
 
     @Test
@@ -375,7 +375,7 @@ class ConfigTest {
                 _ -> null);
 
         assertThat(config.get(AdminSettings.ADMIN_PORT)).isEqualTo(3);
-        assertThat(config.get(NodeSettings.DEPLOYMENT_ROLE)).isEqualTo(Role.STORAGE);
+        assertThat(config.get(NodeSettings.DEPLOYMENT_ROLE)).isEqualTo(ProcessRole.STORAGE);
         assertThat(config.get(IngestLinkSettings.INGEST_NODES)).hasSize(2);
         assertThat(config.settings())
                 .filteredOn(setting -> List.of("admin.port", "node.id", "deployment.role", "admin.bind")

@@ -27,7 +27,7 @@ import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.follower.handoff.select.ExcludedValueCondition;
 import io.openwit.follower.handoff.select.MinSeverityCondition;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.ServiceNameCondition;
 import io.openwit.follower.handoff.select.TraceSampler;
 import io.openwit.follower.output.OutputConfig;
@@ -100,7 +100,7 @@ class OutputConfigsTest {
         OtlpEndpoint vendor = new OtlpEndpoint(
                 URI.create("https://otlp.vendor.example"), Protocol.GRPC, Encoding.ZSTD,
                 Map.of("X-Scope-OrgID", "{tenant}"), token, 1 << 20, 2 << 20, Duration.ofSeconds(5), Map.of());
-        OutputSelection selection = new OutputSelection(Set.of(Signal.LOGS, Signal.TRACES),
+        OutputRowSelection selection = new OutputRowSelection(Set.of(Signal.LOGS, Signal.TRACES),
                 Set.of(new TenantId("shop")), List.of(
                         new MinSeverityCondition(13),
                         new ServiceNameCondition(List.of("checkout", "pay*")),
@@ -114,7 +114,7 @@ class OutputConfigsTest {
                 new OutputConfig(
                         "vendor", new Backend.Otlp(vendor), NO_FILES, selection, OnLag.GAP, OptionalLong.of(1 << 30)),
                 withDefaults("warehouse", new Backend.Flight(warehouse)));
-        assertThat(StorageEndpointsReader.isStorageInside(config)).isFalse();
+        assertThat(StorageEndpointConfigReader.isStorageInside(config)).isFalse();
         assertThat(CrossKeyChecks.warnings(config, Instant.now())).isEmpty();
     }
 
@@ -156,7 +156,7 @@ class OutputConfigsTest {
                 """));
 
         assertThat(outputs).map(OutputConfig::identity).doesNotHaveDuplicates();
-        assertThat(outputs).map(output -> output.keyOf(OutputSelection.ALL, "")).doesNotHaveDuplicates();
+        assertThat(outputs).map(output -> output.keyOf(OutputRowSelection.ALL, "")).doesNotHaveDuplicates();
     }
 
     @Test
@@ -346,7 +346,7 @@ class OutputConfigsTest {
                 .singleElement().asString().contains("handoff.flight names a server");
         assertThat(mistakes(ingest, output)).singleElement().asString().contains("set handoff.enabled: false");
         assertThat(OutputConfigs.of(read(ingest + "handoff.enabled: false", output))).hasSize(1);
-        assertThat(StorageEndpointsReader.isStorageInside(read("", output))).isTrue();
+        assertThat(StorageEndpointConfigReader.isStorageInside(read("", output))).isTrue();
     }
 
     @Test
@@ -358,7 +358,7 @@ class OutputConfigsTest {
                 """;
 
         assertThat(OutputConfigs.of(read(common, "deployment.role=gateway"))).isEmpty();
-        assertThat(StorageEndpointsReader.isStorageInside(read(common, "deployment.role=storage"))).isTrue();
+        assertThat(StorageEndpointConfigReader.isStorageInside(read(common, "deployment.role=storage"))).isTrue();
     }
 
     @Test
@@ -380,7 +380,7 @@ class OutputConfigsTest {
         OtlpEndpoint started = endpoint("endpoint: http://b, headers: {Own: 1}, headers_file: DIR/headers");
         Config config = read(Files.readString(file()));
         WatchedConfigFiles<OtlpEndpoint> file =
-                ReloadedHeaders.open(config, "x", started, clocks, telemetry).orElseThrow();
+                ReloadedOutputHeaders.open(config, "x", started, clocks, telemetry).orElseThrow();
 
         for (String content : List.of("Key: renewed", "own: 2", "Key: a-{tenant}", "")) {
             Files.writeString(directory.resolve("headers"), content);
@@ -453,17 +453,18 @@ class OutputConfigsTest {
         Config beside = forward(url, "handoff.enabled=true", "outputs=[{name: x, flight.endpoint: b}]");
 
         assertThat(OutputConfigs.of(alone)).containsExactly(forward);
-        assertThat(StorageEndpointsReader.isStorageInside(alone)).isFalse();
+        assertThat(StorageEndpointConfigReader.isStorageInside(alone)).isFalse();
         assertThat(OutputConfigs.of(alone.withContent(new byte[0]))).as("after a reload").containsExactly(forward);
         assertThat(OutputConfigs.of(beside)).hasSize(2).endsWith(forward);
-        assertThat(StorageEndpointsReader.isStorageInside(beside)).isTrue();
+        assertThat(StorageEndpointConfigReader.isStorageInside(beside)).isTrue();
         assertThat(catchThrowableOfType(
                 ConfigException.class, () -> forward(url, "outputs=[{name: Forward, flight.endpoint: b}]")))
                 .hasMessageStartingWith("--forward: another output has the name forward");
     }
 
     private static OutputConfig withDefaults(String name, Backend backend) {
-        return new OutputConfig(name, backend, NO_FILES, OutputSelection.ALL, OnLag.BACKPRESSURE, OptionalLong.empty());
+        return new OutputConfig(name, backend, NO_FILES, OutputRowSelection.ALL, OnLag.BACKPRESSURE,
+                OptionalLong.empty());
     }
 
     private static Config forward(String url, String... sets) throws ConfigException {

@@ -8,14 +8,14 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.rules.RowRuleSet;
-import io.openwit.gateway.rules.RuleSettings;
-import io.openwit.wire.rules.Normalisation;
-import io.openwit.wire.rules.Normalisation.KeyCase;
+import io.openwit.gateway.rules.RowRuleSettings;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.AttributeNormalisation.KeyCase;
+import io.openwit.wire.rules.DeclaredAttributeSchema;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Type;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.RowSchema;
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.RowSchema.Type;
-import io.openwit.wire.rules.RowSchema.Unknown;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,14 +58,14 @@ class RowRulesReaderTest {
     void theExampleOfTheManualIsRead() throws Exception {
         RowRules rules = book(MANUAL).of(ACME, Signal.LOGS);
 
-        assertThat(rules.schema()).contains(new RowSchema(
+        assertThat(rules.schema()).contains(new DeclaredAttributeSchema(
                 Map.of(
                         "http.status_code", new Declared(Type.INT, false, List.of()),
                         "user.id", new Declared(Type.STRING, true, List.of()),
                         "plan", new Declared(Type.STRING, false, List.of("free", "pro"))),
                 Unknown.KEEP));
         assertThat(rules.rejectConflicts()).isFalse();
-        assertThat(rules.normalisation()).isEqualTo(new Normalisation(
+        assertThat(rules.normalisation()).isEqualTo(new AttributeNormalisation(
                 List.of("password", "internal.*"),
                 List.of("user.email"),
                 Map.of("http.status_code", "http.response.status_code"),
@@ -186,7 +186,7 @@ class RowRulesReaderTest {
         RowRules rules = RowRulesReader.book(config).of(ACME, Signal.LOGS);
         assertThat(rules.rejectConflicts()).isTrue();
         assertThat(typeOfA(rules)).contains(Type.INT);
-        assertThat(rules.normalisation()).isEqualTo(new Normalisation(
+        assertThat(rules.normalisation()).isEqualTo(new AttributeNormalisation(
                 List.of("password", "internal.*"), List.of(), Map.of("http.status_code", "status"),
                 KeyCase.SNAKE_CASE));
     }
@@ -199,8 +199,8 @@ class RowRulesReaderTest {
                 + " {http.status_code: int, plan: {type: string, values: [free, pro]}, user.id: {type: string, required:"
                 + " true}}, unknown: keep}]");
         assertThat(shown(config, "normalisation.rename.http.status_code")).isEqualTo("http.response.status_code");
-        assertThat(read("validation.schemas: " + shown(config, "validation.schemas")).get(RuleSettings.SCHEMAS))
-                .isEqualTo(config.get(RuleSettings.SCHEMAS));
+        assertThat(read("validation.schemas: " + shown(config, "validation.schemas")).get(RowRuleSettings.SCHEMAS))
+                .isEqualTo(config.get(RowRuleSettings.SCHEMAS));
     }
 
     private static String shown(Config config, String name) {
@@ -228,7 +228,7 @@ class RowRulesReaderTest {
 
     @Test
     void dropAndHashRulesAlsoApplyToTheOldNamesOfAnAttribute() throws Exception {
-        Normalisation normalisation = book("""
+        AttributeNormalisation normalisation = book("""
                 normalisation: {semantic_conventions: true, drop: ["url.*"], hash: [client.address]}
                 """).of(ACME, Signal.TRACES).normalisation();
 

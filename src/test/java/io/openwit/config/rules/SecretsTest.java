@@ -12,14 +12,14 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.gateway.Encoding;
 import io.openwit.gateway.FakeRejects;
 import io.openwit.gateway.RedactedKafkaRecord;
 import io.openwit.gateway.RejectedRowSink;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.source.SourceFixture;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,10 +109,10 @@ class SecretsTest {
         for (String rule : List.of("drop=" + key, "hash=" + key)) {
             rules(rule + " " + others);
             // The second line takes the path for lists whose keys are known.
-            List<Map<String, Object>> rows = store(Encoding.NDJSON, line + "\n" + line);
-            rows.addAll(store(Encoding.NDJSON, line));
+            List<Map<String, Object>> rows = store(RequestEncoding.NDJSON, line + "\n" + line);
+            rows.addAll(store(RequestEncoding.NDJSON, line));
             rules(rule + " " + others, REJECT_ALL);
-            store(Encoding.NDJSON, line);
+            store(RequestEncoding.NDJSON, line);
 
             assertThat(rows).hasSize(3);
             assertThat(rows.toString()).as(rule).doesNotContain(SECRET);
@@ -125,7 +125,7 @@ class SecretsTest {
     void unlistedAttributesStayAsTheyWereSent() throws Exception {
         rules("drop=pin,head.token hash=mail nested=true");
 
-        Map<String, Object> row = store(Encoding.NDJSON,
+        Map<String, Object> row = store(RequestEncoding.NDJSON,
                 """
                         {'msg':{'pin':1,'z':[{'mail':'tulip','pin':2},{'mail':null}]},'card.pin':'x','head':{'token':3,'v':4},\
                         'tail':{'token':5},'raw':'{ \\'pin\\': [1, {}], \\'a\\': 1.50, \\'mail\\': \\'tulip\\', \\'pin\\': 2 }'}""")
@@ -143,7 +143,7 @@ class SecretsTest {
     void withoutNestedTheInsideOfValuesStays() throws Exception {
         rules("drop=pin");
 
-        Map<String, Object> row = store(Encoding.NDJSON, "{'msg':{'pin':1},'a':{'pin':2},'pin':3}").getFirst();
+        Map<String, Object> row = store(RequestEncoding.NDJSON, "{'msg':{'pin':1},'a':{'pin':2},'pin':3}").getFirst();
 
         assertThat(row.get("body")).isEqualTo(json("{'pin':1}"));
         assertThat(row.get("attributes")).isEqualTo(Map.of("a", json("{'pin':2}")));
@@ -153,7 +153,7 @@ class SecretsTest {
     void aServiceThatIsHashedFillsItsColumn() throws Exception {
         rules("hash=service.name");
 
-        assertThat(store(Encoding.NDJSON, "{'service.name':'tulip'}").getFirst().get("service_name"))
+        assertThat(store(RequestEncoding.NDJSON, "{'service.name':'tulip'}").getFirst().get("service_name"))
                 .isEqualTo(hash(SECRET));
     }
 
@@ -161,14 +161,16 @@ class SecretsTest {
     void aLineWhoseMessageIsHashedIsNoEnvelope() throws Exception {
         rules("hash=msg");
 
-        assertThat(store(Encoding.NDJSON, "{'msg':'m','records':[{'resourceId':'a'},{'resourceId':'b'}]}")).hasSize(1);
+        assertThat(store(RequestEncoding.NDJSON, "{'msg':'m','records':[{'resourceId':'a'},{'resourceId':'b'}]}"))
+                .hasSize(1);
     }
 
     @Test
     void aLineOfJsonThatComesAsPlainTextLosesItsSecrets() throws Exception {
         rules("drop=pin");
 
-        assertThat(store(Encoding.TEXT, "{'pin':'tulip','a':1}").getFirst().get("body")).isEqualTo(json("{'a':1}"));
+        assertThat(store(RequestEncoding.TEXT, "{'pin':'tulip','a':1}").getFirst().get("body"))
+                .isEqualTo(json("{'a':1}"));
     }
 
     @Test
@@ -183,7 +185,7 @@ class SecretsTest {
                 + "'startTimeUnixNano':%3$d,'endTimeUnixNano':%3$d,%1$s,'events':[{%1$s}],'links':[{%2$s%1$s}]}]}]}]}")
                 .formatted(list, ids, SourceFixture.TIME);
 
-        export(Signal.TRACES, Encoding.JSON, json(request).getBytes(UTF_8));
+        export(Signal.TRACES, RequestEncoding.JSON, json(request).getBytes(UTF_8));
 
         assertThat(rows(Signal.TRACES).toString()).contains("b={}", "400 {}").doesNotContain(SECRET);
         assertThat(new String(server.gateway.redact(json(request).getBytes(UTF_8)).orElseThrow().value(), ISO_8859_1))
@@ -195,7 +197,8 @@ class SecretsTest {
     void rowsOfAnExporterFollowTheSameRules() throws Exception {
         rules("hash=service.name");
 
-        export(Signal.LOGS, Encoding.ARROW, Files.readAllBytes(Path.of("src/test/resources/arrow/pyarrow.arrows")));
+        export(Signal.LOGS, RequestEncoding.ARROW,
+                Files.readAllBytes(Path.of("src/test/resources/arrow/pyarrow.arrows")));
 
         assertThat(rows(Signal.LOGS).toString()).contains(hash("shop")).doesNotContain("shop");
     }
@@ -205,9 +208,9 @@ class SecretsTest {
         String line = "{'time':" + SourceFixture.TIME + ",'msg':{'mail':7,'pin':1},'a':[{'mail':{'b':[1.5,true]}}],"
                 + "'raw':'{\\'mail\\':\\'tulip\\'}'}";
         rules("drop=pin hash=mail nested=true", REJECT_ALL);
-        store(Encoding.NDJSON, line);
+        store(RequestEncoding.NDJSON, line);
         rules("drop=pin hash=mail nested=true");
-        Map<String, Object> direct = store(Encoding.NDJSON, line).getFirst();
+        Map<String, Object> direct = store(RequestEncoding.NDJSON, line).getFirst();
 
         export(Signal.LOGS, letters.getFirst().encoding(), letters.getFirst().value());
 
@@ -220,7 +223,7 @@ class SecretsTest {
     void aLineThatWasCutOffIsKeptWithoutItsSecrets() throws Exception {
         rules("drop=pin");
 
-        store(Encoding.NDJSON, "{'msg':'m','pin':'tulip','a':[1,");
+        store(RequestEncoding.NDJSON, "{'msg':'m','pin':'tulip','a':[1,");
 
         assertThat(new String(letters.getFirst().value(), UTF_8)).isEqualTo(json("{'msg':'m','a':[1,\n"));
     }
@@ -254,7 +257,7 @@ class SecretsTest {
     void inputThatIsRefusedIsSearchedAtAnyDepth() throws Exception {
         rules("drop=pin");
 
-        store(Encoding.NDJSON, "{'logEvents':[{'message':'m','pin':'tulip'},");
+        store(RequestEncoding.NDJSON, "{'logEvents':[{'message':'m','pin':'tulip'},");
 
         assertThat(new String(letters.getFirst().value(), UTF_8)).isEqualTo(json("{'logEvents':[{'message':'m'},\n"));
     }
@@ -267,7 +270,7 @@ class SecretsTest {
                 + "{'key':'pin','value':{'stringValue':'rose'}},"
                 + "{'key':'mail','value':{'stringValue':'" + SECRET.repeat(40) + "'}}]}]}]}]}");
         ByteSink sink = new ByteSink(1 << 20);
-        new JsonTranscoder().toProtobuf(Signal.LOGS, otlp.getBytes(UTF_8), 0, otlp.length(), sink);
+        new OtlpJsonTranscoder().toProtobuf(Signal.LOGS, otlp.getBytes(UTF_8), 0, otlp.length(), sink);
         byte[] protobuf = Arrays.copyOf(sink.array(), sink.length());
 
         for (byte[] whole : List.of(protobuf, otlp.getBytes(UTF_8))) {
@@ -294,8 +297,8 @@ class SecretsTest {
             String lines =
                     "{'time':" + (SourceFixture.TIME + 7) + "}{'time':" + (SourceFixture.TIME + 1_001) + "," + member
                             + "}";
-            store(Encoding.NDJSON, lines);
-            store(Encoding.NDJSON, lines);
+            store(RequestEncoding.NDJSON, lines);
+            store(RequestEncoding.NDJSON, lines);
         }
 
         assertThat(server.parts()).isEqualTo(4);
@@ -307,11 +310,11 @@ class SecretsTest {
         byte[] line = json("{'time':" + (SourceFixture.TIME + 7) + "}{'time':" + (SourceFixture.TIME + 1_001)
                 + ",'log':'{\\'level\\':30,\\'pin\\':1}',"
                 + "'a':{'pin':1,'mail':[2],'raw':'{\\'pin\\':1}'}}").getBytes(UTF_8);
-        export(Signal.LOGS, Encoding.NDJSON, line);
+        export(Signal.LOGS, RequestEncoding.NDJSON, line);
         Batch before = server.batches.getFirst();
 
         rules("drop=pin hash=mail nested=true");
-        export(Signal.LOGS, Encoding.NDJSON, line);
+        export(Signal.LOGS, RequestEncoding.NDJSON, line);
 
         assertThat(server.batches.getFirst().header().partHigh(0)).isEqualTo(before.header().partHigh(0));
     }
@@ -324,11 +327,11 @@ class SecretsTest {
         request.addResourceLogsBuilder().addScopeLogsBuilder().addLogRecordsBuilder()
                 .setBody(AnyValue.newBuilder().setStringValue(json(many)));
 
-        Accepted answer = export(Signal.LOGS, Encoding.PROTOBUF, request.build().toByteArray());
+        Accepted answer = export(Signal.LOGS, RequestEncoding.PROTOBUF, request.build().toByteArray());
 
         assertThat(answer.notice()).isNotEmpty();
         assertThat((String) rows(Signal.LOGS).getFirst().get("body")).hasSize(1 << 20).doesNotContain(":1}");
-        assertThat(store(Encoding.NDJSON, "{'a':[]}\n{'a':" + many + "}").getLast().get("attributes"))
+        assertThat(store(RequestEncoding.NDJSON, "{'a':[]}\n{'a':" + many + "}").getLast().get("attributes"))
                 .isEqualTo(Map.of());
     }
 
@@ -344,7 +347,7 @@ class SecretsTest {
                         "202");
 
         for (int request = 0; request < 3; request++) {
-            assertThat(store(Encoding.NDJSON, equal + different + different + equal))
+            assertThat(store(RequestEncoding.NDJSON, equal + different + different + equal))
                     .extracting(row -> row.get("attributes"))
                     .containsExactly(one, two, two, one);
         }
@@ -358,12 +361,12 @@ class SecretsTest {
                 .of(TenantId.DEFAULT, Signal.LOGS);
     }
 
-    private List<Map<String, Object>> store(Encoding encoding, String text) throws Exception {
+    private List<Map<String, Object>> store(RequestEncoding encoding, String text) throws Exception {
         export(Signal.LOGS, encoding, json(text).getBytes(UTF_8));
         return rows(Signal.LOGS);
     }
 
-    private Accepted export(Signal signal, Encoding encoding, byte[] bytes) throws Exception {
+    private Accepted export(Signal signal, RequestEncoding encoding, byte[] bytes) throws Exception {
         server.batches.clear();
         return (Accepted) server.export(TenantId.DEFAULT, signal, encoding, bytes);
     }

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
@@ -67,7 +67,7 @@ class ArchiveCompactionTest {
 
     private Path dir;
     private FollowedWal wal;
-    private Archive archive;
+    private ArchiveWriter archive;
 
     @BeforeEach
     void open() throws Exception {
@@ -110,9 +110,9 @@ class ArchiveCompactionTest {
 
     @Test
     void moreFilesThanOneEntryCanNameAreMergedInRounds() throws Exception {
-        List<String> sent = fill(ACME, CatalogueEntry.Merged.MAX_SOURCES * 2 + 5);
+        List<String> sent = fill(ACME, ArchiveCatalogueEntry.Merged.MAX_SOURCES * 2 + 5);
 
-        compact(dir, new FileDisk());
+        compact(dir, new FileSystemDisk());
 
         assertThat(streams(dir)).hasSize(1);
         assertThat(read(streams(dir).getFirst())).containsExactlyElementsOf(sent);
@@ -124,7 +124,7 @@ class ArchiveCompactionTest {
         fill(ACME, 4);
         long half = 2 * Files.size(streams(dir).getFirst()) - 2;
 
-        compact(dir, new FileDisk(), largeFiles().withFiles(half, 8, 8));
+        compact(dir, new FileSystemDisk(), largeFiles().withFiles(half, 8, 8));
 
         assertThat(streams(dir)).hasSize(4);
         assertThat(telemetry.metrics().archiveBytesCompacted.get()).isZero();
@@ -146,7 +146,7 @@ class ArchiveCompactionTest {
             assertThat(batches(copy)).extracting(Archived::id).as("change %d", change)
                     .containsExactlyInAnyOrderElementsOf(ids);
             verify(copy, change);
-            compact(copy, new FileDisk());
+            compact(copy, new FileSystemDisk());
             assertThat(batches(copy)).extracting(Archived::id).as("change %d", change)
                     .containsExactlyInAnyOrderElementsOf(ids);
             assertThat(streams(copy)).as("change %d", change).hasSize(2);
@@ -171,7 +171,7 @@ class ArchiveCompactionTest {
             cut.truncate(Files.size(files.get(3)) / 2);
         }
 
-        compact(dir, new FileDisk());
+        compact(dir, new FileSystemDisk());
 
         assertThat(told).satisfiesExactly(
                 missing -> assertThat(missing).startsWith(files.get(0) + " is missing").contains("rows=1;"),
@@ -185,7 +185,8 @@ class ArchiveCompactionTest {
         archive.close();
         FaultDisk disk = new FaultDisk();
         disk.failWrites(name -> name.contains(".merged-"));
-        archive = new Archive(largeFiles(), wal.follower("archive", true), disk, clocks, new Random(1), telemetry);
+        archive =
+                new ArchiveWriter(largeFiles(), wal.follower("archive", true), disk, clocks, new Random(1), telemetry);
         nextDay();
         sent.add("next day");
 
@@ -206,12 +207,12 @@ class ArchiveCompactionTest {
     void aDayThatIsDroppedWhileItIsMergedIsLetGo() throws Exception {
         fill(ACME, 4);
         endDay();
-        ArchiveCompaction compaction = new ArchiveCompaction(largeFiles(), new FileDisk(), telemetry, what -> {});
+        ArchiveCompaction compaction = new ArchiveCompaction(largeFiles(), new FileSystemDisk(), telemetry, what -> {});
         compaction.dayOver(DAY);
         for (int i = 0; i < 4; i++) {
             assertThat(compaction.step()).isTrue(); // checks the day, begins a merge, copies
         }
-        new ArchiveRetention(SmallArchives.keeping(dir, 1, 1), new FileDisk(), telemetry.alarms())
+        new ArchiveRetention(SmallArchives.keeping(dir, 1, 1), new FileSystemDisk(), telemetry.alarms())
                 .enforce(DAY.plusDays(1), true, days -> assertThat(days).containsExactly(DAY));
         compaction.abandon();
 
@@ -232,8 +233,8 @@ class ArchiveCompactionTest {
         drain();
         archive.close();
         List<Archived> before = batches(dir);
-        Files.delete(dir.resolve("day=" + DAY).resolve(CatalogueFormat.NAME));
-        Files.delete(dir.resolve("day=2026-11-25").resolve(CatalogueFormat.NAME));
+        Files.delete(dir.resolve("day=" + DAY).resolve(ArchiveCatalogueFormat.NAME));
+        Files.delete(dir.resolve("day=2026-11-25").resolve(ArchiveCatalogueFormat.NAME));
         assertThat(batches(dir)).as("as the files say").hasSameSizeAs(before);
         assertThat(damages).hasSize(2);
 
@@ -260,7 +261,7 @@ class ArchiveCompactionTest {
         wal.append(TestBatches.logs(ACME, "written and not forced"));
         wal.append(TestBatches.logs(BETA, "in a new file"));
         archive.step();
-        Files.delete(dir.resolve("day=" + DAY).resolve(CatalogueFormat.NAME));
+        Files.delete(dir.resolve("day=" + DAY).resolve(ArchiveCatalogueFormat.NAME));
 
         archive = archive(largeFiles()); // simulates a killed process
         drain();
@@ -277,15 +278,15 @@ class ArchiveCompactionTest {
         Path day = dir.resolve("day=" + DAY);
         Path before = data.resolve("before");
         copy(day, before);
-        compact(dir, new FileDisk());
+        compact(dir, new FileSystemDisk());
         Path merged = streams(dir).getFirst();
         for (Path source : streams(before)) {
             Files.copy(source, merged.resolveSibling(source.getFileName()));
         }
-        Files.delete(day.resolve(CatalogueFormat.NAME));
+        Files.delete(day.resolve(ArchiveCatalogueFormat.NAME));
         assertThat(batches(dir)).extracting(Archived::id).doesNotHaveDuplicates().hasSize(5);
 
-        compact(dir, new FileDisk());
+        compact(dir, new FileSystemDisk());
 
         assertThat(streams(dir)).containsExactly(merged);
         assertThat(batches(dir)).extracting(Archived::id).doesNotHaveDuplicates().hasSize(5);
@@ -303,9 +304,9 @@ class ArchiveCompactionTest {
         byte[] bytes = Files.readAllBytes(stream);
         bytes[(int) (second.offset() + second.length() - 9)] ^= 1;
         Files.write(stream, bytes);
-        Files.delete(dir.resolve("day=" + DAY).resolve(CatalogueFormat.NAME));
+        Files.delete(dir.resolve("day=" + DAY).resolve(ArchiveCatalogueFormat.NAME));
 
-        compact(dir, new FileDisk());
+        compact(dir, new FileSystemDisk());
 
         assertThat(batches(dir)).hasSize(3);
         damages.clear();
@@ -323,8 +324,9 @@ class ArchiveCompactionTest {
         return ArchiveConfig.at(dir, 1 << 30);
     }
 
-    private Archive archive(ArchiveConfig config) throws IOException {
-        return new Archive(config, wal.follower("archive", true), new FileDisk(), clocks, new Random(1), telemetry);
+    private ArchiveWriter archive(ArchiveConfig config) throws IOException {
+        return new ArchiveWriter(config, wal.follower("archive", true), new FileSystemDisk(), clocks, new Random(1),
+                telemetry);
     }
 
     /// Appends batches with one row each.
@@ -349,8 +351,8 @@ class ArchiveCompactionTest {
         archive.close();
         clocks.advanceMillis(3_600_000);
         ArchiveDayWriter day = ArchiveDayWriter.open(
-                largeFiles(), new FileDisk(), new StreamAppender(), DAY,
-                Files.size(dir.resolve("day=" + DAY).resolve(CatalogueFormat.NAME)), null, true, what -> {});
+                largeFiles(), new FileSystemDisk(), new ArchiveStreamAppender(), DAY,
+                Files.size(dir.resolve("day=" + DAY).resolve(ArchiveCatalogueFormat.NAME)), null, true, what -> {});
         day.end();
         day.force();
         day.close();
@@ -384,7 +386,7 @@ class ArchiveCompactionTest {
     }
 
     private static ArchiveReader reader(Path where) {
-        return new ArchiveReader(new FileDisk(), where);
+        return new ArchiveReader(new FileSystemDisk(), where);
     }
 
     private List<Archived> batches(Path where) throws IOException {
@@ -457,7 +459,7 @@ class ArchiveCompactionTest {
         }
 
         private Disk disk() {
-            return dying(Disk.class, new FileDisk());
+            return dying(Disk.class, new FileSystemDisk());
         }
 
         private <T> T dying(Class<T> type, T target) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.GatewayBatchName;
@@ -68,13 +68,13 @@ class ArchiveFilesTest {
     private long maxInFlightBytes = 1 << 20;
     private long mostBatches = 1_000;
     private FollowedWal wal;
-    private Archive archive;
+    private ArchiveWriter archive;
 
     @BeforeEach
     void open() throws Exception {
         wal = new FollowedWal(data, clocks);
-        archive = new Archive(
-                ArchiveConfig.at(data.resolve("archive"), 1 << 30), wal.follower("archive", true), new FileDisk(),
+        archive = new ArchiveWriter(
+                ArchiveConfig.at(data.resolve("archive"), 1 << 30), wal.follower("archive", true), new FileSystemDisk(),
                 clocks,
                 new Random(1), telemetry);
     }
@@ -95,18 +95,19 @@ class ArchiveFilesTest {
         wal.append(TestBatches.logs(ACME, "after midnight"));
         drain();
 
-        List<ArchivedFile> all = list(ArchiveSelection.ALL);
+        List<CataloguedArchiveFile> all = list(ArchiveSelection.ALL);
 
         assertThat(all).hasSize(3);
-        ArchivedFile logs = all.getFirst();
+        CataloguedArchiveFile logs = all.getFirst();
         assertThat(logs.path().getFileName()).hasToString(first + ".arrows");
         assertThat(logs.rows()).isEqualTo(3);
         assertThat(logs.length()).isEqualTo(Files.size(logs.path()));
         assertThat(logs.ended()).isTrue();
-        assertThat(logs.batches()).extracting(CatalogueEntry.Archived::id)
+        assertThat(logs.batches()).extracting(ArchiveCatalogueEntry.Archived::id)
                 .containsExactlyElementsOf(wal.ids().subList(0, 2));
         assertThat(logs.batches().getFirst().arrivalNanos()).isGreaterThanOrEqualTo(FIRST_DAY);
-        assertThat(list(part("2026-11-25", ACME, Signal.LOGS))).extracting(ArchivedFile::rows).containsExactly(1L);
+        assertThat(list(part("2026-11-25", ACME, Signal.LOGS))).extracting(CataloguedArchiveFile::rows)
+                .containsExactly(1L);
         assertThat(list(part("2026-11-24", BETA, Signal.METRICS))).hasSize(1);
         assertThat(list(part("2026-11-24", BETA, Signal.LOGS))).isEmpty();
         assertThat(damages).isEmpty();
@@ -118,7 +119,7 @@ class ArchiveFilesTest {
             wal.append(TestBatches.logs(new TenantId("t" + i % 3), "row " + i));
         }
         drain();
-        List<ArchivedFile> atOnce = verify();
+        List<CataloguedArchiveFile> atOnce = verify();
         assertThat(atOnce).hasSize(3);
 
         mostBatches = 4;
@@ -128,7 +129,8 @@ class ArchiveFilesTest {
         assertThat(damages).isEmpty();
 
         Files.delete(data.resolve("archive/day=2026-11-24/batches.catalogue"));
-        assertThat(verify()).extracting(ArchivedFile::path).isEqualTo(atOnce.stream().map(ArchivedFile::path).toList());
+        assertThat(verify()).extracting(CataloguedArchiveFile::path)
+                .isEqualTo(atOnce.stream().map(CataloguedArchiveFile::path).toList());
         assertThat(damages).extracting(ArchiveDamage::what).singleElement().asString()
                 .startsWith("the catalogue is missing");
     }
@@ -154,9 +156,9 @@ class ArchiveFilesTest {
         wal.append(TestBatches.logs(BETA, large("in a file of its own")));
         archive.step();
 
-        List<ArchivedFile> verified = verify();
+        List<CataloguedArchiveFile> verified = verify();
 
-        assertThat(verified).extracting(ArchivedFile::rows).containsExactly(1L);
+        assertThat(verified).extracting(CataloguedArchiveFile::rows).containsExactly(1L);
         assertThat(Files.size(verified.getFirst().path())).isGreaterThan(verified.getFirst().length());
         assertThat(damages).isEmpty();
     }
@@ -201,7 +203,7 @@ class ArchiveFilesTest {
             wal.append(batch);
         }
         drain();
-        List<ArchivedFile> listed = verify();
+        List<CataloguedArchiveFile> listed = verify();
 
         assertThat(damages).isEmpty();
         assertThat(listed.getFirst().length()).isLessThan(alone / 5);
@@ -223,7 +225,7 @@ class ArchiveFilesTest {
             wal.append(TestBatches.logs(ACME, text));
         }
         drain();
-        ArchivedFile file = verify().getFirst();
+        CataloguedArchiveFile file = verify().getFirst();
         byte[] whole = Files.readAllBytes(file.path());
 
         for (int at = (int) file.schemaBytes(); at < whole.length; at += 13) {
@@ -494,7 +496,7 @@ class ArchiveFilesTest {
     }
 
     private ArchiveReader reader() {
-        return new ArchiveReader(new FileDisk(), data, mostBatches);
+        return new ArchiveReader(new FileSystemDisk(), data, mostBatches);
     }
 
     private static ArchiveSelection part(String day, TenantId tenant, Signal signal) {
@@ -503,15 +505,15 @@ class ArchiveFilesTest {
                 Long.MAX_VALUE);
     }
 
-    private List<ArchivedFile> list(ArchiveSelection selection) throws IOException {
-        List<ArchivedFile> files = new ArrayList<>();
+    private List<CataloguedArchiveFile> list(ArchiveSelection selection) throws IOException {
+        List<CataloguedArchiveFile> files = new ArrayList<>();
         reader().list(selection, files::add, damages::add);
         return files;
     }
 
-    private List<ArchivedFile> verify() throws IOException {
+    private List<CataloguedArchiveFile> verify() throws IOException {
         damages.clear();
-        List<ArchivedFile> files = new ArrayList<>();
+        List<CataloguedArchiveFile> files = new ArrayList<>();
         new ArchiveVerifier(reader(), ArchiveSelection.ALL, damages::add).verify(files::add);
         return files;
     }
@@ -527,9 +529,9 @@ class ArchiveFilesTest {
                 Duration.ofSeconds(3),
                 Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
         BatchSource source =
-                new ArchiveRestore(reader(), selection, RestoreFilter.all(),
+                new ArchiveBatchSource(reader(), selection, RestoreEndpointFilter.all(),
                         ResendTarget.storage(config, new RealClocks()));
-        return ArchiveRestore.toStorage(source, config.endpoint(), new FileDisk(), state(), answered -> {
+        return ArchiveBatchSource.toStorage(source, config.endpoint(), new FileSystemDisk(), state(), answered -> {
             resumed = answered.size();
             return new Resend(Optional.of(answered), new HeardLines(unsent, refusals));
         });

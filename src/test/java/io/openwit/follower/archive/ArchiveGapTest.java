@@ -6,15 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.LeftOut;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.archive.CatalogueEntry.LeftOut;
-import io.openwit.follower.handoff.GapPolicy;
+import io.openwit.follower.handoff.BacklogSkipPolicy;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.wal.FaultDisk;
@@ -64,7 +64,7 @@ class ArchiveGapTest {
     private Wal wal;
     private FollowerCursor observer;
     private FollowerCursor follower;
-    private Archive archive;
+    private ArchiveWriter archive;
 
     @BeforeEach
     void open() throws Exception {
@@ -127,7 +127,7 @@ class ArchiveGapTest {
     @Test
     void aSlowArchiveGivesWayBeforeTheLogIsFullWhateverItsLimitIs() throws Exception {
         restart(OnLag.GAP, 1L << 40);
-        GapPolicy policy = new GapPolicy(1L << 40, follower, () -> false, clocks);
+        BacklogSkipPolicy policy = new BacklogSkipPolicy(1L << 40, follower, () -> false, clocks);
 
         while (!policy.isGapDue()) {
             assertThat(wal.room().whyNone(64 << 10)).isNull();
@@ -187,7 +187,7 @@ class ArchiveGapTest {
     void aFullArchiveIsNotFailingOnceItCanRecordItsGap() throws Exception {
         archive.close();
         ArchiveConfig config = SmallArchives.lagging(dir, 1, MAX_LAG, OnLag.GAP);
-        archive = new Archive(config, follower, disk, clocks, random, telemetry);
+        archive = new ArchiveWriter(config, follower, disk, clocks, random, telemetry);
         append(1);
         run();
         disk.fillUp(name -> name.contains(".json"));
@@ -409,9 +409,9 @@ class ArchiveGapTest {
     private void start(OnLag onLag, long maxLag) throws IOException {
         wal = wal();
         observer = wal.follower("observer", false);
-        Archive.leaveMissed(dir, wal.followers(), disk, clocks);
+        ArchiveWriter.leaveMissed(dir, wal.followers(), disk, clocks);
         follower = wal.follower("archive", true);
-        archive = new Archive(
+        archive = new ArchiveWriter(
                 SmallArchives.lagging(dir, 1 << 30, maxLag, onLag), follower, disk, clocks, random, telemetry);
     }
 
@@ -469,7 +469,7 @@ class ArchiveGapTest {
     /// WAL positions of the batches in the catalogue.
     private List<Long> archivedPositions() throws IOException {
         List<Long> positions = new ArrayList<>();
-        for (CatalogueEntry entry : entries()) {
+        for (ArchiveCatalogueEntry entry : entries()) {
             if (entry instanceof Archived batch) {
                 positions.add(batch.position());
             }
@@ -477,11 +477,11 @@ class ArchiveGapTest {
         return positions;
     }
 
-    private List<CatalogueEntry> entries() throws IOException {
-        List<CatalogueEntry> entries = new ArrayList<>();
-        Path path = dir.resolve("day=2026-11-24").resolve(CatalogueFormat.NAME);
-        try (DiskFile catalogue = new FileDisk().openForReading(path)) {
-            CatalogueReader.read(catalogue, Long.MAX_VALUE, entry -> entries.add(requireNonNull(entry)));
+    private List<ArchiveCatalogueEntry> entries() throws IOException {
+        List<ArchiveCatalogueEntry> entries = new ArrayList<>();
+        Path path = dir.resolve("day=2026-11-24").resolve(ArchiveCatalogueFormat.NAME);
+        try (DiskFile catalogue = new FileSystemDisk().openForReading(path)) {
+            ArchiveCatalogueReader.read(catalogue, Long.MAX_VALUE, entry -> entries.add(requireNonNull(entry)));
         }
         return entries;
     }

@@ -4,7 +4,7 @@ import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
@@ -48,7 +48,7 @@ class ArchiveScrubTest {
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private FollowedWal wal;
     private FollowerCursor follower;
-    private Archive archive;
+    private ArchiveWriter archive;
     private ArchiveScrub scrub;
 
     @BeforeEach
@@ -56,12 +56,12 @@ class ArchiveScrubTest {
         wal = new FollowedWal(data, clocks);
         follower = wal.follower("archive", true);
         start();
-        scrub = new ArchiveScrub(data.resolve("archive"), new FileDisk(), random, telemetry.alarms());
+        scrub = new ArchiveScrub(data.resolve("archive"), new FileSystemDisk(), random, telemetry.alarms());
     }
 
     private void start() {
         ArchiveConfig config = ArchiveConfig.at(data.resolve("archive"), 1 << 30);
-        archive = new Archive(config, follower, new FileDisk(), clocks, random, telemetry);
+        archive = new ArchiveWriter(config, follower, new FileSystemDisk(), clocks, random, telemetry);
     }
 
     @AfterEach
@@ -122,7 +122,7 @@ class ArchiveScrubTest {
         archive.close();
         ArchiveConfig small = SmallArchives.keeping(data.resolve("archive"), 2, 1 << 30)
                 .withFiles(1 << 20, 1, 1);
-        archive = new Archive(small, follower, new FileDisk(), clocks, random, telemetry);
+        archive = new ArchiveWriter(small, follower, new FileSystemDisk(), clocks, random, telemetry);
         for (int i = 0; i < 120; i++) {
             wal.append(TestBatches.logs(new TenantId("t" + i % 3), "row " + i));
             clocks.advanceMillis(i % 20 == 19 ? 86_400_000 : 1_000);
@@ -154,7 +154,7 @@ class ArchiveScrubTest {
 
             List<BatchId> archived = new ArrayList<>();
             List<ArchiveDamage> damages = new ArrayList<>();
-            new ArchiveVerifier(new ArchiveReader(new FileDisk(), data), ArchiveSelection.ALL, damages::add)
+            new ArchiveVerifier(new ArchiveReader(new FileSystemDisk(), data), ArchiveSelection.ALL, damages::add)
                     .verify(file -> file.batches().forEach(batch -> archived.add(batch.id())));
             assertThat(archived).as("seed " + seed).isEqualTo(wal.ids());
             assertThat(damages).isEmpty();
@@ -213,7 +213,7 @@ class ArchiveScrubTest {
         archive.close();
         ArchiveConfig oneStreamAtATime =
                 ArchiveConfig.at(data.resolve("archive"), 1 << 30).withFiles(1 << 20, 1, 1);
-        archive = new Archive(oneStreamAtATime, follower, new FileDisk(), clocks, random, telemetry);
+        archive = new ArchiveWriter(oneStreamAtATime, follower, new FileSystemDisk(), clocks, random, telemetry);
         fillTwoDays();
         wal.append(TestBatches.logs(ACME, "last"));
         drain();
@@ -233,7 +233,7 @@ class ArchiveScrubTest {
 
         assertThat(stream).hasBinaryContent(flipped);
         Telemetry started = new Telemetry(clocks, OpenTelemetry.noop());
-        ArchiveScrub alone = new ArchiveScrub(data.resolve("archive"), new FileDisk(), random, started.alarms());
+        ArchiveScrub alone = new ArchiveScrub(data.resolve("archive"), new FileSystemDisk(), random, started.alarms());
         while (alone.checkNext().isPresent()) {
             assertThat(stream).exists();
         }
@@ -260,13 +260,13 @@ class ArchiveScrubTest {
 
     /// The batches that a restore would send.
     private List<BatchId> intactBatches() throws IOException {
-        List<ArchivedFile> files = new ArrayList<>();
-        new ArchiveReader(new FileDisk(), data).list(ArchiveSelection.ALL, files::add, _ -> {});
+        List<CataloguedArchiveFile> files = new ArrayList<>();
+        new ArchiveReader(new FileSystemDisk(), data).list(ArchiveSelection.ALL, files::add, _ -> {});
         List<BatchId> intact = new ArrayList<>();
-        for (ArchivedFile file : files) {
-            for (CatalogueEntry.Archived batch : file.batches()) {
-                try (ArchivedStream stream = ArchivedStream.open(new FileDisk(), file.path())) {
-                    ArchivedStream.messages(batch, stream.noted(batch));
+        for (CataloguedArchiveFile file : files) {
+            for (ArchiveCatalogueEntry.Archived batch : file.batches()) {
+                try (ArchiveStreamReader stream = ArchiveStreamReader.open(new FileSystemDisk(), file.path())) {
+                    ArchiveStreamReader.messages(batch, stream.noted(batch));
                     intact.add(batch.id());
                 } catch (NoSuchFileException | MalformedBatchException _) {
                     // The batch is left out of the result.

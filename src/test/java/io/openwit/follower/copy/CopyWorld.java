@@ -16,9 +16,9 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.StartEpochFinder;
-import io.openwit.follower.copy.WalCopyRepair.Skipper;
+import io.openwit.follower.copy.DamagedWalBatchResender.Skipper;
 import io.openwit.follower.handoff.BacklogSkipper;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.output.OutputDirectory;
@@ -56,7 +56,7 @@ final class CopyWorld implements AutoCloseable {
     static final Duration KEEP = Duration.ofMinutes(10);
     static final String OUTPUT = "backend";
 
-    private static final Destination ENDPOINT = Destination.parse("handoff=grpc://recipient:9401");
+    private static final NamedStorageEndpoint ENDPOINT = NamedStorageEndpoint.parse("handoff=grpc://recipient:9401");
     private static final Path SKIPPED = Path.of("/n1/skipped");
     private static final int SEGMENT_BYTES = 64 << 10;
 
@@ -140,27 +140,28 @@ final class CopyWorld implements AutoCloseable {
         WalCopyRecipients recipients = new WalCopyRecipients(
                 List.of(ENDPOINT), _ -> ENDPOINT.name(), List.of(toStorage::doneBytes),
                 Map.of(OUTPUT, toOutput::doneBytes));
-        WalCopyDirectory place = new WalCopyDirectory(NODE, wal.epoch(), wal.incarnation());
+        WalCopyEpochDirectory place = new WalCopyEpochDirectory(NODE, wal.epoch(), wal.incarnation());
         FollowerCursor toCopy = wal.follower(WalCopyWriter.NAME, true);
-        SkippedWalRanges ofCopy = new SkippedWalRanges(disk, SKIPPED, toCopy, wal.start());
+        SkippedDamagedWalRanges ofCopy = new SkippedDamagedWalRanges(disk, SKIPPED, toCopy, wal.start());
         copy = new WalCopyWriter(
                 place, bucket, toCopy, recipients, ofCopy, node.node().awaitCopy()::copied, uploads::add, clocks,
                 random,
                 telemetry);
         copy.resumeBefore(wal.durable());
-        SkippedWalRanges ofStorage = new SkippedWalRanges(disk, SKIPPED, toStorage, wal.start());
-        SkippedWalRanges ofOutput = new SkippedWalRanges(disk, SKIPPED, toOutput, wal.start());
+        SkippedDamagedWalRanges ofStorage = new SkippedDamagedWalRanges(disk, SKIPPED, toStorage, wal.start());
+        SkippedDamagedWalRanges ofOutput = new SkippedDamagedWalRanges(disk, SKIPPED, toOutput, wal.start());
         listen(toStorage, ofStorage);
         listen(toOutput, ranges -> {
             ofOutput.record(ranges);
             OutputGap.leave(outputFiles(), wal.start(), ranges);
         });
-        WalCopyRepair repair = new WalCopyRepair(
+        DamagedWalBatchResender repair = new DamagedWalBatchResender(
                 place, List.of(new Skipper.Endpoint(ENDPOINT, ofStorage), new Skipper.Output(outputFiles(), ofOutput)),
                 ofCopy, telemetry.alarms());
         recovery = new WalCopyRecovery(bucket, new Recovering(wal.ends()), repair, Runnable::run, clocks, telemetry);
-        List<WalCopyDirectory> earlier =
-                wal.ends().keySet().stream().map(each -> new WalCopyDirectory(NODE, each.epoch(), each.incarnation()))
+        List<WalCopyEpochDirectory> earlier =
+                wal.ends().keySet().stream()
+                        .map(each -> new WalCopyEpochDirectory(NODE, each.epoch(), each.incarnation()))
                         .toList();
         LiveEpochProbe call = new LiveEpochProbe(
                 rolls, new LiveEpochProbe.Self(place, earlier, () -> isReplaced, disk, Path.of("/n1/foreign")),
@@ -169,7 +170,7 @@ final class CopyWorld implements AutoCloseable {
         stagedSinceNanos = OptionalLong.empty();
         noteStaged();
         sweeper = new WalCopySweeper(
-                bucket, copy, recovery, call, wal.durable(), new DeletionGracePeriod(KEEP, () -> stagedSinceNanos),
+                bucket, copy, recovery, call, wal.durable(), new WalCopyGracePeriod(KEEP, () -> stagedSinceNanos),
                 Runnable::run,
                 clocks, telemetry);
     }
@@ -196,7 +197,7 @@ final class CopyWorld implements AutoCloseable {
         }
 
         @Override
-        public long keptOf(WalCopyDirectory start) {
+        public long keptOf(WalCopyEpochDirectory start) {
             return ends.getOrDefault(new Wal.StartName(start.epoch(), start.incarnation()), WalPosition.BEGINNING)
                     .bytes();
         }
@@ -212,7 +213,7 @@ final class CopyWorld implements AutoCloseable {
         }
 
         @Override
-        public WalCopyReplayTarget endpoint(Destination earlier) {
+        public WalCopyReplayTarget endpoint(NamedStorageEndpoint earlier) {
             return storage.target((letter, _) -> letters.add(letter));
         }
 

@@ -2,8 +2,8 @@ package io.openwit.follower.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -53,11 +53,11 @@ final class TestBucket implements ObjectStore {
 
     /// The keys of the objects that are no marks.
     List<String> keys() {
-        return objects.keySet().stream().filter(key -> !key.contains(WalCopyDirectory.MARK)).toList();
+        return objects.keySet().stream().filter(key -> !key.contains(WalCopyEpochDirectory.MARK)).toList();
     }
 
     @Override
-    public void put(ObjectUrl url, ObjectContent content) throws IOException {
+    public void put(ObjectUrl url, ObjectUploadBody content) throws IOException {
         byte[] bytes = content.source().open().readAllBytes();
         assertThat(bytes).hasSize((int) content.bytes());
         Runnable put = () -> {

@@ -8,10 +8,10 @@ import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.output.WalCopyReplayTarget;
 import io.openwit.follower.resend.ResendTarget;
-import io.openwit.wire.columnar.read.BatchOpener;
+import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -44,11 +44,11 @@ final class TestRecipient implements Resender {
     }
 
     ResendTarget way() {
-        return new ResendTarget(OutputSelection.ALL, () -> this);
+        return new ResendTarget(OutputRowSelection.ALL, () -> this);
     }
 
     static List<String> texts(ByteBuffer sealed) throws IOException {
-        try (ArrowReader reader = BatchOpener.open(Signal.LOGS, sealed.duplicate(), ALLOCATOR)) {
+        try (ArrowReader reader = SealedBatchArrowOpener.open(Signal.LOGS, sealed.duplicate(), ALLOCATOR)) {
             reader.loadNextBatch();
             return TestBatches.texts(reader.getVectorSchemaRoot(), reader);
         }

@@ -74,7 +74,7 @@ class WalCopyWriterTest {
         Call call = world.write("a");
         world.pack();
 
-        world.clocks.pass(ConcurrentUploads.SECOND_ATTEMPT_NANOS);
+        world.clocks.pass(WalCopyUploader.SECOND_ATTEMPT_NANOS);
         world.copy.step();
         world.upload(1);
 
@@ -129,7 +129,7 @@ class WalCopyWriterTest {
                 large.copy.step();
             }
 
-            assertThat(large.uploads).hasSize(ConcurrentUploads.MAX_OBJECTS);
+            assertThat(large.uploads).hasSize(WalCopyUploader.MAX_OBJECTS);
             assertThat(large.telemetry.metrics().walCopy.bufferedBytes.get())
                     .isLessThan(WalCopyWriter.MAX_BYTES + 2.0 * batchBytes);
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -60,9 +60,9 @@ class TimedRedriveTest {
 
     /// Starts the node.
     private void start() throws IOException {
-        letters = new BatchDeadLetterStore(new FileDisk(), dir, 10 << 20, telemetry);
+        letters = new BatchDeadLetterStore(new FileSystemDisk(), dir, 10 << 20, telemetry);
         HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.port()));
-        DeadLetterRoute.Flight route = new DeadLetterRoute.Flight(_ -> config, Duration.ofHours(5), _ -> {});
+        RedriveTarget.Flight route = new RedriveTarget.Flight(_ -> config, Duration.ofHours(5), _ -> {});
         redrive = new TimedRedrive(letters, route, sending, clocks);
         redrive.step();
     }

@@ -5,24 +5,24 @@ import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.flight.FlightDelivery;
 import io.openwit.follower.handoff.flight.FlightHandoff;
-import io.openwit.follower.handoff.otlp.BackendReply;
+import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpDelivery;
 import io.openwit.follower.handoff.otlp.OtlpHandoff;
 import io.openwit.follower.handoff.otlp.OutputProgressFile;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
-import io.openwit.wire.flight.SenderEpoch;
+import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -68,7 +68,7 @@ class BacklogSkipperTest {
     void open() throws IOException {
         WalConfig config = new WalConfig(
                 data.resolve("wal"), FollowedWal.NODE, SEGMENT_BYTES, WAL_BYTES, 0, true, Duration.ofHours(1), 0);
-        wal = Wal.open(config, new FileDisk(), clocks, new Random(1), telemetry, () -> 0);
+        wal = Wal.open(config, new FileSystemDisk(), clocks, new Random(1), telemetry, () -> 0);
         observer = wal.follower("observer", false);
     }
 
@@ -113,7 +113,8 @@ class BacklogSkipperTest {
             });
             DeliveryBacklog<FlightDelivery> backlog = backlog("flight");
             HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.port()));
-            start(backlog, new FlightHandoff(config, backlog, new SenderEpoch(wal.node(), wal.epoch())), 40_000, gaps);
+            start(backlog, new FlightHandoff(config, backlog, new SenderEpochAnnouncement(wal.node(), wal.epoch())),
+                    40_000, gaps);
             while (gaps.isEmpty()) {
                 append("r" + rows.size());
                 stepUntil(() -> !gaps.isEmpty() || storage.received().size() == rows.size());
@@ -169,7 +170,7 @@ class BacklogSkipperTest {
         DeliveryBacklog<OtlpDelivery> backlog = backlog(name);
         HandoffProtocol wire = new OtlpHandoff(
                 UsualWays.otlp(URI.create("http://127.0.0.1:1")), backend, backlog,
-                new OutputProgressFile(new FileDisk(), data.resolve(name + ".txt")));
+                new OutputProgressFile(new FileSystemDisk(), data.resolve(name + ".txt")));
         start(backlog, wire, 1L << 40, backend.gaps);
         return backend;
     }
@@ -177,9 +178,9 @@ class BacklogSkipperTest {
     private <D extends BatchDelivery> DeliveryBacklog<D> backlog(String name) throws IOException {
         FollowerCursor follower = wal.follower("output:" + name, true);
         return new DeliveryBacklog<>(
-                follower, new Recipient.Output(name, "backend", OutputSelection.ALL, telemetry.metrics()),
+                follower, new HandoffRecipient.Output(name, "backend", OutputRowSelection.ALL, telemetry.metrics()),
                 Handoff.MAX_WINDOW,
-                new BatchDeadLetterStore(new FileDisk(), data.resolve(name), 1 << 20, follower.name(), telemetry),
+                new BatchDeadLetterStore(new FileSystemDisk(), data.resolve(name), 1 << 20, follower.name(), telemetry),
                 Runnable::run, clocks, new Random(1), telemetry);
     }
 
@@ -197,13 +198,14 @@ class BacklogSkipperTest {
         private boolean isAlive;
 
         @Override
-        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendReply> onReply) {
+        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendRequestOutcome> onReply) {
             if (isAlive) {
                 ROW.matcher(StandardCharsets.ISO_8859_1.decode(request)).results()
                         .forEach(row -> taken.add(row.group()));
             }
             onReply.accept(
-                    isAlive ? new BackendReply.Taken(0, "") : new BackendReply.Failed("away", Optional.empty(), false));
+                    isAlive ? new BackendRequestOutcome.Taken(0, "")
+                            : new BackendRequestOutcome.Failed("away", Optional.empty(), false));
         }
 
         @Override

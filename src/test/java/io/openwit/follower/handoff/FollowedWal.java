@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
@@ -65,7 +65,8 @@ public final class FollowedWal implements AutoCloseable {
 
     private void open() throws IOException {
         wal = Wal.open(
-                config, new FileDisk(), clocks, random, new Telemetry(clocks, OpenTelemetry.noop()), () -> epochFloor);
+                config, new FileSystemDisk(), clocks, random, new Telemetry(clocks, OpenTelemetry.noop()),
+                () -> epochFloor);
         observer = wal.follower("observer", false);
     }
 
@@ -105,14 +106,14 @@ public final class FollowedWal implements AutoCloseable {
     }
 
     /// The destinations of a start with these endpoints.
-    BatchDestinations destinations(Destination... endpoints) throws IOException {
-        return BatchDestinations.open(new FileDisk(), config.directory(), wal, List.of(endpoints));
+    BatchEndpointRouter destinations(NamedStorageEndpoint... endpoints) throws IOException {
+        return BatchEndpointRouter.open(new FileSystemDisk(), config.directory(), wal, List.of(endpoints));
     }
 
     /// Lets the follower of an endpoint pass all batches, as if all had been answered.
     ///
     /// @return the batches that went to the endpoint
-    List<BatchId> deliverAll(BatchDestinations destinations, Destination endpoint) throws IOException {
+    List<BatchId> deliverAll(BatchEndpointRouter destinations, NamedStorageEndpoint endpoint) throws IOException {
         FollowerCursor follower = wal.follower(endpoint.follower(), true);
         List<BatchId> delivered = new ArrayList<>();
         for (Frame frame = follower.next(); frame != null; frame = follower.next()) {

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wal.Frame;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,7 +34,7 @@ class HandoffBatchReaderTest {
             List<byte[]> expected = new ArrayList<>();
             for (int i = 0; i < 4; i++) {
                 Frame frame = requireNonNull(reader.next(_ -> true));
-                read.add(reader.lend(frame, OutputSelection.ALL).sealed());
+                read.add(reader.lend(frame, OutputRowSelection.ALL).sealed());
                 expected.add(written(read.get(i)));
                 if (i == 1) {
                     reader.release();
@@ -57,7 +57,7 @@ class HandoffBatchReaderTest {
             Frame first = requireNonNull(reader.next(_ -> true));
             ByteBuffer rows = first.lentRows();
             ByteBuffer expected = first.rows();
-            reader.lend(first, OutputSelection.ALL);
+            reader.lend(first, OutputRowSelection.ALL);
 
             for (int i = 0; i < FollowedWal.TAIL_CHUNKS; i++) {
                 appendLarge(wal);

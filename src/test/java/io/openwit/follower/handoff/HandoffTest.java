@@ -8,7 +8,7 @@ import io.grpc.Status;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
@@ -89,7 +89,7 @@ class HandoffTest {
     @BeforeEach
     void open() throws Exception {
         wal = new FollowedWal(dir.resolve("data"), CLOCKS);
-        letters = new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry);
+        letters = new BatchDeadLetterStore(new FileSystemDisk(), dir.resolve("deadletter"), 1 << 20, telemetry);
         storage = new FakeStorage(0);
     }
 
@@ -456,7 +456,7 @@ class HandoffTest {
 
         awaitStored();
         BatchDeadLetter letter =
-                new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry).all()
+                new BatchDeadLetterStore(new FileSystemDisk(), dir.resolve("deadletter"), 1 << 20, telemetry).all()
                         .getFirst();
         assertThat(letter.batch()).isEqualTo(bad);
         assertThat(letter.rows()).as("one repeats the batch before").isEqualTo(1);
@@ -592,8 +592,9 @@ class HandoffTest {
         // More batches than the handoff looks at in one step.
         int batches = Effort.of(300, 1_000);
         int lettersWithRoom = lettersFill ? 100 : batches;
-        letters = new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), (long) lettersWithRoom << 16,
-                telemetry);
+        letters =
+                new BatchDeadLetterStore(new FileSystemDisk(), dir.resolve("deadletter"), (long) lettersWithRoom << 16,
+                        telemetry);
         Set<String> bad = ConcurrentHashMap.newKeySet();
         Set<String> good = ConcurrentHashMap.newKeySet();
         storage.react((id, answers) -> {
@@ -680,10 +681,10 @@ class HandoffTest {
         await().atMost(60, SECONDS).until(() -> storage.timesReceived().size() == 3);
 
         assertThat(handoff.setAside(stuck, tenant -> !tenant.equals(ACME)).get())
-                .isInstanceOf(SetAsideResult.NotWaiting.class);
+                .isInstanceOf(DeadLetterMoveResult.NotWaiting.class);
         assertThat(handoff.setAside(BatchId.parse("n1-ba419d35-1-99"), _ -> true).get())
-                .isInstanceOf(SetAsideResult.NotWaiting.class);
-        assertThat(handoff.setAside(stuck, _ -> true).get()).isInstanceOf(SetAsideResult.Done.class);
+                .isInstanceOf(DeadLetterMoveResult.NotWaiting.class);
+        assertThat(handoff.setAside(stuck, _ -> true).get()).isInstanceOf(DeadLetterMoveResult.Done.class);
 
         awaitStored();
         assertThat(letters.all()).singleElement().satisfies(letter -> {
@@ -824,7 +825,7 @@ class HandoffTest {
 
     @Test
     void aRefusedBatchIsRetriedAndBlocksNoOtherWhenDeadLettersAreFull() throws Exception {
-        letters = new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 10, telemetry);
+        letters = new BatchDeadLetterStore(new FileSystemDisk(), dir.resolve("deadletter"), 10, telemetry);
         String bad = refuseOne().toString();
 
         start(config());
@@ -847,7 +848,7 @@ class HandoffTest {
 
     @Test
     void theAlarmSaysWhenARefusedBatchHasStoppedAllDelivery() throws Exception {
-        letters = new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 10, telemetry);
+        letters = new BatchDeadLetterStore(new FileSystemDisk(), dir.resolve("deadletter"), 10, telemetry);
         String bad = refuseOne().toString();
 
         start(new HandoffConfig(

@@ -6,7 +6,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
@@ -14,8 +14,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cli.Main;
-import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
+import io.openwit.follower.archive.ArchiveWriter;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.ArrowSchemas;
@@ -91,10 +91,10 @@ class RepeatedResourceTest {
             Batch first = batch(0);
             BatchId id;
             try (FollowedWal wal = new FollowedWal(data, clocks);
-                    Archive archive = new Archive(
+                    ArchiveWriter archive = new ArchiveWriter(
                             ArchiveConfig.at(data.resolve("archive"), 1 << 30),
                             wal.follower("archive", true),
-                            new FileDisk(),
+                            new FileSystemDisk(),
                             clocks,
                             new Random(1),
                             telemetry)) {
@@ -110,7 +110,7 @@ class RepeatedResourceTest {
             run("wal", "dump", data.toString(), "--limit", DUMPED_ROWS);
 
             BatchDeadLetterStore letters =
-                    new BatchDeadLetterStore(new FileDisk(), data.resolve("deadletter"), 1 << 30, telemetry);
+                    new BatchDeadLetterStore(new FileSystemDisk(), data.resolve("deadletter"), 1 << 30, telemetry);
             letters.keep(
                     new BatchDeadLetter(
                             id, Optional.empty(), first.header().tenant(), Signal.LOGS, ROWS, Instant.EPOCH,

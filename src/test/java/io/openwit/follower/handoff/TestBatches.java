@@ -8,13 +8,13 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.FixedColumn;
+import io.openwit.wire.columnar.FixedWidthColumn;
 import io.openwit.wire.columnar.LogColumns;
 import io.openwit.wire.columnar.OneRow;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.PointColumns;
 import io.openwit.wire.columnar.SpanColumns;
 import io.openwit.wire.columnar.Utf8Column;
@@ -66,7 +66,7 @@ public final class TestBatches {
 
     private static Batch of(
             Signal signal, List<SourceRange> sources, TenantId tenant, Optional<String> service, String... texts) {
-        BatchColumns columns = BatchColumns.of(signal);
+        OpenBatchColumns columns = OpenBatchColumns.of(signal);
         columns.reset(tenant);
         columns.beginPart();
         for (String text : texts) {
@@ -97,7 +97,7 @@ public final class TestBatches {
         try {
             for (Field field : owner.getClass().getFields()) {
                 Object member = field.get(owner);
-                if (member instanceof FixedColumn ids) {
+                if (member instanceof FixedWidthColumn ids) {
                     ids.append(new byte[16], 0);
                 } else if (owner instanceof PointColumns points && points.type.equals(member)) {
                     points.type.append(Arrays.copyOf("gauge".getBytes(UTF_8), 16), 0, 5);

@@ -3,7 +3,7 @@ package io.openwit.follower.handoff;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
@@ -71,7 +71,7 @@ class WalReplayTest {
     @BeforeEach
     void open() throws IOException {
         wal = new FollowedWal(dir.resolve("data"), CLOCKS);
-        wal.destinations(Destination.parse("handoff=grpc://10.0.0.1:9401"));
+        wal.destinations(NamedStorageEndpoint.parse("handoff=grpc://10.0.0.1:9401"));
         storage = new FakeStorage(0);
     }
 
@@ -196,13 +196,13 @@ class WalReplayTest {
             answers.answer(id);
         });
         Path state = dir.resolve("state");
-        try (ResendCheckpoint before = ResendCheckpoint.open(new FileDisk(), state, "x")) {
+        try (ResendCheckpoint before = ResendCheckpoint.open(new FileSystemDisk(), state, "x")) {
             assertThat(replay(copy, Map.of("any", storage), Optional.of(before)).answered()).isEqualTo(2);
         }
         assertThat(undelivered).singleElement().asString().contains("going away", "the same command sends the rest");
 
         storage.react((id, answers) -> answers.answer(id));
-        try (ResendCheckpoint before = ResendCheckpoint.open(new FileDisk(), state, "x")) {
+        try (ResendCheckpoint before = ResendCheckpoint.open(new FileSystemDisk(), state, "x")) {
             ResendProgress counts = replay(copy, Map.of("any", storage), Optional.of(before));
             assertThat(counts.answeredBefore()).isEqualTo(2);
             assertThat(counts.answered()).isEqualTo(4);
@@ -250,9 +250,9 @@ class WalReplayTest {
 
     @Test
     void eachOfSeveralEndpointsGetsWhatTheNodeOwesIt() throws Exception {
-        Destination a = Destination.parse("a=grpc://10.0.0.1:9401");
-        Destination b = Destination.parse("b=grpc://10.0.0.2:9401");
-        BatchDestinations destinations = wal.destinations(a, b);
+        NamedStorageEndpoint a = NamedStorageEndpoint.parse("a=grpc://10.0.0.1:9401");
+        NamedStorageEndpoint b = NamedStorageEndpoint.parse("b=grpc://10.0.0.2:9401");
+        BatchEndpointRouter destinations = wal.destinations(a, b);
         Map<String, String> owners = new TreeMap<>();
         for (TenantId tenant : IntStream.range(0, 20).mapToObj(i -> new TenantId("t" + i)).toList()) {
             owners.put(wal.append(TestBatches.logs(tenant, "row of " + tenant)).toString(),
@@ -292,7 +292,7 @@ class WalReplayTest {
 
     /// Lets the handoff pass some batches, as if storage had answered them.
     private void pass(int batches) throws IOException {
-        FollowerCursor follower = wal.follower(Destination.ONLY, true);
+        FollowerCursor follower = wal.follower(NamedStorageEndpoint.ONLY, true);
         for (int i = 0; i < batches; i++) {
             Frame frame = follower.next();
             follower.advance(frame.end());
@@ -324,7 +324,7 @@ class WalReplayTest {
 
     private static List<StoredBatch> batches(Path wal) throws IOException {
         List<StoredBatch> batches = new ArrayList<>();
-        new WalVerifier(new FileDisk(), wal).readBacklog(WalPosition.BEGINNING, new WalVerifier.BatchReader() {
+        new WalVerifier(new FileSystemDisk(), wal).readBacklog(WalPosition.BEGINNING, new WalVerifier.BatchReader() {
             @Override
             public boolean wants(StoredBatch batch) {
                 return true;
@@ -362,17 +362,17 @@ class WalReplayTest {
             throws Exception {
         damages.clear();
         undelivered.clear();
-        Map<Destination, HandoffConfig> configs = new LinkedHashMap<>();
+        Map<NamedStorageEndpoint, HandoffConfig> configs = new LinkedHashMap<>();
         endpoints.forEach((name, at) -> {
             FlightEndpoint endpoint = new FlightEndpoint("127.0.0.1", at.port());
             configs.put(
-                    new Destination(name, endpoint),
+                    new NamedStorageEndpoint(name, endpoint),
                     new HandoffConfig(
                             endpoint, Optional.empty(), Acknowledge.PER_BATCH, 2, 1 << 20, Duration.ofSeconds(10),
                             Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4));
         });
-        FileDisk disk = new FileDisk();
-        Map<Destination, ResendTarget> targets = new LinkedHashMap<>();
+        FileSystemDisk disk = new FileSystemDisk();
+        Map<NamedStorageEndpoint, ResendTarget> targets = new LinkedHashMap<>();
         configs.forEach((to, config) -> targets.put(to, ResendTarget.storage(config, CLOCKS)));
         return new Resend(before, new HeardLines(damages, undelivered))
                 .run(WalReplay.toStorage(disk, new WalVerifier(disk, wal), targets));

@@ -32,7 +32,7 @@ public class BatchTablePartitionsTest {
         try (MetadataDatabase database = postgres.open(1)) {
             BatchTables tables = new BatchTables(database, 1, 0);
             tables.prepare();
-            MetadataTables.Known known = tables.recordStart(new NodeStart(NODE, 1, 1, true, 0), List.of(), 0);
+            MetastoreTables.Known known = tables.recordStart(new NodeStartRecord(NODE, 1, 1, true, 0), List.of(), 0);
             tables.makeDays(0);
             assertThat(days()).isEqualTo("1970-01-01 1970-01-02");
 

@@ -12,12 +12,12 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.EmbeddedPostgresServer;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.PostgresTemplate;
-import io.openwit.base.postgres.StaleNodeException;
-import io.openwit.follower.ReportedPosition;
-import io.openwit.follower.metastore.BatchInfo.State;
-import io.openwit.follower.metastore.MetadataTables.Known;
-import io.openwit.follower.metastore.NodeBacklogs.FollowerLag;
-import io.openwit.follower.metastore.NodeBacklogs.NodeBacklog;
+import io.openwit.base.postgres.SupersededNodeException;
+import io.openwit.follower.ReportedFollowerPosition;
+import io.openwit.follower.metastore.BatchStatus.State;
+import io.openwit.follower.metastore.MetastoreTables.Known;
+import io.openwit.follower.metastore.NodeBacklogReader.FollowerLag;
+import io.openwit.follower.metastore.NodeBacklogReader.NodeBacklog;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ class BatchTablesTest {
     private static final NodeId NODE = new NodeId("n1");
     private static final Instant ARRIVAL = Instant.parse("2026-11-24T10:00:00.123456Z");
     private static final long SECOND = 1_000_000_000L;
-    private static final NodeStart FIRST = new NodeStart(NODE, 1, 0x5e0f93aa, true, 0);
+    private static final NodeStartRecord FIRST = new NodeStartRecord(NODE, 1, 0x5e0f93aa, true, 0);
     private static final List<String> HANDOFFS = List.of("handoff");
 
     @TempDir
@@ -87,7 +87,7 @@ class BatchTablesTest {
 
     @Test
     void aProcessThatIsPausedInATransactionDoesNotKeepItsSuccessorOut() {
-        NodeStart successor = new NodeStart(NODE, 2, 7, true, 0);
+        NodeStartRecord successor = new NodeStartRecord(NODE, 2, 7, true, 0);
 
         assertThatThrownBy(() -> database.change(paused -> {
             try (Statement write = paused.createStatement()) {
@@ -98,39 +98,42 @@ class BatchTablesTest {
                     .until(() -> tables.recordStart(successor, HANDOFFS, 0).epoch() == 2);
         })).isInstanceOf(IOException.class);
 
-        assertThatThrownBy(() -> tables.write(known, 1, List.of(), List.of())).isInstanceOf(StaleNodeException.class);
+        assertThatThrownBy(() -> tables.write(known, 1, List.of(), List.of()))
+                .isInstanceOf(SupersededNodeException.class);
     }
 
-    private void write(List<BatchTableRow> batches, PositionSample... samples) throws IOException {
+    private void write(List<BatchTableRow> batches, FollowerPositionSample... samples) throws IOException {
         known = tables.write(known, known.position(), batches, List.of(samples));
     }
 
     @Test
     void theBacklogOfAnotherNodeHasItsPresentFollowers() throws IOException {
-        write(List.of(), new PositionSample("output:removed", 0, 0), new PositionSample("output:removed:sent", 0, 0));
-        known = tables.recordStart(new NodeStart(NODE, 2, 7, false, 0), HANDOFFS, SECOND);
-        List<PositionSample> positions = Stream.of("handoff", "handoff:sent", "outputs", "outputs:sent", "archive")
-                .map(name -> new PositionSample(name, name.equals("handoff") ? 100 : 300, 2 * SECOND))
-                .toList();
+        write(List.of(), new FollowerPositionSample("output:removed", 0, 0),
+                new FollowerPositionSample("output:removed:sent", 0, 0));
+        known = tables.recordStart(new NodeStartRecord(NODE, 2, 7, false, 0), HANDOFFS, SECOND);
+        List<FollowerPositionSample> positions =
+                Stream.of("handoff", "handoff:sent", "outputs", "outputs:sent", "archive")
+                        .map(name -> new FollowerPositionSample(name, name.equals("handoff") ? 100 : 300, 2 * SECOND))
+                        .toList();
         tables.write(known, 300, List.of(row(1, 0, 100), row(2, 100, 200), row(3, 200, 300)), positions);
 
-        NodeBacklog node = new NodeBacklogs(database).except(new NodeId("n2")).getFirst();
+        NodeBacklog node = new NodeBacklogReader(database).except(new NodeId("n2")).getFirst();
 
         assertThat(node.end()).isEqualTo(300);
         assertThat(node.followers()).containsExactly(
                 new FollowerLag("handoff", 200, 2 * 1997L, Duration.between(ARRIVAL, node.asOf())),
                 new FollowerLag("archive", 0, 0L, Duration.ZERO));
-        assertThat(new NodeBacklogs(database).except(NODE)).isEmpty();
+        assertThat(new NodeBacklogReader(database).except(NODE)).isEmpty();
     }
 
     @Test
     void aStartIsRememberedAndTheLogKeepsItsFirstEpoch() throws IOException {
         assertThat(tables.lastEpoch(NODE)).hasValue(1);
 
-        assertThat(tables.recordStart(new NodeStart(NODE, 4, 1, true, 0), HANDOFFS, 0).logEpoch()).isEqualTo(4);
-        assertThat(tables.recordStart(new NodeStart(NODE, 5, 2, false, 0), HANDOFFS, 0).logEpoch()).isEqualTo(4);
-        assertThat(tables.recordStart(new NodeStart(NODE, 5, 2, false, 0), HANDOFFS, 0).logEpoch()).isEqualTo(4);
-        assertThat(tables.recordStart(new NodeStart(NODE, 9, 3, true, 0), HANDOFFS, 0).logEpoch()).isEqualTo(9);
+        assertThat(tables.recordStart(new NodeStartRecord(NODE, 4, 1, true, 0), HANDOFFS, 0).logEpoch()).isEqualTo(4);
+        assertThat(tables.recordStart(new NodeStartRecord(NODE, 5, 2, false, 0), HANDOFFS, 0).logEpoch()).isEqualTo(4);
+        assertThat(tables.recordStart(new NodeStartRecord(NODE, 5, 2, false, 0), HANDOFFS, 0).logEpoch()).isEqualTo(4);
+        assertThat(tables.recordStart(new NodeStartRecord(NODE, 9, 3, true, 0), HANDOFFS, 0).logEpoch()).isEqualTo(9);
 
         assertThat(tables.lastEpoch(NODE)).hasValue(9);
         assertThat(tables.lastEpoch(new NodeId("n2"))).isEmpty();
@@ -141,7 +144,7 @@ class BatchTablesTest {
         write(List.of(row(1, 0, 4096)));
         write(List.of(row(1, 7777, 9999), row(2, 4096, 8192)));
 
-        BatchInfo info = finder.find(id(1)).orElseThrow();
+        BatchStatus info = finder.find(id(1)).orElseThrow();
         assertThat(info.tenant()).isEqualTo(new TenantId("acme"));
         assertThat(info.signal()).isEqualTo(Signal.TRACES);
         assertThat(info.rows()).isEqualTo(2000);
@@ -180,19 +183,19 @@ class BatchTablesTest {
     void statesAndTheirTimesFollowFromThePositions() throws IOException {
         write(
                 List.of(row(1, 0, 4096), row(2, 4096, 8192)),
-                new PositionSample("handoff:sent", 8192, 20 * SECOND),
-                new PositionSample("handoff", 4000, 20 * SECOND),
-                new PositionSample("handoff", 4096, 21 * SECOND),
-                new PositionSample("handoff", 4100, 22 * SECOND),
-                new PositionSample(ReportedPosition.ARCHIVED, 9000, 23 * SECOND));
+                new FollowerPositionSample("handoff:sent", 8192, 20 * SECOND),
+                new FollowerPositionSample("handoff", 4000, 20 * SECOND),
+                new FollowerPositionSample("handoff", 4096, 21 * SECOND),
+                new FollowerPositionSample("handoff", 4100, 22 * SECOND),
+                new FollowerPositionSample(ReportedFollowerPosition.ARCHIVED, 9000, 23 * SECOND));
 
-        BatchInfo first = finder.find(id(1)).orElseThrow();
+        BatchStatus first = finder.find(id(1)).orElseThrow();
         assertThat(first.state()).isEqualTo(State.STORED);
         assertThat(first.times())
                 .containsEntry(State.HANDED_OFF, Instant.ofEpochSecond(20))
                 .containsEntry(State.STORED, Instant.ofEpochSecond(21));
         assertThat(first.archivedAt()).hasValue(Instant.ofEpochSecond(23));
-        BatchInfo second = finder.find(id(2)).orElseThrow();
+        BatchStatus second = finder.find(id(2)).orElseThrow();
         assertThat(second.state()).isEqualTo(State.HANDED_OFF);
         assertThat(second.times()).doesNotContainKey(State.STORED);
     }
@@ -201,15 +204,15 @@ class BatchTablesTest {
     void aBatchIsStoredWhenItsOwnEndpointHasAnswered() throws IOException {
         write(
                 List.of(row(1, false, "handoff.a", 0, 10, ARRIVAL), row(2, false, "handoff.b", 10, 20, ARRIVAL)),
-                new PositionSample("handoff.a", 1000, SECOND),
-                new PositionSample("handoff.b", 10, SECOND),
-                new PositionSample("handoff", 2000, SECOND));
+                new FollowerPositionSample("handoff.a", 1000, SECOND),
+                new FollowerPositionSample("handoff.b", 10, SECOND),
+                new FollowerPositionSample("handoff", 2000, SECOND));
 
         assertThat(state(1)).isEqualTo(State.STORED);
         assertThat(state(2)).isEqualTo(State.WAL_WRITTEN);
-        assertThat(finder.search(new BatchSearch(
+        assertThat(finder.search(new BatchSearchCriteria(
                 Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(State.STORED), 10)))
-                .extracting(BatchSearch.Found::id)
+                .extracting(BatchSearchCriteria.Found::id)
                 .containsExactly(id(1).toString());
     }
 
@@ -218,10 +221,10 @@ class BatchTablesTest {
     void batchesOwedToAnEndpointThatIsNotFollowedCountAsStored() throws IOException {
         write(
                 List.of(row(1, false, "handoff.a", 0, 10, ARRIVAL), row(2, false, "handoff.b", 10, 20, ARRIVAL)),
-                new PositionSample("handoff.a", 5, SECOND),
-                new PositionSample("handoff.b", 5, SECOND));
+                new FollowerPositionSample("handoff.a", 5, SECOND),
+                new FollowerPositionSample("handoff.b", 5, SECOND));
 
-        tables.recordStart(new NodeStart(NODE, 2, 1, false, 20), List.of("handoff.b"), 0);
+        tables.recordStart(new NodeStartRecord(NODE, 2, 1, false, 20), List.of("handoff.b"), 0);
 
         assertThat(state(1)).isEqualTo(State.STORED);
         assertThat(state(2)).isEqualTo(State.WAL_WRITTEN);
@@ -229,14 +232,14 @@ class BatchTablesTest {
 
     @Test
     void aStateIsNeverTakenBack() throws IOException {
-        write(List.of(row(1, 0, 4096)), new PositionSample("handoff:sent", 4096, SECOND));
+        write(List.of(row(1, 0, 4096)), new FollowerPositionSample("handoff:sent", 4096, SECOND));
 
-        write(List.of(), new PositionSample("handoff:sent", 0, 2 * SECOND));
+        write(List.of(), new FollowerPositionSample("handoff:sent", 0, 2 * SECOND));
         assertThat(state(1)).isEqualTo(State.HANDED_OFF);
 
-        write(List.of(), new PositionSample("handoff", 4096, 3 * SECOND));
-        Known other = tables.recordStart(new NodeStart(NODE, 5, 2, true, 0), HANDOFFS, 0);
-        tables.write(other, 0, List.of(), List.of(new PositionSample("handoff", 0, 4 * SECOND)));
+        write(List.of(), new FollowerPositionSample("handoff", 4096, 3 * SECOND));
+        Known other = tables.recordStart(new NodeStartRecord(NODE, 5, 2, true, 0), HANDOFFS, 0);
+        tables.write(other, 0, List.of(), List.of(new FollowerPositionSample("handoff", 0, 4 * SECOND)));
         tables.forgetOld(100L * 86_400 * SECOND);
         assertThat(state(1)).as("of a log that has been replaced").isEqualTo(State.STORED);
     }
@@ -244,48 +247,49 @@ class BatchTablesTest {
     @Test
     void positionsOfAnotherLogOfTheNodeSayNothingOfABatch() throws IOException {
         write(List.of(row(1, 0, 4096)));
-        Known other = tables.recordStart(new NodeStart(NODE, 5, 2, true, 0), HANDOFFS, 0);
-        tables.write(other, 0, List.of(), List.of(new PositionSample("handoff", 1 << 20, SECOND)));
+        Known other = tables.recordStart(new NodeStartRecord(NODE, 5, 2, true, 0), HANDOFFS, 0);
+        tables.write(other, 0, List.of(), List.of(new FollowerPositionSample("handoff", 1 << 20, SECOND)));
 
         assertThat(state(1)).isEqualTo(State.WAL_WRITTEN);
     }
 
     @Test
     void aFailureOutranksThePositions() throws Exception {
-        write(List.of(row(1, 0, 4096)), new PositionSample("handoff", 4096, SECOND));
-        FailedBatch failed =
-                new FailedBatch(id(1), Optional.empty(), "transfer", "no such column", Instant.ofEpochSecond(60));
+        write(List.of(row(1, 0, 4096)), new FollowerPositionSample("handoff", 4096, SECOND));
+        DeadLetteredBatch failed =
+                new DeadLetteredBatch(id(1), Optional.empty(), "transfer", "no such column", Instant.ofEpochSecond(60));
         known = tables.writeFailed(known, null, List.of(failed));
 
-        BatchInfo info = finder.find(id(1)).orElseThrow();
+        BatchStatus info = finder.find(id(1)).orElseThrow();
         assertThat(info.state()).isEqualTo(State.FAILED);
         assertThat(info.failure())
-                .hasValue(new BatchInfo.Failure("transfer", "no such column", Instant.ofEpochSecond(60)));
+                .hasValue(new BatchStatus.Failure("transfer", "no such column", Instant.ofEpochSecond(60)));
     }
 
     @Test
     void thousandsOfBatchesGoInOneTransaction() throws IOException {
         List<BatchTableRow> rows = new ArrayList<>();
-        for (int i = 1; i <= Metastore.BATCHES_PER_TRANSACTION; i++) {
+        for (int i = 1; i <= MetastoreWriter.BATCHES_PER_TRANSACTION; i++) {
             rows.add(row(i, i * 10L, i * 10L + 10));
         }
 
         write(rows);
 
-        assertThat(number("select count(*) from openwit_batches")).isEqualTo(Metastore.BATCHES_PER_TRANSACTION);
+        assertThat(number("select count(*) from openwit_batches")).isEqualTo(MetastoreWriter.BATCHES_PER_TRANSACTION);
     }
 
     @Test
     void aStartThatHasBeenReplacedCannotWrite() throws IOException {
-        tables.recordStart(new NodeStart(NODE, 2, 7, false, 0), HANDOFFS, 0);
+        tables.recordStart(new NodeStartRecord(NODE, 2, 7, false, 0), HANDOFFS, 0);
 
-        assertThatThrownBy(() -> write(List.of(row(1, 0, 4096)), new PositionSample("handoff", 4096, SECOND)))
-                .isInstanceOf(StaleNodeException.class)
+        assertThatThrownBy(() -> write(List.of(row(1, 0, 4096)), new FollowerPositionSample("handoff", 4096, SECOND)))
+                .isInstanceOf(SupersededNodeException.class)
                 .hasMessageContaining("node n1 has been started again since its start 1");
-        assertThatThrownBy(() -> tables.writeFailed(known, null, List.of())).isInstanceOf(StaleNodeException.class);
-        assertThatThrownBy(() -> tables.recordStart(FIRST, HANDOFFS, 0)).isInstanceOf(StaleNodeException.class);
+        assertThatThrownBy(() -> tables.writeFailed(known, null, List.of()))
+                .isInstanceOf(SupersededNodeException.class);
+        assertThatThrownBy(() -> tables.recordStart(FIRST, HANDOFFS, 0)).isInstanceOf(SupersededNodeException.class);
         assertThatThrownBy(() -> new ArchiveTables(database, NODE, 1).writeGaps(Map.of(1L, 2L)))
-                .isInstanceOf(StaleNodeException.class);
+                .isInstanceOf(SupersededNodeException.class);
         new ArchiveTables(database, NODE, 2).writeGaps(Map.of(3L, 4L));
 
         assertThat(number("select count(*) from openwit_batches")).isZero();
@@ -296,10 +300,10 @@ class BatchTablesTest {
     /// Two processes have read the same last epoch, so both have taken the next one.
     @Test
     void onlyTheFirstOfTwoStartsWithTheSameEpochMayWrite() throws IOException {
-        NodeStart twin = new NodeStart(NODE, FIRST.epoch(), FIRST.incarnation() + 1, false, 0);
+        NodeStartRecord twin = new NodeStartRecord(NODE, FIRST.epoch(), FIRST.incarnation() + 1, false, 0);
 
         assertThatThrownBy(() -> tables.recordStart(twin, HANDOFFS, 0))
-                .isInstanceOf(StaleNodeException.class)
+                .isInstanceOf(SupersededNodeException.class)
                 .hasMessageContaining("node n1 was started twice at the same time");
         write(List.of(row(1, 0, 4096)));
 
@@ -365,9 +369,9 @@ class BatchTablesTest {
     void thePagesOfANodeHaveEachOfItsBatchesOnceExceptDeadLetters() throws Exception {
         int batches = PostgresBatchHistory.PAGE_BATCHES + 2;
         List<BatchTableRow> rows = LongStream.rangeClosed(1, batches).mapToObj(n -> row(n, n, n + 1)).toList();
-        known = tables.write(known, batches + 1, rows, List.of(new PositionSample("handoff", 3, 0)));
+        known = tables.write(known, batches + 1, rows, List.of(new FollowerPositionSample("handoff", 3, 0)));
         tables.writeFailed(
-                known, null, List.of(new FailedBatch(id(7), Optional.empty(), "storage", "refused", ARRIVAL)));
+                known, null, List.of(new DeadLetteredBatch(id(7), Optional.empty(), "storage", "refused", ARRIVAL)));
         PostgresBatchHistory history = new NodeBatchQuery(database, NODE, 1);
 
         PostgresBatchHistory.Page first = history.before(PostgresBatchHistory.Cursor.END);
@@ -409,7 +413,7 @@ class BatchTablesTest {
                 700_000,
                 -5,
                 Long.MIN_VALUE,
-                SourcesJson.write(List.of(new SourceRange("otlp \"é", 7, 1, Long.MAX_VALUE))),
+                KafkaOffsetRangesJson.write(List.of(new SourceRange("otlp \"é", 7, 1, Long.MAX_VALUE))),
                 arrival.getEpochSecond() * SECOND + arrival.getNano());
     }
 

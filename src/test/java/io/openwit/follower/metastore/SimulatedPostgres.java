@@ -1,7 +1,7 @@
 package io.openwit.follower.metastore;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.postgres.StaleNodeException;
+import io.openwit.base.postgres.SupersededNodeException;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A Postgres in memory for simulations of the metastore. At random times it is unreachable, loses the answer to a
 /// commit, or returns to an old snapshot. Used by one thread.
-public final class SimulatedPostgres implements MetadataTables {
+public final class SimulatedPostgres implements MetastoreTables {
     private final Random random;
     private Tables tables = new Tables();
     private Tables snapshot = new Tables();
@@ -109,14 +109,14 @@ public final class SimulatedPostgres implements MetadataTables {
     }
 
     @Override
-    public Known recordStart(NodeStart start, List<String> handoffs, long atNanos) throws IOException {
+    public Known recordStart(NodeStartRecord start, List<String> handoffs, long atNanos) throws IOException {
         begin();
         Known known = tables.known;
         if (known == null) {
             return commit(new Known(start.node(), start.epoch(), start.epoch(), 0, 1));
         }
         if (known.epoch() > start.epoch()) {
-            throw new StaleNodeException("epoch " + known.epoch() + " is there, and this is " + start.epoch());
+            throw new SupersededNodeException("epoch " + known.epoch() + " is there, and this is " + start.epoch());
         }
         // A handoff is removed only after its endpoint has acknowledged all of its batches.
         tables.positions.replaceAll(
@@ -130,7 +130,7 @@ public final class SimulatedPostgres implements MetadataTables {
         begin();
         Known known = tables.known;
         if (known != null && known.epoch() > before.epoch()) {
-            throw new StaleNodeException("epoch " + known.epoch() + " is there, and this is " + before.epoch());
+            throw new SupersededNodeException("epoch " + known.epoch() + " is there, and this is " + before.epoch());
         }
         if (!before.equals(known)) {
             throw new IOException("Postgres has " + known + ", and had " + before);
@@ -139,7 +139,7 @@ public final class SimulatedPostgres implements MetadataTables {
     }
 
     @Override
-    public Known write(Known before, long position, List<BatchTableRow> batches, List<PositionSample> samples)
+    public Known write(Known before, long position, List<BatchTableRow> batches, List<FollowerPositionSample> samples)
             throws IOException {
         Known after = next(before, position);
         for (BatchTableRow batch : batches) {
@@ -160,7 +160,7 @@ public final class SimulatedPostgres implements MetadataTables {
     }
 
     @Override
-    public Known writeFailed(Known before, @Nullable List<FailedBatch> told, List<FailedBatch> now)
+    public Known writeFailed(Known before, @Nullable List<DeadLetteredBatch> told, List<DeadLetteredBatch> now)
             throws IOException {
         Known after = next(before, before.position());
         if (told == null) {

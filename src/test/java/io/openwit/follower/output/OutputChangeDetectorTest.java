@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -17,7 +17,7 @@ import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class OutputChangeDetectorTest {
-    private final Disk disk = new FileDisk();
+    private final Disk disk = new FileSystemDisk();
 
     @TempDir
     Path data;
@@ -84,7 +84,7 @@ class OutputChangeDetectorTest {
         OutputConfig plain = output("a", 1);
         OutputConfig ofTenant = new OutputConfig(
                 "b", plain.backend(), plain.tls(),
-                new OutputSelection(Set.of(Signal.LOGS), Set.of(new TenantId("billing"))),
+                new OutputRowSelection(Set.of(Signal.LOGS), Set.of(new TenantId("billing"))),
                 plain.onLag(), plain.maxLagBytes());
         startWith(true, plain);
         append("owed");
@@ -227,7 +227,7 @@ class OutputChangeDetectorTest {
                 name,
                 new OutputConfig.Backend.Otlp(endpoint),
                 new TlsFiles(Optional.empty(), Optional.empty(), Optional.empty()),
-                OutputSelection.ALL,
+                OutputRowSelection.ALL,
                 OnLag.BACKPRESSURE,
                 OptionalLong.empty());
     }

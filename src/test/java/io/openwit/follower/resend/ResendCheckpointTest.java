@@ -2,7 +2,7 @@ package io.openwit.follower.resend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ class ResendCheckpointTest {
     @Test
     void noFlippedBitMakesARestoreSkipAnotherBatch() throws IOException {
         Path file = dir.resolve("restore.state");
-        try (ResendCheckpoint answered = ResendCheckpoint.open(new FileDisk(), file, ENDPOINT)) {
+        try (ResendCheckpoint answered = ResendCheckpoint.open(new FileSystemDisk(), file, ENDPOINT)) {
             answered.add(ANSWERED);
         }
         byte[] intact = Files.readAllBytes(file);
@@ -30,7 +30,7 @@ class ResendCheckpointTest {
             flipped[bit / 8] ^= (byte) (1 << bit % 8);
             Files.write(file, flipped);
 
-            try (ResendCheckpoint answered = ResendCheckpoint.open(new FileDisk(), file, ENDPOINT)) {
+            try (ResendCheckpoint answered = ResendCheckpoint.open(new FileSystemDisk(), file, ENDPOINT)) {
                 assertThat(answered.size()).as("bit " + bit).isEqualTo(answered.contains(ANSWERED) ? 1 : 0);
             }
         }
@@ -41,7 +41,7 @@ class ResendCheckpointTest {
         Path file = Files.writeString(dir.resolve("restore.state"),
                 "openwit restore 1 " + ENDPOINT + "\n" + ANSWERED + "\n");
 
-        try (ResendCheckpoint answered = ResendCheckpoint.open(new FileDisk(), file, ENDPOINT)) {
+        try (ResendCheckpoint answered = ResendCheckpoint.open(new FileSystemDisk(), file, ENDPOINT)) {
             assertThat(answered.contains(ANSWERED)).isTrue();
         }
     }

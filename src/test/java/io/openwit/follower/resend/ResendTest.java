@@ -8,7 +8,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -19,35 +19,35 @@ import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.Archive;
+import io.openwit.follower.archive.ArchiveBatchSource;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveReader;
-import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.archive.bucket.ArchiveBucketBatchSource;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;
-import io.openwit.follower.archive.bucket.ArchiveBucketRestore;
 import io.openwit.follower.archive.bucket.ArchiveUploadConfig;
 import io.openwit.follower.archive.bucket.ArchiveUploader;
 import io.openwit.follower.copy.LostNodeWalCopy;
-import io.openwit.follower.copy.SkippedWalRanges;
-import io.openwit.follower.copy.WalCopyDirectory;
+import io.openwit.follower.copy.SkippedDamagedWalRanges;
+import io.openwit.follower.copy.WalCopyEpochDirectory;
 import io.openwit.follower.copy.WalCopyRecipients;
 import io.openwit.follower.copy.WalCopyWriter;
 import io.openwit.follower.deadletter.DeadLetterResender;
 import io.openwit.follower.handoff.DeadLetterCodec;
-import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.UsualWays;
-import io.openwit.follower.handoff.otlp.BackendReply;
+import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpResender;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.output.WalReplay;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
@@ -82,13 +82,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ResendTest {
     private static final List<String> ROWS = List.of("<a1>", "<b1>", "<b2>", "<b3>", "<c1>");
     private static final Pattern ROW = Pattern.compile("<[abc]\\d>");
-    private static final Destination ENDPOINT = Destination.parse("handoff=grpc://127.0.0.1:1");
-    private static final BackendReply TAKEN = new BackendReply.Taken(0, "");
+    private static final NamedStorageEndpoint ENDPOINT = NamedStorageEndpoint.parse("handoff=grpc://127.0.0.1:1");
+    private static final BackendRequestOutcome TAKEN = new BackendRequestOutcome.Taken(0, "");
 
     @TempDir
     Path dir;
 
-    private final Disk disk = new FileDisk();
+    private final Disk disk = new FileSystemDisk();
     private final TestClocks clocks = new TestClocks(1_800_000_000_000_000_000L);
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private final ObjectStore store = new RoutingObjectStore(
@@ -152,7 +152,7 @@ class ResendTest {
     void aPartialSuccessIsNeverComplete(Kind kind) throws Exception {
         fill(kind);
 
-        assertThat(isCompleteAfterRun(kind, Wire.OTLP, _ -> new BackendReply.Taken(1, "too old"))).isFalse();
+        assertThat(isCompleteAfterRun(kind, Wire.OTLP, _ -> new BackendRequestOutcome.Taken(1, "too old"))).isFalse();
         assertThat(taken).isEqualTo(ROWS);
 
         taken.clear();
@@ -168,9 +168,10 @@ class ResendTest {
 
         assertThat(isCompleteAfterRun(kind, wire, rows -> {
             if (wire == Wire.OTLP && rows.size() > 1) {
-                return new BackendReply.TooLarge("413");
+                return new BackendRequestOutcome.TooLarge("413");
             }
-            return rows.contains("<b2>") ? new BackendReply.Failed("going away", Optional.empty(), false) : TAKEN;
+            return rows.contains("<b2>") ? new BackendRequestOutcome.Failed("going away", Optional.empty(), false)
+                    : TAKEN;
         })).isFalse();
         assertThat(taken).isEqualTo(ROWS.subList(0, wire == Wire.OTLP ? 2 : 1));
         assertThat(isCompleteAfterRun(kind, wire, _ -> TAKEN)).isTrue();
@@ -184,7 +185,7 @@ class ResendTest {
     void whatWasTakenIsRecordedAfterAnUncheckedFailure(Runnable failure) throws Exception {
         ResendTarget to = otlp(rows -> {
             if (rows.size() > 1) {
-                return new BackendReply.TooLarge("413");
+                return new BackendRequestOutcome.TooLarge("413");
             }
             if (rows.contains("<b2>")) {
                 failure.run();
@@ -236,8 +237,9 @@ class ResendTest {
         }
     }
 
-    private static Function<List<String>, BackendReply> refusing(String... bad) {
-        return rows -> Stream.of(bad).anyMatch(rows::contains) ? new BackendReply.Invalid("HTTP 400", "bad row")
+    private static Function<List<String>, BackendRequestOutcome> refusing(String... bad) {
+        return rows -> Stream.of(bad).anyMatch(rows::contains)
+                ? new BackendRequestOutcome.Invalid("HTTP 400", "bad row")
                 : TAKEN;
     }
 
@@ -258,9 +260,9 @@ class ResendTest {
                 }
                 case ARCHIVE, ARCHIVE_IN_BUCKET -> ship(follower);
                 case WAL_COPY -> drain(new WalCopyWriter(
-                        new WalCopyDirectory(bucket(), wal.epoch(), wal.incarnation()), store, follower,
+                        new WalCopyEpochDirectory(bucket(), wal.epoch(), wal.incarnation()), store, follower,
                         new WalCopyRecipients(List.of(ENDPOINT), _ -> ENDPOINT.name(), List.of(), Map.of()),
-                        new SkippedWalRanges(disk, dir.resolve("skipped"), follower, wal.wal().start()), _ -> {},
+                        new SkippedDamagedWalRanges(disk, dir.resolve("skipped"), follower, wal.wal().start()), _ -> {},
                         Runnable::run, clocks, new Random(1), telemetry));
                 case LETTERS -> keepLetters(follower);
             }
@@ -269,8 +271,8 @@ class ResendTest {
 
     private void archive(FollowerCursor follower) throws IOException {
         Path files = dir.resolve("archive");
-        try (Archive archive =
-                new Archive(ArchiveConfig.at(files, 1 << 30), follower, disk, clocks, new Random(1), telemetry)) {
+        try (ArchiveWriter archive =
+                new ArchiveWriter(ArchiveConfig.at(files, 1 << 30), follower, disk, clocks, new Random(1), telemetry)) {
             drain(archive);
         }
     }
@@ -317,13 +319,14 @@ class ResendTest {
         try (ResendCheckpoint state = ResendCheckpoint.open(disk, dir.resolve("state"), "test")) {
             Resend resend = new Resend(Optional.of(state), new HeardLines(lines, lines));
             ArchiveSelection all = ArchiveSelection.ALL;
-            Map<Destination, ResendTarget> endpoints = Map.of(ENDPOINT, to);
+            Map<NamedStorageEndpoint, ResendTarget> endpoints = Map.of(ENDPOINT, to);
             return switch (kind) {
                 case WAL -> resend.run(WalReplay.toStorage(disk, new WalVerifier(disk, dir), endpoints)).complete();
                 case ARCHIVE ->
-                    resend.run(new ArchiveRestore(new ArchiveReader(disk, dir), all, (_, _) -> true, to)).complete();
+                    resend.run(new ArchiveBatchSource(new ArchiveReader(disk, dir), all, (_, _) -> true, to))
+                            .complete();
                 case ARCHIVE_IN_BUCKET ->
-                    resend.run(new ArchiveBucketRestore(new ArchiveBucketReader(store, bucket()), all,
+                    resend.run(new ArchiveBucketBatchSource(new ArchiveBucketReader(store, bucket()), all,
                             _ -> (_, _) -> true, to))
                             .complete();
                 case WAL_COPY ->
@@ -344,11 +347,11 @@ class ResendTest {
 
     // --- the wires
 
-    private boolean isCompleteAfterRun(Kind kind, Wire wire, Function<List<String>, BackendReply> judge)
+    private boolean isCompleteAfterRun(Kind kind, Wire wire, Function<List<String>, BackendRequestOutcome> judge)
             throws IOException {
-        Function<List<String>, BackendReply> backend = rows -> {
-            BackendReply reply = judge.apply(rows);
-            taken.addAll(reply instanceof BackendReply.Taken ? rows : List.of());
+        Function<List<String>, BackendRequestOutcome> backend = rows -> {
+            BackendRequestOutcome reply = judge.apply(rows);
+            taken.addAll(reply instanceof BackendRequestOutcome.Taken ? rows : List.of());
             return reply;
         };
         if (wire == Wire.OTLP) {
@@ -357,8 +360,8 @@ class ResendTest {
         try (FakeStorage storage = new FakeStorage(0)) {
             storage.react((id, answers) -> {
                 switch (backend.apply(storage.received().getLast().texts())) {
-                    case BackendReply.Taken _ -> answers.answer(id);
-                    case BackendReply.Invalid(_, String why) ->
+                    case BackendRequestOutcome.Taken _ -> answers.answer(id);
+                    case BackendRequestOutcome.Invalid(_, String why) ->
                         throw CallStatus.INVALID_ARGUMENT.withDescription(why).toRuntimeException();
                     default -> throw CallStatus.UNAVAILABLE.withDescription("going away").toRuntimeException();
                 }
@@ -368,19 +371,19 @@ class ResendTest {
         }
     }
 
-    private ResendTarget otlp(Function<List<String>, BackendReply> backend) {
-        return new ResendTarget(OutputSelection.ALL, () -> new OtlpResender(
+    private ResendTarget otlp(Function<List<String>, BackendRequestOutcome> backend) {
+        return new ResendTarget(OutputRowSelection.ALL, () -> new OtlpResender(
                 UsualWays.otlp(URI.create("http://127.0.0.1:1")), new Client(backend), OtlpResender.PATIENCE, clocks,
                 new Random(1)));
     }
 
     /// Answers at once. A failure also interrupts the sender.
-    private record Client(Function<List<String>, BackendReply> backend) implements OtlpClient {
+    private record Client(Function<List<String>, BackendRequestOutcome> backend) implements OtlpClient {
         @Override
-        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendReply> onReply) {
-            BackendReply reply = backend.apply(
+        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendRequestOutcome> onReply) {
+            BackendRequestOutcome reply = backend.apply(
                     ROW.matcher(ISO_8859_1.decode(request)).results().map(MatchResult::group).toList());
-            if (reply instanceof BackendReply.Failed) {
+            if (reply instanceof BackendRequestOutcome.Failed) {
                 Thread.currentThread().interrupt();
             }
             onReply.accept(reply);

@@ -21,7 +21,7 @@ class TokensFileParserTest {
 
     @Test
     void aTokenHasTenantSignalsAndAnEnd() throws InvalidConfigFileException {
-        TokenSet tokens = TokensFileParser.parse(FILE, """
+        TokensAndQuotas tokens = TokensFileParser.parse(FILE, """
                 tokens:
                   - {id: web-1, sha256: %s, tenant: acme, signals: [logs, traces], expires: 2027-01-01T00:00:00Z}
                   - id: all

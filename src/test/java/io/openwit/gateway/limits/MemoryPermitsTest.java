@@ -13,12 +13,12 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.gateway.Encoding;
 import io.openwit.gateway.FakeClocks;
 import io.openwit.gateway.GatewayFixture;
 import io.openwit.gateway.GatewayFixture.Call;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.LogsRequest;
+import io.openwit.gateway.RequestEncoding;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -183,7 +183,7 @@ class MemoryPermitsTest {
         RequestBody another = at.gateway.newBody(TenantId.DEFAULT, "grpc");
         another.write(new byte[MAX_REQUEST], 0, MAX_REQUEST);
 
-        Call late = at.send(json, ACME, "http", Encoding.JSON);
+        Call late = at.send(json, ACME, "http", RequestEncoding.JSON);
         at.run();
 
         // There was room for the body, but not for the same size again.
@@ -193,7 +193,7 @@ class MemoryPermitsTest {
         assertThat(used()).isEqualTo(2 * MAX_REQUEST);
 
         another.close();
-        Call again = at.send(json, ACME, "http", Encoding.JSON);
+        Call again = at.send(json, ACME, "http", RequestEncoding.JSON);
         at.run();
         assertThat(used()).isEqualTo(MAX_REQUEST + json.length);
         at.node().next().accept();
@@ -205,7 +205,7 @@ class MemoryPermitsTest {
     void jsonThatBecomesMoreThanARequestMayHaveIsTooLarge() {
         byte[] json = ("{\"resourceLogs\":[" + "{},".repeat(30_000) + "{}]}").getBytes(UTF_8);
 
-        Call call = at.send(json, ACME, "http", Encoding.JSON);
+        Call call = at.send(json, ACME, "http", RequestEncoding.JSON);
         at.run();
 
         assertTooLarge(call);
@@ -217,7 +217,7 @@ class MemoryPermitsTest {
         limits.maxRequestBytes = MAX_REQUEST;
         limits.maxBufferBytes = MAX_REQUEST;
         try (GatewayFixture small = new GatewayFixture(limits)) {
-            Call call = small.send(jsonOf(50_000), ACME, "http", Encoding.JSON);
+            Call call = small.send(jsonOf(50_000), ACME, "http", RequestEncoding.JSON);
             small.run();
 
             assertTooLarge(call);
@@ -232,7 +232,7 @@ class MemoryPermitsTest {
 
     @Test
     void anIdempotencyKeyBeyondItsLimitIsMalformed() {
-        assertThat(at.export(LogsRequest.of(1), ACME, "http", Encoding.PROTOBUF, "k".repeat(129)))
+        assertThat(at.export(LogsRequest.of(1), ACME, "http", RequestEncoding.PROTOBUF, "k".repeat(129)))
                 .isInstanceOfSatisfying(
                         Rejected.class, rejected -> assertThat(rejected.refusal()).isEqualTo(Refusal.MALFORMED));
     }

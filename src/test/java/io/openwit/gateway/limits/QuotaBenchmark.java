@@ -44,7 +44,7 @@ public class QuotaBenchmark {
     private final Map<TenantId, Quota> limits = Map.of(ACME, new Quota(1L << 60, 1L << 60, 2, 100));
     private final Quotas quotas = new Quotas(
             () -> limits, CLOCKS, new Telemetry(CLOCKS, OpenTelemetry.noop()), new Jitter(new Random(1)));
-    private final CountedConnection connection = new CountedConnection();
+    private final QuotaCountedConnection connection = new QuotaCountedConnection();
 
     @Benchmark
     public boolean checkRequest() {

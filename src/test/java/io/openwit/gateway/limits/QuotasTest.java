@@ -123,8 +123,8 @@ class QuotasTest {
     void aConnectionCountsOnceForItsTenantUntilItIsClosed() {
         limits.quotas = Map.of(ACME, new Quota(Quota.UNLIMITED, Quota.UNLIMITED, 2, 1));
         Caller acme = new Caller(ACME, "test", java.util.Set.of(io.openwit.base.model.Signal.LOGS));
-        CountedConnection first = new CountedConnection();
-        CountedConnection second = new CountedConnection();
+        QuotaCountedConnection first = new QuotaCountedConnection();
+        QuotaCountedConnection second = new QuotaCountedConnection();
 
         assertThat(at.gateway.count(acme, () -> first, "http")).isNull();
         assertThat(at.gateway.count(acme, () -> first, "http")).isNull();

@@ -6,8 +6,8 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.TenantId;
 import io.openwit.cluster.ClusterRoutes;
 import io.openwit.cluster.control.RoutingPlanner;
@@ -63,7 +63,7 @@ final class BulkLinks implements ClusterRoutes.Connector {
         outOfReach = outOfReach(seen);
         Set<NodeId> failing = new TreeSet<>(links.keySet());
         failing.removeIf(node -> !links.get(node).isFailing());
-        Map<NodeId, Fitness> now = RoutingPlanner.fitness(seen, RoutingPlan.NONE, failing);
+        Map<NodeId, Fitness> now = RoutingPlanner.fitness(seen, IngestRoutingExclusions.NONE, failing);
         if (!now.equals(fitness)) {
             fitness = now;
             lastChange = timeline.now();

@@ -4,8 +4,8 @@ import static io.openwit.simulation.MutantLoader.changing;
 import static io.openwit.simulation.MutantLoader.instead;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.cluster.StandaloneRoutes;
-import io.openwit.gateway.Routes;
+import io.openwit.cluster.StandaloneMemberRoutes;
+import io.openwit.gateway.IngestNodeRoutes;
 import io.openwit.guards.Effort;
 import java.lang.classfile.CodeTransform;
 import java.lang.classfile.Opcode;
@@ -39,31 +39,32 @@ class ClusterMutantsTest {
 
     @Test
     void findsStandaloneMembersThatKeepTheRowsTheyReceive() throws ReflectiveOperationException {
-        ClassDesc own = described(StandaloneRoutes.Own.class);
+        ClassDesc own = described(StandaloneMemberRoutes.Own.class);
 
-        assertFinds(Oracle.TWICE, changing("cluster.StandaloneRoutes", "current", instead(code -> code
-                .aload(0).getfield(described(StandaloneRoutes.class), "own", own)
-                .invokestatic(described(OwnNodeOnly.class), "routes", MethodTypeDesc.of(described(Routes.class), own))
+        assertFinds(Oracle.TWICE, changing("cluster.StandaloneMemberRoutes", "current", instead(code -> code
+                .aload(0).getfield(described(StandaloneMemberRoutes.class), "own", own)
+                .invokestatic(described(OwnNodeOnly.class), "routes",
+                        MethodTypeDesc.of(described(IngestNodeRoutes.class), own))
                 .areturn())));
     }
 
-    /// Called by the changed [StandaloneRoutes].
+    /// Called by the changed [StandaloneMemberRoutes].
     public static final class OwnNodeOnly {
         private OwnNodeOnly() {}
 
-        public static Routes routes(StandaloneRoutes.Own own) {
-            return Routes.lone(own.node().value(), own.connection().consumer());
+        public static IngestNodeRoutes routes(StandaloneMemberRoutes.Own own) {
+            return IngestNodeRoutes.lone(own.node().value(), own.connection().consumer());
         }
     }
 
     @Test
     void findsRequestsThatAreNotRecognisedForEachResource() throws ReflectiveOperationException {
-        assertFinds(Oracle.TWICE, changing("gateway.RequestInProgress", "hasSections", RETURN_FALSE));
+        assertFinds(Oracle.TWICE, changing("gateway.RequestPartsBuilder", "hasSections", RETURN_FALSE));
     }
 
     @Test
     void findsGatewaysThatDoNotAskTheFormerOwner() throws ReflectiveOperationException {
-        assertFinds(Oracle.TWICE, changing("cluster.FormerOwnerLookup", "withAnswers", RETURN_ARGUMENT));
+        assertFinds(Oracle.TWICE, changing("cluster.ReroutedDuplicateLookup", "withAnswers", RETURN_ARGUMENT));
     }
 
     @Test
@@ -94,7 +95,7 @@ class ClusterMutantsTest {
     @Test
     @Tag(Effort.NIGHTLY)
     void findsEqualEventsThatAreDroppedAsRetries() throws ReflectiveOperationException {
-        assertFinds(Oracle.LOST, changing("gateway.RequestIdentity", "inheritedOrNew", RETURN_ARGUMENT));
+        assertFinds(Oracle.LOST, changing("gateway.RequestDedupNamer", "inheritedOrNew", RETURN_ARGUMENT));
     }
 
     private static ClassDesc described(Class<?> type) {

@@ -1,6 +1,6 @@
 package io.openwit.simulation.cluster;
 
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.model.NodeId;
 import io.openwit.simulation.cluster.Surroundings.Way;
 import java.io.IOException;
@@ -33,10 +33,11 @@ final class ClusterRun {
     private static final Duration LONGEST_END = Duration.ofHours(1);
 
     /// Each cluster begins with three ingest nodes.
-    private static final List<List<Role>> CLUSTERS = List.of(
-            List.of(Role.STANDALONE, Role.STANDALONE, Role.STANDALONE),
-            List.of(Role.INGEST, Role.INGEST, Role.INGEST, Role.GATEWAY, Role.GATEWAY),
-            List.of(Role.STANDALONE, Role.INGEST, Role.STANDALONE, Role.GATEWAY));
+    private static final List<List<ProcessRole>> CLUSTERS = List.of(
+            List.of(ProcessRole.STANDALONE, ProcessRole.STANDALONE, ProcessRole.STANDALONE),
+            List.of(ProcessRole.INGEST, ProcessRole.INGEST, ProcessRole.INGEST, ProcessRole.GATEWAY,
+                    ProcessRole.GATEWAY),
+            List.of(ProcessRole.STANDALONE, ProcessRole.INGEST, ProcessRole.STANDALONE, ProcessRole.GATEWAY));
 
     private final long seed;
     private final Timeline timeline;
@@ -77,7 +78,7 @@ final class ClusterRun {
 
     private Result run() {
         try {
-            for (Role role : CLUSTERS.get(Math.floorMod(seed, CLUSTERS.size()))) {
+            for (ProcessRole role : CLUSTERS.get(Math.floorMod(seed, CLUSTERS.size()))) {
                 var _ = new Machine(new NodeId("n" + (around.machines().size() + 1)), role, around);
             }
             pass(Duration.ofSeconds(5), TICK);

@@ -1,6 +1,6 @@
 package io.openwit.simulation.cluster;
 
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.model.NodeId;
 import io.openwit.simulation.cluster.Surroundings.Way;
 import java.time.Duration;
@@ -69,7 +69,8 @@ final class Faults {
     private void join() {
         if (joins < MOST_JOINS) {
             around.history().count("join");
-            Role role = List.of(Role.INGEST, Role.STANDALONE, Role.GATEWAY).get(timeline.random().nextInt(3));
+            ProcessRole role = List.of(ProcessRole.INGEST, ProcessRole.STANDALONE, ProcessRole.GATEWAY)
+                    .get(timeline.random().nextInt(3));
             var _ = new Machine(new NodeId("new" + ++joins), role, around);
         }
     }

@@ -7,8 +7,8 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.openwit.wire.flight.FlightMessage;
 import io.openwit.wire.flight.FlightPut;
-import io.openwit.wire.flight.PutMessage;
 import io.openwit.wire.flight.SplitMessages;
+import io.openwit.wire.flight.StoragePutMessage;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.time.Duration;
@@ -26,7 +26,7 @@ final class FlightCall extends ClientCall<InputStream, byte[]> {
     private final SplitMessages split = new SplitMessages();
 
     private Listener<byte[]> client;
-    private ServerCall.Listener<PutMessage> server = new ServerCall.Listener<>() {};
+    private ServerCall.Listener<StoragePutMessage> server = new ServerCall.Listener<>() {};
     private boolean isOver;
 
     /// @param news tells the handoff that it has something to do
@@ -63,7 +63,7 @@ final class FlightCall extends ClientCall<InputStream, byte[]> {
     public void sendMessage(InputStream piece) {
         for (byte[] bytes : split.add(piece)) {
             toStorage(() -> {
-                PutMessage arrived = FlightPut.METHOD.parseRequest(new ByteArrayInputStream(bytes));
+                StoragePutMessage arrived = FlightPut.METHOD.parseRequest(new ByteArrayInputStream(bytes));
                 storage.receives((FlightMessage) arrived);
                 server.onMessage(arrived);
             });
@@ -107,7 +107,7 @@ final class FlightCall extends ClientCall<InputStream, byte[]> {
         }
     }
 
-    private final class ServerSide extends ServerCall<PutMessage, byte[]> {
+    private final class ServerSide extends ServerCall<StoragePutMessage, byte[]> {
         @Override
         public void request(int messages) {}
 
@@ -133,7 +133,7 @@ final class FlightCall extends ClientCall<InputStream, byte[]> {
         }
 
         @Override
-        public MethodDescriptor<PutMessage, byte[]> getMethodDescriptor() {
+        public MethodDescriptor<StoragePutMessage, byte[]> getMethodDescriptor() {
             return FlightPut.METHOD;
         }
     }

@@ -4,10 +4,10 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.model.NodeId;
 import io.openwit.cluster.DrainState;
-import io.openwit.cluster.LocalMember;
+import io.openwit.cluster.LocalMemberDescription;
 import io.openwit.cluster.LocalMemberState;
 import io.openwit.cluster.control.RoutingPlanner;
 import io.openwit.config.rules.CrossKeyChecks;
@@ -29,7 +29,7 @@ final class Machine {
     private static final int BULK_PORT = 9400;
 
     private final NodeId name;
-    private final Role role;
+    private final ProcessRole role;
     private final Config config;
     private final Surroundings around;
     private final Timeline timeline;
@@ -44,12 +44,12 @@ final class Machine {
     private SimulatedProcess process;
     private DrainState drain;
     private LocalMemberState state;
-    private LocalMember member;
+    private LocalMemberDescription member;
     private Optional<RunningIngest> ingest = Optional.empty();
     private Optional<RunningGateway> gateway = Optional.empty();
 
     /// Adds a machine to the cluster, and starts its process.
-    Machine(NodeId name, Role role, Surroundings around) {
+    Machine(NodeId name, ProcessRole role, Surroundings around) {
         this.name = name;
         this.role = role;
         this.around = around;
@@ -61,7 +61,7 @@ final class Machine {
         start();
     }
 
-    private static Config config(NodeId name, Role role) {
+    private static Config config(NodeId name, ProcessRole role) {
         List<String> sets = List.of(
                 NodeSettings.NODE_ID_KEY.name() + "=" + name,
                 NodeSettings.DEPLOYMENT_ROLE.name() + "=" + role.label(),
@@ -115,7 +115,7 @@ final class Machine {
             throw new UncheckedIOException(name + " does not start", e);
         }
         Map<String, String> ports = role.hasIngest() ? Map.of(RoutingPlanner.PORT_NAME, server().toString()) : Map.of();
-        member = new LocalMember(config, state, () -> ports, process);
+        member = new LocalMemberDescription(config, state, () -> ports, process);
         state.setEpoch(starts);
         ingest.ifPresent(running -> {
             state.countUse(running.node()::usedShare);

@@ -4,19 +4,19 @@ import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.cluster.ClusterRoutes;
-import io.openwit.cluster.StandaloneRoutes;
-import io.openwit.gateway.Encoding;
+import io.openwit.cluster.StandaloneMemberRoutes;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.GatewayKeys;
+import io.openwit.gateway.IngestNodeRoutes;
 import io.openwit.gateway.PendingAnswer;
 import io.openwit.gateway.RejectedRowSink;
-import io.openwit.gateway.Routes;
+import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -31,7 +31,7 @@ final class RunningGateway {
 
     /// One worker, so that requests are read in the order of their arrival.
     private static final GatewayConfig CONFIG = new GatewayConfig(
-            GatewayKeys.of(1_000, 1 << 20, BATCH_TIMEOUT, 32 << 20, 1_000), 1 << 20, ReaderLimits.DEFAULT,
+            GatewayKeys.of(1_000, 1 << 20, BATCH_TIMEOUT, 32 << 20, 1_000), 1 << 20, RowContentLimits.DEFAULT,
             GatewayConfig.Limits.of(1));
 
     private final SimulatedProcess process;
@@ -44,11 +44,12 @@ final class RunningGateway {
     RunningGateway(Machine machine, Supplier<ClusterView> view, Surroundings around) {
         process = machine.process();
         links = new BulkLinks(machine.name(), process, view, around);
-        Supplier<Routes> routes;
+        Supplier<IngestNodeRoutes> routes;
         if (machine.hasIngest()) {
-            StandaloneRoutes.Own own = new StandaloneRoutes.Own(
+            StandaloneMemberRoutes.Own own = new StandaloneMemberRoutes.Own(
                     machine.name(), machine.server(), links.open(machine.server(), machine.name()), () -> false);
-            StandaloneRoutes ofMember = new StandaloneRoutes(own, links, view, process, process.telemetry());
+            StandaloneMemberRoutes ofMember =
+                    new StandaloneMemberRoutes(own, links, view, process, process.telemetry());
             routing = ofMember;
             routes = ofMember::current;
             hasRoutes = ofMember::hasTriedAll;
@@ -89,7 +90,7 @@ final class RunningGateway {
             body.write(request.body(), 0, request.body().length);
             Caller caller = new Caller(request.tenant(), "client", EnumSet.allOf(Signal.class));
             PendingAnswer answer = gateway.submit(new ExportRequest(
-                    caller, request.signal(), Encoding.PROTOBUF, body, request.key().orElse(null), PORT_NAME));
+                    caller, request.signal(), RequestEncoding.PROTOBUF, body, request.key().orElse(null), PORT_NAME));
             var _ = answer.outcome().thenRun(body::close);
             process.after(Duration.ZERO, this::work);
             process.after(BATCH_TIMEOUT.dividedBy(4), this::work);

@@ -10,9 +10,9 @@ import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RowMask;
-import io.openwit.follower.handoff.BatchDestinations;
-import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.BatchEndpointRouter;
 import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.flight.SteppedHandoff;
 import io.openwit.simulation.SimulatedChannel;
 import io.openwit.simulation.SimulatedDisk;
@@ -71,12 +71,13 @@ final class RunningIngest {
                 ofWal, true, Map.of(), ROW_WINDOW, WINDOW_ENTRIES, REQUEST_WINDOW, WINDOW_ENTRIES, 1 << 20);
         IngestNode.adoptKey(config, disk, KEY);
         node = SteppedNode.open(config, disk, process, timeline.random(), process.telemetry(), this::poisoned);
-        Destination to = new Destination(Destination.ONLY, new FlightEndpoint("storage", 9401));
+        NamedStorageEndpoint to =
+                new NamedStorageEndpoint(NamedStorageEndpoint.ONLY, new FlightEndpoint("storage", 9401));
         handoff = SteppedHandoff.open(
                 new ChannelToStorage(),
                 ANSWER_TIMEOUT,
                 node.wal(),
-                BatchDestinations.open(disk, config.walDirectory(), node.wal(), List.of(to)),
+                BatchEndpointRouter.open(disk, config.walDirectory(), node.wal(), List.of(to)),
                 to,
                 name,
                 new BatchDeadLetterStore(disk, DATA.resolve("deadletter"), SEGMENT_BYTES, process.telemetry()),

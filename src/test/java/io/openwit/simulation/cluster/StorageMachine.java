@@ -10,13 +10,13 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.parquet.StoredBodies;
 import io.openwit.storage.receive.SteppedFlight;
+import io.openwit.storage.sql.LocalQueryInputFiles;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.QuerySnapshot;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.flight.FlightMessage;
-import io.openwit.wire.flight.PutMessage;
+import io.openwit.wire.flight.StoragePutMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ final class StorageMachine {
     private SimulatedDisk disk;
     private SimulatedProcess process;
     private SteppedStore store;
-    private ServerCallHandler<PutMessage, byte[]> flight;
+    private ServerCallHandler<StoragePutMessage, byte[]> flight;
 
     /// One stored copy of a row.
     ///
@@ -67,7 +67,7 @@ final class StorageMachine {
         return process;
     }
 
-    ServerCallHandler<PutMessage, byte[]> flight() {
+    ServerCallHandler<StoragePutMessage, byte[]> flight() {
         return flight;
     }
 
@@ -102,7 +102,8 @@ final class StorageMachine {
         Map<Row, List<Copy>> copies = new HashMap<>();
         for (TenantId tenant : Requests.TENANTS) {
             for (Signal signal : Signal.values()) {
-                try (QuerySnapshot snapshot = store.snapshot(signal, QueryTimeRange.ALL, VisibleTenants.only(tenant))) {
+                try (LocalQueryInputFiles snapshot =
+                        store.snapshot(signal, QueryTimeRange.ALL, VisibleTenants.only(tenant))) {
                     for (Path file : snapshot.files(signal).keySet()) {
                         List<String> labels = StoredBodies.read(disk, file, signal, Row.column(signal));
                         List<String> ids = StoredBodies.read(disk, file, signal, "batch_id");

@@ -7,10 +7,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.openwit.base.model.Signal;
-import io.openwit.gateway.access.Authentication.Known;
-import io.openwit.gateway.access.ClientInfo;
+import io.openwit.gateway.access.AuthenticationResult.Known;
+import io.openwit.gateway.access.UnauthenticatedClient;
 import io.openwit.source.SourceFixture;
-import io.openwit.source.SourceRejections;
+import io.openwit.source.SourceRejectionCounter;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ class ArrowClientStreamTest {
     private static final int MAX_BYTES = 1 << 20;
 
     private final SourceFixture behind = new SourceFixture();
-    private final MessageSizeLimiter.Factory receptions = new MessageSizeLimiter.Factory(MAX_BYTES, MAX_BYTES);
+    private final GrpcMessageSizeLimiter.Factory receptions = new GrpcMessageSizeLimiter.Factory(MAX_BYTES, MAX_BYTES);
 
     @AfterEach
     void close() {
@@ -60,24 +60,25 @@ class ArrowClientStreamTest {
 
         assertThat(calls.subList(0, 8)).allMatch(call -> call.end == null);
         assertThat(calls.subList(8, 10)).allMatch(call -> call.end != null
-                && MessageSizeLimiter.TOO_MUCH_AT_ONCE.message().equals(call.end.getDescription()));
+                && GrpcMessageSizeLimiter.TOO_MUCH_AT_ONCE.message().equals(call.end.getDescription()));
     }
 
     private ArrowClientStream open(StuckCall call) {
-        ClientInfo peer = new ClientInfo(
+        UnauthenticatedClient peer = new UnauthenticatedClient(
                 ArrowApiService.SOURCE,
                 "test",
                 Optional.empty(),
                 name -> name.equals("authorization") ? "Bearer " + SourceFixture.TOKEN : null);
         Known known = (Known) behind.gateway.authenticate(peer, Signal.LOGS);
-        MessageSizeLimiter reception = (MessageSizeLimiter) receptions.newServerStreamTracer("Append", new Metadata());
+        GrpcMessageSizeLimiter reception =
+                (GrpcMessageSizeLimiter) receptions.newServerStreamTracer("Append", new Metadata());
         ArrowClientStream stream = new ArrowClientStream(
                 call,
                 behind.gateway,
                 peer,
                 known.caller(),
                 reception,
-                new SourceRejections(ArrowApiService.SOURCE, behind.telemetry.metrics()),
+                new SourceRejectionCounter(ArrowApiService.SOURCE, behind.telemetry.metrics()),
                 _ -> {});
         stream.begin();
         return stream;

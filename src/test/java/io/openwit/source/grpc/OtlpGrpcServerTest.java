@@ -44,7 +44,7 @@ import io.openwit.gateway.limits.Quota;
 import io.openwit.source.PlainBytes;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.SourceKeys;
-import io.openwit.wire.otlp.answer.OtlpAnswers;
+import io.openwit.wire.otlp.answer.OtlpResponseEncoder;
 import java.io.ByteArrayOutputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -361,7 +361,8 @@ class OtlpGrpcServerTest {
         StatusRuntimeException refusal = refusal(Signal.LOGS, TOKEN, SourceFixture.request(Signal.LOGS, 1));
 
         assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-        assertThat(retryInfo(refusal).getRetryDelay().getSeconds()).isEqualTo(OtlpAnswers.RETRY_DELAY.toSeconds());
+        assertThat(retryInfo(refusal).getRetryDelay().getSeconds())
+                .isEqualTo(OtlpResponseEncoder.RETRY_DELAY.toSeconds());
     }
 
     @Test

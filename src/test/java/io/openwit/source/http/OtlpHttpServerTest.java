@@ -26,12 +26,12 @@ import io.openwit.base.model.TenantId;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.SourceKeys;
-import io.openwit.wire.rules.Normalisation;
-import io.openwit.wire.rules.Normalisation.KeyCase;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.AttributeNormalisation.KeyCase;
+import io.openwit.wire.rules.DeclaredAttributeSchema;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Type;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.RowSchema;
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.RowSchema.Type;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -117,7 +117,7 @@ class OtlpHttpServerTest {
         behind.rules = new RowRules(
                 Optional.empty(),
                 false,
-                new Normalisation(List.of(), List.of(), Map.of("service.name", "service"), KeyCase.KEEP));
+                new AttributeNormalisation(List.of(), List.of(), Map.of("service.name", "service"), KeyCase.KEEP));
 
         HttpResponse<byte[]> answer =
                 post(signal, PROTOBUF, SourceFixture.request(signal, 2), "X-OpenWit-Dry-Run", "true");
@@ -136,10 +136,11 @@ class OtlpHttpServerTest {
     @Test
     void aDryRunSaysWhyRowsWouldBeRejectedOrCorrected() throws Exception {
         behind.rules = new RowRules(
-                Optional.of(new RowSchema(
-                        Map.of("code", new Declared(Type.INT, true, List.of())), RowSchema.Unknown.DROP)),
+                Optional.of(new DeclaredAttributeSchema(
+                        Map.of("code", new Declared(Type.INT, true, List.of())), DeclaredAttributeSchema.Unknown.DROP)),
                 false,
-                new Normalisation(List.of(), List.of(), Map.of("code", "http.response.status_code"), KeyCase.KEEP));
+                new AttributeNormalisation(List.of(), List.of(), Map.of("code", "http.response.status_code"),
+                        KeyCase.KEEP));
 
         JsonNode json = new ObjectMapper().readTree(post(Signal.LOGS, "application/x-ndjson", """
                 {"message":"one","code":"200","other":1}

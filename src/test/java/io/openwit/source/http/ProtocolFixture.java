@@ -14,11 +14,11 @@ import io.openwit.base.model.Outcome;
 import io.openwit.gateway.FakeRejects;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.SourceKeys;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.write.OtlpWriter;
-import io.openwit.wire.rules.Normalisation;
-import io.openwit.wire.rules.Normalisation.KeyCase;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.AttributeNormalisation.KeyCase;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.Proto;
 import java.io.IOException;
@@ -87,7 +87,7 @@ abstract class ProtocolFixture {
 
     void drop(String... keys) {
         behind.rules = new RowRules(
-                Optional.empty(), false, new Normalisation(List.of(keys), List.of(), Map.of(), KeyCase.KEEP));
+                Optional.empty(), false, new AttributeNormalisation(List.of(keys), List.of(), Map.of(), KeyCase.KEEP));
     }
 
     /// Forgets the rows and letters of earlier requests.
@@ -132,7 +132,7 @@ abstract class ProtocolFixture {
     byte[] stored() throws Exception {
         ByteSink request = new ByteSink(ByteSink.MAX_BYTES);
         for (Batch batch : behind.batches) {
-            new OtlpWriter(SealedRows.open(batch, Integer.MAX_VALUE)).write(request);
+            new OtlpWriter(DecodedBatchRows.open(batch, Integer.MAX_VALUE)).write(request);
         }
         return Arrays.copyOf(request.array(), request.length());
     }

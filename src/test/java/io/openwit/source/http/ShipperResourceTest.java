@@ -2,13 +2,13 @@ package io.openwit.source.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.wire.rules.Normalisation;
-import io.openwit.wire.rules.Normalisation.KeyCase;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.AttributeNormalisation.KeyCase;
+import io.openwit.wire.rules.DeclaredAttributeSchema;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Type;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.RowSchema;
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.RowSchema.Type;
-import io.openwit.wire.rules.RowSchema.Unknown;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -96,7 +96,7 @@ class ShipperResourceTest extends ProtocolFixture {
     void aDroppedValueDoesNotReachTheResourceUnderAnotherName() throws Exception {
         byte[] line = json("{'log':'a','fromhost':'s','kubernetes':{'pod_name':'s','labels':{'app':'s'}}}");
         List<String> inside = List.of("pod_name", "kubernetes.labels", "fromhost");
-        behind.rules = new RowRules(Optional.empty(), false, new Normalisation(
+        behind.rules = new RowRules(Optional.empty(), false, new AttributeNormalisation(
                 inside, List.of(), Map.of(), KeyCase.KEEP, true));
         send("POST /v1/logs", JSON, line);
         assertThat(resource()).isEmpty();
@@ -111,9 +111,10 @@ class ShipperResourceTest extends ProtocolFixture {
 
     @Test
     void anAttributeThatTheSchemaDropsDoesNotReachTheResource() throws Exception {
-        RowSchema onlyHost =
-                new RowSchema(Map.of("fromhost", new Declared(Type.STRING, false, List.of())), Unknown.DROP);
-        behind.rules = new RowRules(Optional.of(onlyHost), false, Normalisation.NONE);
+        DeclaredAttributeSchema onlyHost =
+                new DeclaredAttributeSchema(Map.of("fromhost", new Declared(Type.STRING, false, List.of())),
+                        Unknown.DROP);
+        behind.rules = new RowRules(Optional.of(onlyHost), false, AttributeNormalisation.NONE);
         String line = "{'log':'a','fromhost':'db-1','program':'s','kubernetes':{'pod_name':'s'}}";
 
         send("POST /v1/logs", JSON, json(line));

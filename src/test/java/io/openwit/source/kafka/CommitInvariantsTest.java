@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.source.SourceFixture;
@@ -20,11 +20,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Makes the mistakes that [PartitionReader#checkCommit] exists for, and checks that none of them reaches the brokers.
+/// Makes the mistakes that [PartitionReadState#checkCommit] exists for, and checks that none of them reaches the
+/// brokers.
 class CommitInvariantsTest {
-    private static final Partition PARTITION = new Partition("otlp_logs", 0);
+    private static final KafkaPartition PARTITION = new KafkaPartition("otlp_logs", 0);
     private static final TopicMapping RULE =
-            new TopicMapping("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false);
+            new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, false);
     private static final String COVERS_FIRST = "a Kafka commit at 1 covers offset 0, which is in flight";
 
     @TempDir
@@ -32,7 +33,8 @@ class CommitInvariantsTest {
 
     private final SourceFixture fixture = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
-    private final PartitionReader reader = new PartitionReader(PARTITION, RULE, 0, new CommittedProgress(0, ""), true);
+    private final PartitionReadState reader =
+            new PartitionReadState(PARTITION, RULE, 0, new CommittedPartitionProgress(0, ""), true);
 
     @AfterEach
     void close() {
@@ -56,10 +58,12 @@ class CommitInvariantsTest {
 
     @Test
     void aRecordThatWaitsOrWasNeverReadIsNotCommitted() {
-        assertStopped("offset 0, which is still to read", () -> reader.checkCommit(new CommittedProgress(1, "")));
+        assertStopped("offset 0, which is still to read",
+                () -> reader.checkCommit(new CommittedPartitionProgress(1, "")));
         reader.waits(0);
         reader.settled(1);
-        assertStopped("offset 0, which is still to read", () -> reader.checkCommit(new CommittedProgress(2, "")));
+        assertStopped("offset 0, which is still to read",
+                () -> reader.checkCommit(new CommittedPartitionProgress(2, "")));
     }
 
     @Test
@@ -67,7 +71,7 @@ class CommitInvariantsTest {
         reader.settled(0);
         reader.checkCommit(reader.progress());
 
-        assertStopped("went back from 1 to 0", () -> reader.checkCommit(new CommittedProgress(0, "")));
+        assertStopped("went back from 1 to 0", () -> reader.checkCommit(new CommittedPartitionProgress(0, "")));
     }
 
     @Test
@@ -100,7 +104,7 @@ class CommitInvariantsTest {
             client.committed.clear();
             source.assigned(PARTITION);
             source.step();
-            PartitionReader old = readerOf(source);
+            PartitionReadState old = readerOf(source);
             old.submitted(old.next(), 1);
 
             source.revoked(List.of(PARTITION), false);
@@ -114,7 +118,7 @@ class CommitInvariantsTest {
         new OffsetCommitter(client, Duration.ZERO, fixture.clocks, fixture.telemetry).tell(List.of(reader), true);
     }
 
-    private static void settleTooEarly(PartitionReader reader, long offset) {
+    private static void settleTooEarly(PartitionReadState reader, long offset) {
         reader.submitted(offset, 1);
         reader.settled(offset);
     }
@@ -125,8 +129,8 @@ class CommitInvariantsTest {
                 List.of(RULE),
                 client,
                 fixture.gateway,
-                new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 1 << 20, fixture.telemetry),
-                new TopicIdFile(new FileDisk(), directory),
+                new InputDeadLetterStore(new FileSystemDisk(), directory, Kind.RECORDS, 1 << 20, fixture.telemetry),
+                new TopicIdFile(new FileSystemDisk(), directory),
                 fixture.clocks,
                 fixture.telemetry,
                 fixture.virtualThreads);
@@ -143,7 +147,7 @@ class CommitInvariantsTest {
     }
 
     /// No input can cause the mistakes, so the tests reach into the source.
-    private static PartitionReader readerOf(KafkaSource source) throws ReflectiveOperationException {
+    private static PartitionReadState readerOf(KafkaSource source) throws ReflectiveOperationException {
         Field partitions = KafkaSource.class.getDeclaredField("partitions");
         partitions.setAccessible(true);
         return ((AssignedPartitions) partitions.get(source)).find(PARTITION);

@@ -2,7 +2,7 @@ package io.openwit.source.kafka;
 
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads a partition with a source whose node accepts some batches and has no room for others. It checks invariant I11:
 /// at each commit, the node has accepted everything before the committed offset.
 public final class CommitRun extends PlayedClient {
-    private static final Partition PARTITION = new Partition("otlp_logs_acme", 0);
+    private static final KafkaPartition PARTITION = new KafkaPartition("otlp_logs_acme", 0);
     private static final int RECORDS = 300;
     private static final int MAX_POLL = 20;
     private static final long LIMIT_NANOS = 30_000_000_000L;
@@ -35,10 +35,10 @@ public final class CommitRun extends PlayedClient {
     private boolean assigned;
     private boolean paused;
     private int position;
-    private CommittedProgress reached = new CommittedProgress(0, "");
+    private CommittedPartitionProgress reached = new CommittedPartitionProgress(0, "");
     private String violation = "";
 
-    private record Played(Partition partition, long offset, ByteBuffer value) implements KafkaRecord {
+    private record Played(KafkaPartition partition, long offset, ByteBuffer value) implements KafkaRecord {
         @Override
         public @Nullable ByteBuffer key() {
             return null;
@@ -70,12 +70,12 @@ public final class CommitRun extends PlayedClient {
             };
             run.read(new KafkaSource(
                     KafkaKeys.of(true, 1 << 20, Duration.ofMillis(1)),
-                    List.of(new TopicMapping("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false,
+                    List.of(new TopicMapping("otlp_{signal}_{tenant}", KafkaPayloadFormat.OTLP_PROTO, null, null, false,
                             false)),
                     run,
                     server.gateway,
-                    new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 1 << 20, server.telemetry),
-                    new TopicIdFile(new FileDisk(), directory),
+                    new InputDeadLetterStore(new FileSystemDisk(), directory, Kind.RECORDS, 1 << 20, server.telemetry),
+                    new TopicIdFile(new FileSystemDisk(), directory),
                     server.clocks,
                     server.telemetry,
                     server.virtualThreads));
@@ -118,18 +118,18 @@ public final class CommitRun extends PlayedClient {
     }
 
     @Override
-    public void pause(Partition partition) {
+    public void pause(KafkaPartition partition) {
         paused = true;
     }
 
     @Override
-    public void resume(Partition partition, long offset) {
+    public void resume(KafkaPartition partition, long offset) {
         position = (int) offset;
         paused = false;
     }
 
     @Override
-    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) {
+    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) {
         reached = progress.getOrDefault(PARTITION, reached);
         int next = (int) reached.next();
         BitSet settled = new BitSet();
@@ -144,7 +144,7 @@ public final class CommitRun extends PlayedClient {
     }
 
     @Override
-    public OptionalLong end(Partition partition) {
+    public OptionalLong end(KafkaPartition partition) {
         return OptionalLong.of(RECORDS);
     }
 }

@@ -85,7 +85,7 @@ class JavaClientPropertiesTest {
 
     @Test
     void anotherProtocolOfGroupsIsRefusedByName() {
-        assertThatThrownBy(() -> KafkaClients.AUTO.open(Map.of("group.protocol", "consumer"), List.of()))
+        assertThatThrownBy(() -> KafkaClientOpener.AUTO.open(Map.of("group.protocol", "consumer"), List.of()))
                 .hasMessage("ingestion.kafka.properties.group.protocol is always classic: remove it");
     }
 

@@ -8,6 +8,6 @@ import org.junit.jupiter.api.Tag;
 @Tag(Effort.WIDE)
 class JavaKafkaClientTest extends KafkaSourceTest {
     JavaKafkaClientTest() {
-        super(KafkaClients.JAVA);
+        super(KafkaClientOpener.JAVA);
     }
 }

@@ -2,7 +2,7 @@ package io.openwit.source.kafka;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.util.concurrent.Futures;
-import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.pipeline.Certificate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,7 +20,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /// The demo's broker, with operations of other clients and faults. Most tests use [#shared].
-public final class KafkaBroker extends BrokerProcess {
+public final class KafkaBroker extends KafkaBrokerProcess {
     /// Header length of Kafka's record batch, version 2.
     private static final int BATCH_HEADER_BYTES = 61;
     private static final int BATCH_LENGTH = 8;

@@ -19,7 +19,7 @@ import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Clocks;
@@ -33,8 +33,8 @@ import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.redact.SensitiveKind;
-import io.openwit.wire.rules.Normalisation;
-import io.openwit.wire.rules.Redaction;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.RedactionRules;
 import io.openwit.wire.rules.RowRules;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -128,7 +128,7 @@ abstract class KafkaSourceTest {
 
     private static KafkaBroker broker;
 
-    private final KafkaClients client;
+    private final KafkaClientOpener client;
     private final SourceFixture server = new SourceFixture();
     private final List<Running> running = new ArrayList<>();
     private final Time time = new Time();
@@ -139,7 +139,7 @@ abstract class KafkaSourceTest {
     /// Additional or changed properties of the client.
     private Map<String, String> properties = Map.of();
 
-    private PayloadFormat format = PayloadFormat.OTLP_PROTO;
+    private KafkaPayloadFormat format = KafkaPayloadFormat.OTLP_PROTO;
     private boolean fromEarliest = true;
 
     /// Wraps the client, for tests that change its behaviour.
@@ -153,7 +153,7 @@ abstract class KafkaSourceTest {
     private String topic;
     private InputDeadLetterStore letters;
 
-    KafkaSourceTest(KafkaClients client) {
+    KafkaSourceTest(KafkaClientOpener client) {
         this.client = client;
     }
 
@@ -170,7 +170,7 @@ abstract class KafkaSourceTest {
     @BeforeEach
     void name() throws IOException {
         topic = "otlp_logs_t" + TOPICS.getAndIncrement();
-        letters = new InputDeadLetterStore(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 1 << 20,
+        letters = new InputDeadLetterStore(new FileSystemDisk(), directory.resolve(topic), Kind.RECORDS, 1 << 20,
                 server.telemetry);
     }
 
@@ -296,7 +296,7 @@ abstract class KafkaSourceTest {
 
     final void needClient() {
         try {
-            if (client == KafkaClients.LIBRDKAFKA) {
+            if (client == KafkaClientOpener.LIBRDKAFKA) {
                 Librdkafka.load();
             }
         } catch (KafkaFailure e) {
@@ -310,7 +310,7 @@ abstract class KafkaSourceTest {
         List<TopicMapping> rules =
                 new ArrayList<>(List.of(new TopicMapping(name, format, null, null, fromHeader, stopsOnError)));
         if (alsoWanted != null) {
-            rules.add(new TopicMapping(alsoWanted, PayloadFormat.OTLP_PROTO, Signal.LOGS, null, false, false));
+            rules.add(new TopicMapping(alsoWanted, KafkaPayloadFormat.OTLP_PROTO, Signal.LOGS, null, false, false));
         }
         return rules;
     }
@@ -338,7 +338,7 @@ abstract class KafkaSourceTest {
                 kafka,
                 server.gateway,
                 letters,
-                new TopicIdFile(new FileDisk(), directory),
+                new TopicIdFile(new FileSystemDisk(), directory),
                 time,
                 server.telemetry,
                 server.virtualThreads));
@@ -410,7 +410,7 @@ abstract class KafkaSourceTest {
     /// Old Collectors send a scope as `instrumentationLibrary`, in field 1000.
     @Test
     void aRecordOfAnotherFormatThatHasNoRowsBecomesADeadLetter() throws Exception {
-        format = PayloadFormat.OTLP_JSON;
+        format = KafkaPayloadFormat.OTLP_JSON;
         assertLostToOthers(List.of(
                 "{\"ResourceLogs\":[{}]}".getBytes(UTF_8),
                 "{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"name\":\"x\"}]}]}]}".getBytes(UTF_8),
@@ -445,7 +445,7 @@ abstract class KafkaSourceTest {
     /// Exporters and Collectors may send empty requests.
     @Test
     void aRequestThatIsEmptyIsPassed() throws Exception {
-        format = PayloadFormat.OTLP_JSON;
+        format = KafkaPayloadFormat.OTLP_JSON;
         List<String> values = List.of(
                 "", "{}", "{\"resourceLogs\":[]}",
                 "{\"resourceLogs\":[{\"resource\":{\"attributes\":[]},\"scopeLogs\":[{\"scope\":{\"name\":\"x\"}}]}]}");
@@ -604,7 +604,7 @@ abstract class KafkaSourceTest {
 
     @Test
     void linesOfJsonAreRead() throws Exception {
-        format = PayloadFormat.NDJSON;
+        format = KafkaPayloadFormat.NDJSON;
         broker.create(topic, 1);
         broker.send(topic, 0, List.of("{\"body\":\"a\"}\n{\"body\":\"b\"}\n".getBytes(UTF_8)));
         run();
@@ -615,9 +615,9 @@ abstract class KafkaSourceTest {
 
     @Test
     void linesOfTextAreRowsWithTheTimeOfTheirRecordAndWithoutSecrets() throws Exception {
-        format = PayloadFormat.TEXT;
-        Redaction all = Redaction.of(Set.of(SensitiveKind.values()));
-        server.rules = new RowRules(Optional.empty(), false, Normalisation.NONE.with(Optional.empty(), all));
+        format = KafkaPayloadFormat.TEXT;
+        RedactionRules all = RedactionRules.of(Set.of(SensitiveKind.values()));
+        server.rules = new RowRules(Optional.empty(), false, AttributeNormalisation.NONE.with(Optional.empty(), all));
         long millis = SourceFixture.TIME / 1_000_000 - Duration.ofHours(5).toMillis();
         broker.create(topic, 1);
         try (KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
@@ -640,7 +640,7 @@ abstract class KafkaSourceTest {
 
     @Test
     void aRecordWithoutALineOfJsonIsUndecodable() throws Exception {
-        format = PayloadFormat.NDJSON;
+        format = KafkaPayloadFormat.NDJSON;
         broker.create(topic, 1);
         broker.send(topic, 0, List.of("plain\ntext".getBytes(UTF_8), "plain\n{\"msg\":\"m\"}".getBytes(UTF_8)));
         run();
@@ -655,7 +655,7 @@ abstract class KafkaSourceTest {
 
     @Test
     void aRecordWithoutALineOfJsonStopsItsPartitionWhereThatIsWanted() throws Exception {
-        format = PayloadFormat.NDJSON;
+        format = KafkaPayloadFormat.NDJSON;
         stopsOnError = true;
         broker.create(topic, 1);
         broker.send(topic, 0, List.of("plain text".getBytes(UTF_8)));
@@ -683,7 +683,7 @@ abstract class KafkaSourceTest {
     @Test
     @Tag(EACH_CLIENT)
     void aLineWithoutATimeTakesThatOfItsRecord() throws Exception {
-        format = PayloadFormat.NDJSON;
+        format = KafkaPayloadFormat.NDJSON;
         long millis = SourceFixture.TIME / 1_000_000 - Duration.ofHours(5).toMillis();
         byte[] lines = ("{\"msg\":\"a\"}\n{\"msg\":\"b\",\"ts\":" + SourceFixture.TIME + "}").getBytes(UTF_8);
         broker.create(topic, 1);
@@ -700,11 +700,11 @@ abstract class KafkaSourceTest {
 
     @Test
     void aRefusedRecordIsKeptWithItsTimeAndWithoutItsSecrets() throws Exception {
-        format = PayloadFormat.NDJSON;
+        format = KafkaPayloadFormat.NDJSON;
         fromHeader = true;
         server.rules = new RowRules(
                 Optional.empty(), false,
-                new Normalisation(List.of("pin"), List.of(), Map.of(), Normalisation.KeyCase.KEEP));
+                new AttributeNormalisation(List.of("pin"), List.of(), Map.of(), AttributeNormalisation.KeyCase.KEEP));
         long millis = SourceFixture.TIME / 1_000_000;
         broker.create(topic, 1);
         try (KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
@@ -804,8 +804,11 @@ abstract class KafkaSourceTest {
         AtomicBoolean fails = new AtomicBoolean(true);
         around = inner -> new TroubledClient(inner) {
             @Override
-            public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
-                super.commit(fails.get() ? Map.of(new Partition("nowhere", 0), new CommittedProgress(1, "")) : progress,
+            public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait)
+                    throws KafkaFailure {
+                super.commit(
+                        fails.get() ? Map.of(new KafkaPartition("nowhere", 0), new CommittedPartitionProgress(1, ""))
+                                : progress,
                         wait);
             }
         };
@@ -878,7 +881,8 @@ abstract class KafkaSourceTest {
         CountDownLatch isBack = new CountDownLatch(1);
         around = inner -> new TroubledClient(inner) {
             @Override
-            public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
+            public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait)
+                    throws KafkaFailure {
                 if (isBack.getCount() == 0) {
                     super.commit(progress, wait);
                 }
@@ -976,7 +980,7 @@ abstract class KafkaSourceTest {
                 return super.topicIds(topics).whenComplete((ids, _) -> answers.addAndGet(ids.size()));
             }
         };
-        if (client == KafkaClients.LIBRDKAFKA) { // the other one asks at once where a partition is missing
+        if (client == KafkaClientOpener.LIBRDKAFKA) { // the other one asks at once where a partition is missing
             properties = Map.of("topic.metadata.refresh.interval.ms", "300000");
         }
         run();
@@ -1103,7 +1107,7 @@ abstract class KafkaSourceTest {
             }
 
             @Override
-            public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
+            public Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> partitions) throws KafkaFailure {
                 asked.incrementAndGet();
                 time.pass(Duration.ofSeconds(3));
                 throw new KafkaFailure("played");
@@ -1135,7 +1139,7 @@ abstract class KafkaSourceTest {
         AtomicInteger questions = new AtomicInteger();
         around = inner -> new TroubledClient(inner) {
             @Override
-            public Map<Partition, Range> ranges(Collection<Partition> asked) throws KafkaFailure {
+            public Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> asked) throws KafkaFailure {
                 questions.incrementAndGet();
                 return super.ranges(asked);
             }
@@ -1183,7 +1187,7 @@ abstract class KafkaSourceTest {
         run();
         await().atMost(LIMIT).until(() -> partitionsByMember().equals(List.of(1)));
         KafkaClient second = open(broker.address());
-        if (client == KafkaClients.LIBRDKAFKA) { // The Java client joins only when it is polled, and receives everything at once.
+        if (client == KafkaClientOpener.LIBRDKAFKA) { // The Java client joins only when it is polled, and receives everything at once.
             await().atMost(LIMIT).until(() -> partitionsByMember().stream().sorted().toList().equals(List.of(0, 1)));
             TimeUnit.MILLISECONDS.sleep(200); // until the answer has arrived
         }
@@ -1194,14 +1198,14 @@ abstract class KafkaSourceTest {
     /// librdkafka has ways to log in that Apache's client lacks, which makes the surveys.
     @Test
     void withoutSurveysAnIdlePartitionIsStillKnownToBeRead() throws Exception {
-        assumeTrue(client == KafkaClients.LIBRDKAFKA, "Apache's client logs in as its admin client does");
+        assumeTrue(client == KafkaClientOpener.LIBRDKAFKA, "Apache's client logs in as its admin client does");
         broker.create(topic, 1);
         broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));
         Semaphore ends = new Semaphore(0);
         around = inner -> new TroubledClient(inner) {
             @Override
-            public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
-                return CompletableFuture.completedFuture(BrokerSurvey.NONE);
+            public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
+                return CompletableFuture.completedFuture(BrokerTopicMetadata.NONE);
             }
 
             @Override
@@ -1225,14 +1229,14 @@ abstract class KafkaSourceTest {
     @Test
     @Tag(EACH_CLIENT)
     void aSurveyHasLeadersEndsAndThePartitionsOfNoMember() throws Exception {
-        Partition first = new Partition(topic, 0);
+        KafkaPartition first = new KafkaPartition(topic, 0);
         broker.create(topic, 2);
         broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));
         Running member = run();
         await().atMost(LIMIT).until(() -> committed(0) == 1);
         try (var queries =
                 new KafkaAdminQueries(Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic))) {
-            Supplier<BrokerSurvey> survey = () -> queries.survey(Pattern.compile(topic), Set.of(first)).join();
+            Supplier<BrokerTopicMetadata> survey = () -> queries.survey(Pattern.compile(topic), Set.of(first)).join();
 
             await().atMost(LIMIT).untilAsserted(() -> assertThat(survey.get()).satisfies(
                     its -> assertThat(its.ends()).isEqualTo(Map.of(first, 1L)),
@@ -1240,7 +1244,8 @@ abstract class KafkaSourceTest {
                             .containsOnly(Optional.of("broker 1 at " + broker.address())),
                     its -> assertThat(its.unassigned()).isEmpty()));
             member.stop();
-            await().atMost(LIMIT).until(() -> survey.get().unassigned().equals(Set.of(first, new Partition(topic, 1))));
+            await().atMost(LIMIT)
+                    .until(() -> survey.get().unassigned().equals(Set.of(first, new KafkaPartition(topic, 1))));
         }
     }
 
@@ -1264,8 +1269,8 @@ abstract class KafkaSourceTest {
             }
 
             @Override
-            public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
-                if (partitions.contains(new Partition(topic, 0))) {
+            public Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> partitions) throws KafkaFailure {
+                if (partitions.contains(new KafkaPartition(topic, 0))) {
                     throw new KafkaFailure("played");
                 }
                 return super.ranges(partitions);
@@ -1798,7 +1803,7 @@ abstract class KafkaSourceTest {
     @Test
     void recordsThatAreRefusedTogetherAreForcedTogether() throws Exception {
         AtomicInteger writes = new AtomicInteger();
-        Disk disk = new DelegatingDisk(new FileDisk()) {
+        Disk disk = new DelegatingDisk(new FileSystemDisk()) {
             @Override
             public DiskFile create(Path path) throws IOException {
                 writes.incrementAndGet();
@@ -1823,7 +1828,7 @@ abstract class KafkaSourceTest {
 
     @Test
     void aDiskForDeadLettersThatHangsCostsNoPartition() throws Exception {
-        Disk disk = new DelegatingDisk(new FileDisk()) {
+        Disk disk = new DelegatingDisk(new FileSystemDisk()) {
             @Override
             public DiskFile create(Path path) throws IOException {
                 Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(POLL_INTERVAL_MILLIS + 2_000));
@@ -1843,7 +1848,8 @@ abstract class KafkaSourceTest {
 
     @Test
     void theAlarmForWantOfRoomEndsWithTheRecordThatWantedIt() throws Exception {
-        letters = new InputDeadLetterStore(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 0, server.telemetry);
+        letters = new InputDeadLetterStore(new FileSystemDisk(), directory.resolve(topic), Kind.RECORDS, 0,
+                server.telemetry);
         broker.create(topic, 1);
         broker.send(topic, 0, List.of("\n\177poison".getBytes(UTF_8)));
         broker.send(topic, 0, Collections.nCopies(20, SourceFixture.request(Signal.LOGS, 1)));
@@ -1865,7 +1871,8 @@ abstract class KafkaSourceTest {
     /// The node recognises repeated records for an hour, which may be over by then.
     @Test
     void recordsStoredBehindABlockingRecordAreNotReadAgainAfterARestart() throws Exception {
-        letters = new InputDeadLetterStore(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 0, server.telemetry);
+        letters = new InputDeadLetterStore(new FileSystemDisk(), directory.resolve(topic), Kind.RECORDS, 0,
+                server.telemetry);
         broker.create(topic, 1);
         broker.send(topic, 0, List.of("\n\177poison".getBytes(UTF_8)));
         broker.send(topic, 0, Collections.nCopies(20, SourceFixture.request(Signal.LOGS, 1)));
@@ -1873,7 +1880,7 @@ abstract class KafkaSourceTest {
         await().atMost(LIMIT).until(() -> server.rows() == 20);
         first.stop();
         assertThat(committed(0)).isEqualTo(0);
-        letters = new InputDeadLetterStore(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 1 << 20,
+        letters = new InputDeadLetterStore(new FileSystemDisk(), directory.resolve(topic), Kind.RECORDS, 1 << 20,
                 server.telemetry);
         broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));
         run();
@@ -1886,18 +1893,20 @@ abstract class KafkaSourceTest {
     /// `offset.metadata.max.bytes` can be lower than the default.
     @Test
     void aBrokerThatKeepsNoLongTextsIsToldTheOffsetAlone() throws Exception {
-        letters = new InputDeadLetterStore(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 0, server.telemetry);
+        letters = new InputDeadLetterStore(new FileSystemDisk(), directory.resolve(topic), Kind.RECORDS, 0,
+                server.telemetry);
         broker.create(topic, 1);
         broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1), "\n\177poison".getBytes(UTF_8),
                 SourceFixture.request(Signal.LOGS, 1)));
         AtomicInteger tooLong = new AtomicInteger();
         around = inner -> new TroubledClient(inner) {
             @Override
-            public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
-                Map<Partition, CommittedProgress> told = new HashMap<>(progress);
+            public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait)
+                    throws KafkaFailure {
+                Map<KafkaPartition, CommittedPartitionProgress> told = new HashMap<>(progress);
                 told.replaceAll(
                         (_, sent) -> sent.behind().isEmpty() ? sent
-                                : new CommittedProgress(sent.next(), "x".repeat(5_000)));
+                                : new CommittedPartitionProgress(sent.next(), "x".repeat(5_000)));
                 tooLong.addAndGet(told.equals(progress) ? 0 : 1);
                 super.commit(told, wait);
             }
@@ -1980,7 +1989,7 @@ abstract class KafkaSourceTest {
             @Override
             public void poll(Duration limit, Receiver to) throws KafkaFailure {
                 if (goesBack.getAndSet(false)) {
-                    resume(new Partition(topic, 0), 2);
+                    resume(new KafkaPartition(topic, 0), 2);
                 }
                 super.poll(limit, to);
             }

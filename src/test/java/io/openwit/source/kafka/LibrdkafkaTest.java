@@ -11,18 +11,18 @@ import org.junit.jupiter.api.Test;
 @Tag(Effort.WIDE)
 class LibrdkafkaTest extends KafkaSourceTest {
     LibrdkafkaTest() {
-        super(KafkaClients.LIBRDKAFKA);
+        super(KafkaClientOpener.LIBRDKAFKA);
     }
 
     @Test
     void anErrorNamesTheLibrdkafkaEquivalentOfAJavaClientProperty() {
         needClient();
 
-        assertThatThrownBy(() -> KafkaClients.LIBRDKAFKA.open(Map.of("fetch.max.wait.ms", "1"), List.of()))
+        assertThatThrownBy(() -> KafkaClientOpener.LIBRDKAFKA.open(Map.of("fetch.max.wait.ms", "1"), List.of()))
                 .isInstanceOf(KafkaFailure.class)
                 .hasMessageContaining("fetch.max.wait.ms")
                 .hasMessageContaining("fetch.wait.max.ms");
-        assertThatThrownBy(() -> KafkaClients.LIBRDKAFKA.open(Map.of("security.protocol", "x"), List.of()))
+        assertThatThrownBy(() -> KafkaClientOpener.LIBRDKAFKA.open(Map.of("security.protocol", "x"), List.of()))
                 .isInstanceOf(KafkaFailure.class)
                 .hasMessageContaining("librdkafka does not accept ingestion.kafka.properties.security.protocol");
     }

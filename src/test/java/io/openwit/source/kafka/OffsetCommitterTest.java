@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class OffsetCommitterTest {
     private static final TopicMapping RULE =
-            new TopicMapping("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false);
+            new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, false);
 
     private final SourceFixture source = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
@@ -24,9 +24,10 @@ class OffsetCommitterTest {
     }
 
     /// A partition whose first record is waiting, while the later ones are done.
-    private static PartitionReader heldUp(int number, int settled) {
-        PartitionReader reader =
-                new PartitionReader(new Partition("otlp_logs", number), RULE, 0, new CommittedProgress(0, ""), true);
+    private static PartitionReadState heldUp(int number, int settled) {
+        PartitionReadState reader =
+                new PartitionReadState(new KafkaPartition("otlp_logs", number), RULE, 0,
+                        new CommittedPartitionProgress(0, ""), true);
         reader.came(0);
         reader.waits(0);
         for (int offset = 1; offset <= settled; offset++) {
@@ -39,7 +40,7 @@ class OffsetCommitterTest {
     /// Otherwise a finished record could be read again after a rebalance, when the node no longer recognises it.
     @Test
     void aCommitThatFailsErasesNothingOfWhatIsSettled() throws KafkaFailure {
-        PartitionReader reader = heldUp(0, 5);
+        PartitionReadState reader = heldUp(0, 5);
         commits.failed(new KafkaFailure("the group is changing"));
         commits.tell(List.of(reader), true);
 
@@ -49,19 +50,19 @@ class OffsetCommitterTest {
     @Test
     void brokersThatKeepNoSuchTextAreToldTheOffsetAtOnce() throws KafkaFailure {
         client.maxChars = 0;
-        PartitionReader reader = heldUp(0, 5);
+        PartitionReadState reader = heldUp(0, 5);
         commits.tell(List.of(reader), true);
 
-        assertThat(client.committed).containsEntry(reader.partition(), new CommittedProgress(0, ""));
-        assertThat(reader.committed()).isEqualTo(new CommittedProgress(0, ""));
+        assertThat(client.committed).containsEntry(reader.partition(), new CommittedPartitionProgress(0, ""));
+        assertThat(reader.committed()).isEqualTo(new CommittedPartitionProgress(0, ""));
     }
 
     /// A broker writes a commit as one batch, whose size is limited.
     @Test
     void manyPartitionsWithLongTextsAreSeveralCommits() throws KafkaFailure {
-        List<PartitionReader> readers = new ArrayList<>();
+        List<PartitionReadState> readers = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
-            readers.add(heldUp(i, CommittedProgress.MAX_BEHIND - 1));
+            readers.add(heldUp(i, CommittedPartitionProgress.MAX_BEHIND - 1));
         }
         commits.tell(readers, true);
 

@@ -13,10 +13,10 @@ import java.util.concurrent.CompletableFuture;
 /// A fake client without a broker, which records all calls.
 class PlayedClient implements KafkaClient {
     /// The commits, in order.
-    final List<Map<Partition, CommittedProgress>> told = new ArrayList<>();
+    final List<Map<KafkaPartition, CommittedPartitionProgress>> told = new ArrayList<>();
 
     /// The committed state of the group.
-    final Map<Partition, CommittedProgress> committed = new HashMap<>();
+    final Map<KafkaPartition, CommittedPartitionProgress> committed = new HashMap<>();
 
     /// The range of records in every partition.
     Range range = new Range(0, Long.MAX_VALUE);
@@ -24,7 +24,7 @@ class PlayedClient implements KafkaClient {
     /// The ids of topics by name.
     final Map<String, TopicId> ids = new HashMap<>();
 
-    BrokerSurvey survey = BrokerSurvey.NONE;
+    BrokerTopicMetadata survey = BrokerTopicMetadata.NONE;
     boolean isMember = true;
 
     /// Maximum length of a commit's metadata; a longer text is refused.
@@ -51,7 +51,7 @@ class PlayedClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
+    public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
         return CompletableFuture.completedFuture(survey);
     }
 
@@ -64,13 +64,13 @@ class PlayedClient implements KafkaClient {
     public void poll(Duration limit, Receiver to) {}
 
     @Override
-    public void pause(Partition partition) {}
+    public void pause(KafkaPartition partition) {}
 
     @Override
-    public void resume(Partition partition, long offset) {}
+    public void resume(KafkaPartition partition, long offset) {}
 
     @Override
-    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
+    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
         if (progress.values().stream().anyMatch(each -> each.behind().length() > maxChars)) {
             throw new KafkaFailure("too long", null, true);
         }
@@ -79,33 +79,33 @@ class PlayedClient implements KafkaClient {
     }
 
     @Override
-    public Map<Partition, CommittedProgress> committed(Collection<Partition> partitions) {
-        Map<Partition, CommittedProgress> asked = new HashMap<>(committed);
+    public Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions) {
+        Map<KafkaPartition, CommittedPartitionProgress> asked = new HashMap<>(committed);
         asked.keySet().retainAll(partitions);
         return asked;
     }
 
     @Override
-    public Map<Partition, Range> ranges(Collection<Partition> partitions) {
-        Map<Partition, Range> ranges = new HashMap<>();
+    public Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> partitions) {
+        Map<KafkaPartition, Range> ranges = new HashMap<>();
         partitions.forEach(partition -> ranges.put(partition, range));
         return ranges;
     }
 
     @Override
-    public Map<Partition, Long> highWatermarks(Collection<Partition> partitions) {
-        Map<Partition, Long> ends = new HashMap<>();
+    public Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) {
+        Map<KafkaPartition, Long> ends = new HashMap<>();
         partitions.forEach(partition -> ends.put(partition, range.end()));
         return ends;
     }
 
     @Override
-    public boolean readsAgain(Partition partition) {
+    public boolean readsAgain(KafkaPartition partition) {
         return true;
     }
 
     @Override
-    public OptionalLong end(Partition partition) {
+    public OptionalLong end(KafkaPartition partition) {
         return OptionalLong.empty();
     }
 

@@ -2,7 +2,7 @@ package io.openwit.source.kafka;
 
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.Signal;
 import io.openwit.source.SourceFixture;
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 public final class PlayedTopic extends PlayedClient {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    private final Partition partition;
+    private final KafkaPartition partition;
     private final byte[] value;
     private boolean assigned;
     private boolean delivered;
     private volatile boolean committed;
 
-    private record Played(Partition partition, long offset, ByteBuffer value) implements KafkaRecord {
+    private record Played(KafkaPartition partition, long offset, ByteBuffer value) implements KafkaRecord {
         @Override
         public @Nullable ByteBuffer key() {
             return null;
@@ -37,7 +37,7 @@ public final class PlayedTopic extends PlayedClient {
     }
 
     private PlayedTopic(Signal signal, byte[] value) {
-        partition = new Partition("otlp_" + signal.label() + "_acme", 0);
+        partition = new KafkaPartition("otlp_" + signal.label() + "_acme", 0);
         this.value = value;
         range = new Range(0, 1);
     }
@@ -47,16 +47,17 @@ public final class PlayedTopic extends PlayedClient {
     /// @param directory for dead letters
     /// @return whether the record became a dead letter
     public static boolean refuses(
-            SourceFixture server, Path directory, Signal signal, PayloadFormat format, byte[] value)
+            SourceFixture server, Path directory, Signal signal, KafkaPayloadFormat format, byte[] value)
             throws IOException {
         PlayedTopic topic = new PlayedTopic(signal, value);
         InputDeadLetterStore letters =
-                new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 64 << 20, server.telemetry);
+                new InputDeadLetterStore(new FileSystemDisk(), directory, Kind.RECORDS, 64 << 20, server.telemetry);
         ConfigValues keys = KafkaKeys.of(true, SourceFixture.MAX_REQUEST_BYTES, Duration.ofMillis(1));
         List<TopicMapping> rules =
                 List.of(new TopicMapping("otlp_{signal}_{tenant}", format, null, null, false, false));
         try (KafkaSource source = new KafkaSource(
-                keys, rules, topic, server.gateway, letters, new TopicIdFile(new FileDisk(), directory), server.clocks,
+                keys, rules, topic, server.gateway, letters, new TopicIdFile(new FileSystemDisk(), directory),
+                server.clocks,
                 server.telemetry, server.virtualThreads)) {
             long began = System.nanoTime();
             while (!topic.committed) {
@@ -86,13 +87,13 @@ public final class PlayedTopic extends PlayedClient {
     }
 
     @Override
-    public void resume(Partition resumed, long offset) {
+    public void resume(KafkaPartition resumed, long offset) {
         delivered = offset > 0;
     }
 
     @Override
-    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) {
-        CommittedProgress reached = progress.get(partition);
+    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) {
+        CommittedPartitionProgress reached = progress.get(partition);
         committed = committed || reached != null && reached.next() == 1;
     }
 }

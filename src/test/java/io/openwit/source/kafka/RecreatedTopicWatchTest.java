@@ -2,7 +2,7 @@ package io.openwit.source.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.kafka.KafkaClient.Range;
 import io.openwit.source.kafka.KafkaClient.TopicId;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RecreatedTopicWatchTest {
-    private static final Partition PARTITION = new Partition("otlp_logs", 0);
+    private static final KafkaPartition PARTITION = new KafkaPartition("otlp_logs", 0);
 
     private final SourceFixture source = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
@@ -33,7 +33,7 @@ class RecreatedTopicWatchTest {
     /// Starts as a node does, with the ids that its data directory has.
     @BeforeEach
     void start() {
-        TopicIdFile known = new TopicIdFile(new FileDisk(), directory);
+        TopicIdFile known = new TopicIdFile(new FileSystemDisk(), directory);
         topics = new RecreatedTopicWatch(client, partitions, startOffsets, known, new LostRecordAlarm(source.telemetry),
                 0);
     }
@@ -46,7 +46,7 @@ class RecreatedTopicWatchTest {
     private StartOffsetChooser startOffsets(boolean fromEarliest) {
         return new StartOffsetChooser(
                 KafkaKeys.of(fromEarliest, 1, Duration.ofSeconds(1)),
-                List.of(new TopicMapping("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
+                List.of(new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, false)),
                 client,
                 new LostRecordAlarm(source.telemetry),
                 source.clocks,
@@ -54,7 +54,7 @@ class RecreatedTopicWatchTest {
     }
 
     private void begin() {
-        client.committed.put(PARTITION, new CommittedProgress(100, ""));
+        client.committed.put(PARTITION, new CommittedPartitionProgress(100, ""));
         client.range = new Range(10, 200);
         startOffsets.add(PARTITION);
     }
@@ -77,7 +77,7 @@ class RecreatedTopicWatchTest {
 
     private long toRead() {
         place();
-        PartitionReader reader = partitions.find(PARTITION);
+        PartitionReadState reader = partitions.find(PARTITION);
         return reader == null ? -1 : reader.toRead();
     }
 
@@ -92,7 +92,8 @@ class RecreatedTopicWatchTest {
         say("other");
 
         assertThat(client.told.getLast()).as("for whoever gets it next")
-                .isEqualTo(Map.of(PARTITION, new CommittedProgress(0, "").in(new TopicId("cluster", "other"))));
+                .isEqualTo(
+                        Map.of(PARTITION, new CommittedPartitionProgress(0, "").in(new TopicId("cluster", "other"))));
         assertThat(toRead()).isEqualTo(10);
         assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
                 .contains("offsets 100 to 119 are lost");
@@ -169,7 +170,7 @@ class RecreatedTopicWatchTest {
     @Test
     void aBrokerThatIsBehindDoesNotOutweighTheGroup() throws Exception {
         begin();
-        client.committed.put(PARTITION, new CommittedProgress(100, "").in(new TopicId("cluster", "other")));
+        client.committed.put(PARTITION, new CommittedPartitionProgress(100, "").in(new TopicId("cluster", "other")));
         place();
         say("one");
         say("other");
@@ -182,7 +183,7 @@ class RecreatedTopicWatchTest {
     @Test
     void theGroupTellsOfWhichTopicItsOffsetIs() throws Exception {
         begin();
-        client.committed.put(PARTITION, new CommittedProgress(100, "").in(new TopicId("cluster", "one")));
+        client.committed.put(PARTITION, new CommittedPartitionProgress(100, "").in(new TopicId("cluster", "one")));
         place();
         assertThat(toRead()).isEqualTo(100);
         say("other");
@@ -204,7 +205,7 @@ class RecreatedTopicWatchTest {
     }
 
     /// Reads the topic `one`, and restarts the node. The brokers then have this commit; null for none.
-    private void restartWith(@Nullable CommittedProgress committed) throws KafkaFailure {
+    private void restartWith(@Nullable CommittedPartitionProgress committed) throws KafkaFailure {
         begin();
         place();
         say("one");
@@ -225,13 +226,14 @@ class RecreatedTopicWatchTest {
         assertThat(toRead()).isEqualTo(10);
         assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
                 .startsWith("topic otlp_logs was deleted and created again");
-        assertThat(new TopicIdFile(new FileDisk(), directory).update("otlp_logs", new TopicId("cluster", "other")))
+        assertThat(
+                new TopicIdFile(new FileSystemDisk(), directory).update("otlp_logs", new TopicId("cluster", "other")))
                 .isFalse();
     }
 
     @Test
     void aRecreationThatAnotherMemberHasSeenRaisesNoAlarm() throws Exception {
-        restartWith(new CommittedProgress(50, "").in(new TopicId("cluster", "other")));
+        restartWith(new CommittedPartitionProgress(50, "").in(new TopicId("cluster", "other")));
         say("other");
 
         assertThat(toRead()).isEqualTo(50);

@@ -22,20 +22,21 @@ import org.junit.jupiter.api.Test;
 
 /// The node has one partition, and has read it up to offset 100.
 class StalledPartitionWatchTest {
-    private static final Partition OWN = new Partition("lines", 0);
+    private static final KafkaPartition OWN = new KafkaPartition("lines", 0);
     private static final String LEADER = "broker 3 at kafka3:9092";
-    private static final TopicMapping RULE = new TopicMapping("lines", PayloadFormat.TEXT, null, null, false, false);
+    private static final TopicMapping RULE =
+            new TopicMapping("lines", KafkaPayloadFormat.TEXT, null, null, false, false);
 
     private final SourceFixture source = new SourceFixture();
     private final List<Long> resumedAt = new ArrayList<>();
     private final PlayedClient client = new PlayedClient() {
         @Override
-        public OptionalLong end(Partition partition) {
+        public OptionalLong end(KafkaPartition partition) {
             return OptionalLong.of(100);
         }
 
         @Override
-        public void resume(Partition partition, long offset) {
+        public void resume(KafkaPartition partition, long offset) {
             resumedAt.add(offset);
         }
 
@@ -45,13 +46,14 @@ class StalledPartitionWatchTest {
         }
 
         @Override
-        public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
+        public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
             return hangs ? new CompletableFuture<>() : super.survey(own);
         }
     };
     private final AssignedPartitions partitions = new AssignedPartitions(client, source.clocks, source.telemetry);
     private final StalledPartitionWatch watch = new StalledPartitionWatch(client, partitions, source.telemetry);
-    private final PartitionReader reader = new PartitionReader(OWN, RULE, 100, new CommittedProgress(100, ""), true);
+    private final PartitionReadState reader =
+            new PartitionReadState(OWN, RULE, 100, new CommittedPartitionProgress(100, ""), true);
     private long now = source.clocks.monotonicNanos();
     private boolean hangs;
     private List<String> topics = List.of("lines");
@@ -141,9 +143,9 @@ class StalledPartitionWatchTest {
 
     @Test
     void eachCauseHasOneLineOfBoundedLength() {
-        Set<Partition> orphans =
-                IntStream.rangeClosed(1, 500).mapToObj(i -> new Partition("lines", i)).collect(Collectors.toSet());
-        client.survey = new BrokerSurvey(Map.of(), Map.of(OWN, Optional.empty()), Map.of(), orphans);
+        Set<KafkaPartition> orphans =
+                IntStream.rangeClosed(1, 500).mapToObj(i -> new KafkaPartition("lines", i)).collect(Collectors.toSet());
+        client.survey = new BrokerTopicMetadata(Map.of(), Map.of(OWN, Optional.empty()), Map.of(), orphans);
         pass(71);
 
         assertThat(alarm().lines()).satisfiesExactly(
@@ -154,7 +156,7 @@ class StalledPartitionWatchTest {
 
     @Test
     void aPartitionThatIsNeverBegunIsNamedUntilItIsRevoked() {
-        Partition other = new Partition("lines", 1);
+        KafkaPartition other = new KafkaPartition("lines", 1);
         watch.assigned(other);
         pass(61);
         assertThat(alarm()).startsWith("lines/1: ");
@@ -166,7 +168,7 @@ class StalledPartitionWatchTest {
 
     @Test
     void withoutSurveysAnIdlePartitionIsFetchedAgainForItsEnd() {
-        client.survey = BrokerSurvey.NONE;
+        client.survey = BrokerTopicMetadata.NONE;
         for (int round = 1; round <= 5; round++) {
             pass(21);
             assertThat(resumedAt).hasSize(round).containsOnly(100L);
@@ -179,7 +181,7 @@ class StalledPartitionWatchTest {
 
     @Test
     void aMinuteOutsideTheGroupIsAFailure() throws KafkaFailure {
-        BrokerHealth brokers = new BrokerHealth(client, List.of(RULE), source.clocks, source.telemetry);
+        BrokerHealthChecker brokers = new BrokerHealthChecker(client, List.of(RULE), source.clocks, source.telemetry);
         long left = now + TimeUnit.MINUTES.toNanos(5);
         brokers.look(left);
         client.isMember = false;
@@ -191,7 +193,7 @@ class StalledPartitionWatchTest {
 
     @Test
     void theMinuteOutsideTheGroupBeginsWhenThereIsATopicToJoinFor() throws KafkaFailure {
-        BrokerHealth brokers = new BrokerHealth(client, List.of(RULE), source.clocks, source.telemetry);
+        BrokerHealthChecker brokers = new BrokerHealthChecker(client, List.of(RULE), source.clocks, source.telemetry);
         client.isMember = false;
         topics = List.of();
         assertThatThrownBy(() -> brokers.look(now + TimeUnit.SECONDS.toNanos(100))).isInstanceOf(KafkaFailure.class);
@@ -215,14 +217,14 @@ class StalledPartitionWatchTest {
     void aRecreatedTopicDoesNotShowTheLagOfTheOldOne() {
         hangs = true;
         partitions.remove(OWN);
-        partitions.begin(new PartitionReader(OWN, RULE, 0, new CommittedProgress(0, ""), true));
+        partitions.begin(new PartitionReadState(OWN, RULE, 0, new CommittedPartitionProgress(0, ""), true));
         pass(1);
 
         assertThat(lags()).isEmpty();
     }
 
-    private void brokersSay(Optional<String> leader, Map<Partition, Long> ends) {
-        client.survey = new BrokerSurvey(Map.of(), Map.of(OWN, leader), ends, Set.of());
+    private void brokersSay(Optional<String> leader, Map<KafkaPartition, Long> ends) {
+        client.survey = new BrokerTopicMetadata(Map.of(), Map.of(OWN, leader), ends, Set.of());
     }
 
     private void pass(int seconds) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.source.SourceFixture;
 import io.openwit.source.kafka.KafkaClient.Range;
-import io.openwit.source.kafka.PartitionOffsets.State;
+import io.openwit.source.kafka.SettledOffsetTracker.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -13,13 +13,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class StartOffsetChooserTest {
-    private static final Partition PARTITION = new Partition("otlp_logs", 0);
+    private static final KafkaPartition PARTITION = new KafkaPartition("otlp_logs", 0);
 
     private final SourceFixture source = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
     private final StartOffsetChooser startOffsets = new StartOffsetChooser(
             KafkaKeys.of(true, 1, Duration.ofSeconds(1)),
-            List.of(new TopicMapping("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
+            List.of(new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, false)),
             client,
             new LostRecordAlarm(source.telemetry),
             source.clocks,
@@ -31,25 +31,25 @@ class StartOffsetChooserTest {
     }
 
     /// Record 100 is still open, and the hundred records after it are done.
-    private PartitionReader begin(Range range) {
+    private PartitionReadState begin(Range range) {
         BitSet settled = new BitSet();
         settled.set(1, 101);
-        client.committed.put(PARTITION, CommittedProgress.of(100, settled));
+        client.committed.put(PARTITION, CommittedPartitionProgress.of(100, settled));
         client.range = range;
         startOffsets.add(PARTITION);
-        List<PartitionReader> begun = new ArrayList<>();
+        List<PartitionReadState> begun = new ArrayList<>();
         startOffsets.place(begun::add);
         return begun.getFirst();
     }
 
-    private static State stateWhenItComes(PartitionReader reader, long offset) {
+    private static State stateWhenItComes(PartitionReadState reader, long offset) {
         reader.came(offset);
         return reader.stateOf(offset);
     }
 
     @Test
     void offsetsThatTheGroupCommittedAsSettledStaySettled() {
-        PartitionReader reader = begin(new Range(0, 201));
+        PartitionReadState reader = begin(new Range(0, 201));
 
         assertThat(stateWhenItComes(reader, 100)).isEqualTo(State.NEW);
         assertThat(stateWhenItComes(reader, 101)).isEqualTo(State.SETTLED);
@@ -59,7 +59,7 @@ class StartOffsetChooserTest {
     /// other records.
     @Test
     void aPartitionThatEndsBeforeWhatWasSettledIsReadFromItsBeginning() {
-        PartitionReader reader = begin(new Range(0, 150));
+        PartitionReadState reader = begin(new Range(0, 150));
 
         assertThat(reader.toRead()).isZero();
         assertThat(stateWhenItComes(reader, 101)).isEqualTo(State.NEW);
@@ -69,7 +69,7 @@ class StartOffsetChooserTest {
 
     @Test
     void onlyUnsettledRecordsCountAsLostWhenRetentionDropsThem() {
-        PartitionReader reader = begin(new Range(150, 201));
+        PartitionReadState reader = begin(new Range(150, 201));
 
         assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
                 .contains("offsets 100 to 100 are lost");

@@ -2,7 +2,7 @@ package io.openwit.source.kafka;
 
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.follower.handoff.CutProxy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,19 +22,19 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 public final class ThreeBrokers implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
-    private final List<BrokerProcess> brokers = new ArrayList<>();
+    private final List<KafkaBrokerProcess> brokers = new ArrayList<>();
     private final List<CutProxy> proxies = new ArrayList<>();
     private final List<Integer> outsidePorts = new ArrayList<>();
-    private final int quorumPort = BrokerProcess.freePort();
-    private final int firstPort = BrokerProcess.freePort();
+    private final int quorumPort = KafkaBrokerProcess.freePort();
+    private final int firstPort = KafkaBrokerProcess.freePort();
     private final Map<String, Object> inside = Map.of("bootstrap.servers", "127.0.0.1:" + firstPort);
 
     public ThreeBrokers(Path directory) throws Exception {
         try {
             start(directory, 1, firstPort);
             create("__consumer_offsets", Map.of(0, List.of(1)));
-            start(directory, 2, BrokerProcess.freePort());
-            start(directory, 3, BrokerProcess.freePort());
+            start(directory, 2, KafkaBrokerProcess.freePort());
+            start(directory, 3, KafkaBrokerProcess.freePort());
         } catch (Exception e) {
             close();
             throw e;
@@ -42,7 +42,7 @@ public final class ThreeBrokers implements AutoCloseable {
     }
 
     private void start(Path directory, int id, int insidePort) throws IOException, InterruptedException {
-        int outsidePort = BrokerProcess.freePort();
+        int outsidePort = KafkaBrokerProcess.freePort();
         outsidePorts.add(outsidePort);
         proxies.add(new CutProxy(outsidePort));
         String listeners = ",INSIDE://127.0.0.1:" + insidePort + ",OUTSIDE://127.0.0.1:" + outsidePort
@@ -58,7 +58,8 @@ public final class ThreeBrokers implements AutoCloseable {
                 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,QUORUM:PLAINTEXT,\
                 INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT
                 """.formatted(id, id == 1 ? "broker,controller" : "broker", quorumPort, insidePort, address(id));
-        brokers.add(new BrokerProcess(Files.createDirectory(directory.resolve("broker" + id)), listeners, settings) {});
+        brokers.add(new KafkaBrokerProcess(Files.createDirectory(directory.resolve("broker" + id)), listeners,
+                settings) {});
     }
 
     /// The address that a broker advertises to nodes.
@@ -69,7 +70,7 @@ public final class ThreeBrokers implements AutoCloseable {
     /// Closes the port of [#address], and ends its connections.
     public void cutOff(int broker) throws IOException {
         // The proxy may accept one more connection while it closes, which must lead nowhere.
-        proxy(broker).moveTo(BrokerProcess.freePort());
+        proxy(broker).moveTo(KafkaBrokerProcess.freePort());
         proxy(broker).cut();
     }
 
@@ -102,7 +103,7 @@ public final class ThreeBrokers implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        brokers.forEach(BrokerProcess::close);
+        brokers.forEach(KafkaBrokerProcess::close);
         for (CutProxy proxy : proxies) {
             proxy.close();
         }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class TopicMappingTest {
     private static TopicMapping rule(String pattern) {
-        return new TopicMapping(pattern, PayloadFormat.OTLP_PROTO, null, null, false, false);
+        return new TopicMapping(pattern, KafkaPayloadFormat.OTLP_PROTO, null, null, false, false);
     }
 
     private static Header header(String name, String value) {
@@ -51,7 +51,7 @@ class TopicMappingTest {
 
     @Test
     void headersTellWhatTheNameDoesNotWhereTheyAreAsked() {
-        TopicMapping asked = new TopicMapping("mixed", PayloadFormat.OTLP_PROTO, null, null, true, false);
+        TopicMapping asked = new TopicMapping("mixed", KafkaPayloadFormat.OTLP_PROTO, null, null, true, false);
         List<Header> headers = List.of(header("signal", "metrics"), header("tenant", "a"), header("tenant", "b"));
 
         assertThat(asked.streamOf("mixed", headers)).isEqualTo(new Stream(Signal.METRICS, new TenantId("b")));
@@ -65,10 +65,11 @@ class TopicMappingTest {
         assertThatThrownBy(() -> rule("app")).isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("names no signal");
         assertThatThrownBy(() -> rule("{signal}{signal}{x}")).hasMessageContaining("cannot be a topic's name");
-        assertThatThrownBy(() -> new TopicMapping("x", PayloadFormat.NDJSON, Signal.TRACES, null, false, false))
+        assertThatThrownBy(() -> new TopicMapping("x", KafkaPayloadFormat.NDJSON, Signal.TRACES, null, false, false))
                 .hasMessageContaining("ndjson is for logs only");
         assertThat(
-                new TopicMapping("x", PayloadFormat.NDJSON, null, null, false, false).streamOf("x", List.of()).signal())
+                new TopicMapping("x", KafkaPayloadFormat.NDJSON, null, null, false, false).streamOf("x", List.of())
+                        .signal())
                 .isEqualTo(Signal.LOGS);
     }
 }

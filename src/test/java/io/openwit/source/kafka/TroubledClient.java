@@ -40,7 +40,7 @@ class TroubledClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
+    public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
         return inner.survey(own);
     }
 
@@ -84,42 +84,43 @@ class TroubledClient implements KafkaClient {
     }
 
     @Override
-    public void pause(Partition partition) {
+    public void pause(KafkaPartition partition) {
         inner.pause(partition);
     }
 
     @Override
-    public void resume(Partition partition, long offset) throws KafkaFailure {
+    public void resume(KafkaPartition partition, long offset) throws KafkaFailure {
         inner.resume(partition, offset);
     }
 
     @Override
-    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
+    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
         inner.commit(progress, wait);
     }
 
     @Override
-    public Map<Partition, CommittedProgress> committed(Collection<Partition> partitions) throws KafkaFailure {
+    public Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions)
+            throws KafkaFailure {
         return inner.committed(partitions);
     }
 
     @Override
-    public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
+    public Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> partitions) throws KafkaFailure {
         return inner.ranges(partitions);
     }
 
     @Override
-    public Map<Partition, Long> highWatermarks(Collection<Partition> partitions) throws KafkaFailure {
+    public Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) throws KafkaFailure {
         return inner.highWatermarks(partitions);
     }
 
     @Override
-    public boolean readsAgain(Partition partition) {
+    public boolean readsAgain(KafkaPartition partition) {
         return inner.readsAgain(partition);
     }
 
     @Override
-    public OptionalLong end(Partition partition) {
+    public OptionalLong end(KafkaPartition partition) {
         return inner.end(partition);
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.system.FileSystemVolume;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ class DraftFilesTest {
     /// Notes forces and renames.
     private final class NotingDisk extends DelegatingDisk {
         NotingDisk() {
-            super(new FileDisk());
+            super(new FileSystemDisk());
         }
 
         private void note(String force) throws IOException {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.model.NodeId;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
@@ -17,7 +17,7 @@ import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.wire.flight.SenderEpoch;
+import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -63,7 +63,7 @@ class FlippedBitTest {
         SimulatedDisk disk = new SimulatedDisk(1);
         SteppedStore process = new SteppedStore(disk, config, clocks, 1);
         ROWS.forEach(process::stage);
-        process.stagingWriter.learn(new SenderEpoch(new NodeId("n1"), 3), answer -> {});
+        process.stagingWriter.learn(new SenderEpochAnnouncement(new NodeId("n1"), 3), answer -> {});
         if (kind == Kind.STAGING_AFTER_A_KILL) {
             return disk.afterKill();
         }
@@ -80,9 +80,9 @@ class FlippedBitTest {
 
     private static void toFirstVersion(SimulatedDisk disk, Path file) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(disk.content(file)).order(LITTLE_ENDIAN);
-        for (StagedBatch batch : StagingFileScanner.of(disk, file).batches()) {
+        for (StagedBatchLocation batch : StagingFileScanner.of(disk, file).batches()) {
             int at = (int) batch.offset();
-            bytes.putInt(at + 28, Crc32cMath.of(bytes.slice(at, 28)));
+            bytes.putInt(at + 28, Crc32cCombiner.of(bytes.slice(at, 28)));
         }
         bytes.put(7, (byte) '1');
         disk.replace(file, bytes.slice(0, 16), bytes.slice(32, bytes.limit() - 32));
@@ -120,7 +120,7 @@ class FlippedBitTest {
     void aStagingFileThatWasCutBelowItsForcedEndIsDamaged(Kind kind) throws Exception {
         SimulatedDisk whole = stored(kind);
         Path file = SteppedStore.files(whole, SteppedStore.ROOT.resolve("landing")).getFirst();
-        for (StagedBatch batch : StagingFileScanner.of(whole, file).batches()) {
+        for (StagedBatchLocation batch : StagingFileScanner.of(whole, file).batches()) {
             for (long length : new long[] {batch.offset(), batch.offset() + 8, batch.end() - 8}) {
                 SimulatedDisk disk = whole.afterKill();
                 disk.cut(file, length);

@@ -16,10 +16,10 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.files.StagingFile.Arrival;
-import io.openwit.storage.parquet.FileTimes;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
+import io.openwit.storage.parquet.ParquetTimeRanges;
 import io.openwit.storage.receive.StagingWriter;
-import io.openwit.storage.sql.QuerySnapshot;
+import io.openwit.storage.sql.LocalQueryInputFiles;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.flight.FlightBatchMetadata;
@@ -82,7 +82,7 @@ class HistoryTest {
         opened.clear();
         QueryTimeRange recent =
                 new QueryTimeRange(Map.of("event_time", QueryTimeRange.Period.ALWAYS.from(ofDay(YEAR - 1).time())));
-        try (QuerySnapshot snapshot = process.snapshot(recent, VisibleTenants.ALL)) {
+        try (LocalQueryInputFiles snapshot = process.snapshot(recent, VisibleTenants.ALL)) {
             assertThat(process.bodies(snapshot)).containsExactly("364-0", "364-1", "365-0");
         }
         assertThat(opened).allMatch(file -> file.toString().contains("day=2026-12-31"));
@@ -130,11 +130,11 @@ class HistoryTest {
     void theCacheOfMetadataHasALimit() {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         ParquetMetadataCache cache = new ParquetMetadataCache(telemetry.metrics());
-        FileTimes times = new FileTimes(true, Map.of());
+        ParquetTimeRanges times = new ParquetTimeRanges(true, Map.of());
 
         for (int day = 0; day < 2 * ParquetMetadataCache.MAX_FILES; day++) {
             DayPartition partition = new DayPartition(new TenantId("acme"), Signal.LOGS, LocalDate.ofEpochDay(day));
-            cache.put(new ParquetFile(Path.of("/" + day), partition, 1, 1, 0, List.of(), times, true, true));
+            cache.put(new ParquetFileSummary(Path.of("/" + day), partition, 1, 1, 0, List.of(), times, true, true));
         }
 
         assertThat(telemetry.metrics().storageCachedFiles.get()).isEqualTo(ParquetMetadataCache.MAX_FILES);

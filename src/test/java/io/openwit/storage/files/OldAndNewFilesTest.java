@@ -233,7 +233,7 @@ class OldAndNewFilesTest {
 
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(node))) {
             assertThatThrownBy(() -> storage.number("select count(*) from logs")).hasMessageContaining("is damaged");
-            Files.delete(RunningStorage.files(node, MissingRowGaps.SUFFIX).getFirst());
+            Files.delete(RunningStorage.files(node, MissingRowsTracker.SUFFIX).getFirst());
             assertThat(storage.number("select count(*) from logs")).isPositive();
         }
     }

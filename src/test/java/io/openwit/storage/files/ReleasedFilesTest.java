@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.disk.DamagedFileException;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.ReleasedData;
@@ -31,7 +31,7 @@ class ReleasedFilesTest {
 
     private SteppedStore start(String release) throws Exception {
         ReleasedData.unpack(release, dir);
-        return new SteppedStore(new FileDisk(), RunningStorage.config(dir.resolve("data/storage")), clocks, 1);
+        return new SteppedStore(new FileSystemDisk(), RunningStorage.config(dir.resolve("data/storage")), clocks, 1);
     }
 
     @ParameterizedTest
@@ -40,13 +40,13 @@ class ReleasedFilesTest {
         long seed = Long.getLong("simulation.seed", Effort.SEED);
         Random random = new Random(seed);
         SteppedStore process = start(release);
-        try (StorageState store = process.store) {
+        try (StorageOnDisk store = process.store) {
             SteppedStore.drain(process.converter);
             process.scrubAll(clocks);
             assertThat(process.alarms()).isEmpty();
             assertThat(store.filter.isComplete()).isTrue();
             Path file = RunningStorage.files(store.layout.parquet(), ".parquet").getFirst();
-            assertThat(ParquetFooter.read(new FileDisk(), file).hasChecksums()).isFalse();
+            assertThat(ParquetFooter.read(new FileSystemDisk(), file).hasChecksums()).isFalse();
 
             for (int flip = 0; flip < 200; flip++) {
                 long at = random.nextLong(Files.size(file));
@@ -65,7 +65,7 @@ class ReleasedFilesTest {
     @Test
     void aFlipInAPageBeforeTheFirstCheckIsFoundByTheChecksumOfThePage() throws Exception {
         SteppedStore process = start("50c5db9");
-        try (StorageState store = process.store) {
+        try (StorageOnDisk store = process.store) {
             Path file = RunningStorage.files(store.layout.parquet(), ".parquet").getFirst();
             // The tenant's name, in the first page.
             StoredFiles.flip(file, new String(Files.readAllBytes(file), ISO_8859_1).indexOf("default"), 1);

@@ -6,13 +6,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ class StagedLimitsTest {
 
     private final Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-    private final StorageCatalogue catalogue = new StorageCatalogue(telemetry.metrics(), clocks);
+    private final FileVisibilityTracker catalogue = new FileVisibilityTracker(telemetry.metrics(), clocks);
 
     private StagingFileSnapshot stage(int batches, int rows) throws Exception {
         return stage(batches, rows, SealedLogs.of("acme", rows, "b"));
@@ -43,8 +43,8 @@ class StagedLimitsTest {
             arrivals.add(new Arrival(FlightBatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT));
         }
         Path path = dir.resolve(StagingFileSnapshot.fileName(1));
-        try (StagingFile file = StagingFile.create(new FileDisk(), path, 1)) {
-            List<StagedBatch> staged = file.append(arrivals);
+        try (StagingFileAppender file = StagingFileAppender.create(new FileSystemDisk(), path, 1)) {
+            List<StagedBatchLocation> staged = file.append(arrivals);
             file.force();
             return new StagingFileSnapshot(1, path, staged, clocks.monotonicNanos(), true, false);
         }
@@ -56,8 +56,8 @@ class StagedLimitsTest {
 
         assertThat(catalogue.pendingRows()).isEqualTo(100);
         assertThat(telemetry.metrics().storagePendingBatches.get()).isEqualTo(100);
-        assertThat(catalogue.admits(ACME, 100 * (1 + StagedBatch.EXTRA_ROWS))).isTrue();
-        assertThat(catalogue.admits(ACME, 100 * (1 + StagedBatch.EXTRA_ROWS) - 1)).isFalse();
+        assertThat(catalogue.admits(ACME, 100 * (1 + StagedBatchLocation.EXTRA_ROWS))).isTrue();
+        assertThat(catalogue.admits(ACME, 100 * (1 + StagedBatchLocation.EXTRA_ROWS) - 1)).isFalse();
 
         catalogue.converted(1, List.of());
 
@@ -67,7 +67,7 @@ class StagedLimitsTest {
 
     @Test
     void largeRowsReachTheLimitByTheirBytes() throws Exception {
-        catalogue.add(stage(3, 1, ByteBuffer.allocate(1_000 * StagedBatch.BYTES_PER_ROW)));
+        catalogue.add(stage(3, 1, ByteBuffer.allocate(1_000 * StagedBatchLocation.BYTES_PER_ROW)));
 
         assertThat(catalogue.admits(ACME, 3_000)).isTrue();
         assertThat(catalogue.admits(ACME, 2_999)).isFalse();

@@ -5,7 +5,7 @@ import static io.openwit.storage.StorageNodeTest.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
@@ -131,11 +131,12 @@ public class StorageCrashTest {
         Path home = dir.resolve("0");
         byte[] whole = Files.readAllBytes(stageTwo(home));
         long first =
-                StagingFileScanner.of(new FileDisk(), RunningStorage.files(home, ".land").getFirst()).batches().get(1)
+                StagingFileScanner.of(new FileSystemDisk(), RunningStorage.files(home, ".land").getFirst()).batches()
+                        .get(1)
                         .offset();
         // The header is that of a process which has forced the first batch, and ended while it wrote the second.
         long nonce = ByteBuffer.wrap(whole).order(ByteOrder.LITTLE_ENDIAN).getLong(8);
-        ByteBuffer.wrap(whole).put(StagingFile.header(nonce, first));
+        ByteBuffer.wrap(whole).put(StagingFileAppender.header(nonce, first));
 
         int second = (int) (whole.length - first);
         for (int cut : Effort.sample(List.of(1, 7, 8, 100, second, second - 1), 3)) {
@@ -182,7 +183,7 @@ public class StorageCrashTest {
     void damageBelowAWholeBatchRaisesAnAlarmAndTheRestIsKept() throws Exception {
         Path home = dir.resolve("0");
         Path staged = stageTwo(home);
-        StagedBatch first = StagingFileScanner.of(new FileDisk(), staged).batches().getFirst();
+        StagedBatchLocation first = StagingFileScanner.of(new FileSystemDisk(), staged).batches().getFirst();
         byte[] bytes = Files.readAllBytes(staged);
         bytes[(int) first.end() - 200] ^= 1;
         Files.write(staged, bytes, StandardOpenOption.TRUNCATE_EXISTING);
@@ -209,7 +210,7 @@ public class StorageCrashTest {
             put.batch(metadata("other", id(2), 3), SealedLogs.of("other", 3, "b"));
             assertThat(put.finish().isOk()).isTrue();
             Path staged = RunningStorage.files(dir, ".land").getFirst();
-            StagedBatch first = StagingFileScanner.of(new FileDisk(), staged).batches().getFirst();
+            StagedBatchLocation first = StagingFileScanner.of(new FileSystemDisk(), staged).batches().getFirst();
             if (cut) {
                 try (FileChannel file = FileChannel.open(staged, StandardOpenOption.WRITE)) {
                     file.truncate(first.offset() + 200);
@@ -250,17 +251,18 @@ public class StorageCrashTest {
         Random random = new Random(seed);
         for (int i = 0; i < 300; i++) {
             byte[] bytes = whole.clone();
-            int at = StagingFile.FILE_HEAD_BYTES + random.nextInt(whole.length - StagingFile.FILE_HEAD_BYTES);
+            int at = StagingFileAppender.FILE_HEAD_BYTES
+                    + random.nextInt(whole.length - StagingFileAppender.FILE_HEAD_BYTES);
             bytes[at] ^= (byte) (1 << random.nextInt(8));
             Files.write(flipped, bytes);
-            StagingFileScanner.Contents contents = StagingFileScanner.of(new FileDisk(), flipped);
-            boolean inPadding = StagingFileScanner.of(new FileDisk(), staged).batches().stream()
+            StagingFileScanner.Contents contents = StagingFileScanner.of(new FileSystemDisk(), flipped);
+            boolean inPadding = StagingFileScanner.of(new FileSystemDisk(), staged).batches().stream()
                     .noneMatch(batch -> at >= batch.offset()
-                            && at < batch.offset() + StagingFile.ENTRY_HEAD_BYTES + batch.metadataBytes()
+                            && at < batch.offset() + StagingFileAppender.ENTRY_HEAD_BYTES + batch.metadataBytes()
                                     + batch.sealedBytes());
             assertThat(contents.batches()).as("seed %s, byte %s", seed, at).hasSize(inPadding ? 2 : 1);
             if (inPadding) {
-                assertThat(contents.batches()).isEqualTo(StagingFileScanner.of(new FileDisk(), staged).batches());
+                assertThat(contents.batches()).isEqualTo(StagingFileScanner.of(new FileSystemDisk(), staged).batches());
             }
         }
     }
@@ -278,7 +280,7 @@ public class StorageCrashTest {
 
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(home))) {
             assertOnlyOtherIsServed(storage);
-            Path note = RunningStorage.files(home, MissingRowGaps.SUFFIX).getFirst();
+            Path note = RunningStorage.files(home, MissingRowsTracker.SUFFIX).getFirst();
             assertThat(storage.telemetry.alarms().standing().get("storage-parquet-damaged"))
                     .contains(acme.toString(), "archive restore", "and then delete " + note);
             try (RawPut put = storage.put().schema(Signal.LOGS)) {

@@ -42,7 +42,7 @@ class StorageLimitsTest {
     Path dir;
 
     private StorageSetup tight() {
-        return tight(2 * (10 + StagedBatch.EXTRA_ROWS));
+        return tight(2 * (10 + StagedBatchLocation.EXTRA_ROWS));
     }
 
     private StorageSetup tight(int maxPendingRows) {

@@ -7,7 +7,7 @@ import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.publish.StagedBatchPublisher;
 import io.openwit.storage.receive.StagingWriter;

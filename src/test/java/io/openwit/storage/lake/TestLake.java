@@ -1,7 +1,7 @@
 package io.openwit.storage.lake;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.BucketConfig;
@@ -76,7 +76,7 @@ public final class TestLake implements AutoCloseable {
     /// Starts a storage whose staging writer runs. The caller closes it.
     public RunningStorage storage(String node, StorageSetup storage) throws IOException {
         return new RunningStorage(
-                new FileDisk(), storage, Optional.of(telemetry -> open(node, telemetry)), Optional.empty(),
+                new FileSystemDisk(), storage, Optional.of(telemetry -> open(node, telemetry)), Optional.empty(),
                 RunningStorage.CLOCKS);
     }
 

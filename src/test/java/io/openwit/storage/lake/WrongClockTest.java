@@ -8,7 +8,7 @@ import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.lake.ledger.LedgerNodeTable;
+import io.openwit.storage.lake.ledger.LedgerNodeProgressTable;
 import io.openwit.storage.lake.ledger.PostgresLedger;
 import io.openwit.storage.lake.ledger.StoragePeerTable;
 import io.openwit.storage.lake.repair.LakeRepair;
@@ -69,10 +69,10 @@ class WrongClockTest {
     void futureTimesInTheLedgerHoldNothingUp() throws IOException {
         PostgresLedger ledger = lake.lake.postgres();
         StoragePeerTable peers = lake.lake.ledger().peers();
-        LedgerNodeTable own = new LedgerNodeTable(ledger, new NodeId("own"));
+        LedgerNodeProgressTable own = new LedgerNodeProgressTable(ledger, new NodeId("own"));
         ledger.lease("killed", LakeCommitter.LEASE);
         peers.announce(new StoragePeerTable.Peer(new NodeId("killed"), "127.0.0.1", 1, false, "secret"));
-        new LedgerNodeTable(ledger, new NodeId("killed")).report(0, () -> Duration.ZERO);
+        new LedgerNodeProgressTable(ledger, new NodeId("killed")).report(0, () -> Duration.ZERO);
         own.report(0, () -> Duration.ZERO);
         execute("""
                 update openwit_lake_lease set ends_at = ends_at + interval '40 days';
@@ -94,7 +94,8 @@ class WrongClockTest {
 
     @Test
     void aRepairGoesAboveTheMarkOfAnEarlierOne() throws IOException {
-        new TableRepair(lake.lake, Signal.TRACES).fence(System.currentTimeMillis() + Duration.ofDays(40).toMillis());
+        new LakeTableRepair(lake.lake, Signal.TRACES)
+                .fence(System.currentTimeMillis() + Duration.ofDays(40).toMillis());
 
         new LakeRepair(lake.lake, new ForeignFileBatchReader(dir), Runnable::run, RunningStorage.CLOCKS).run();
 

@@ -56,7 +56,7 @@ class DiskFillingAlarmTest {
     private void look(long afterNanos) {
         now += afterNanos;
         boolean before = isRaised();
-        alarm.look(new DiskFillingAlarm.Reading(stored, 0, volume - ofOthers - TenantByteTotals.sum(stored), false),
+        alarm.look(new DiskFillingAlarm.Reading(stored, 0, volume - ofOthers - TenantSizeFormatter.sum(stored), false),
                 () -> {
                     Map<TenantId, Long> taken = growth;
                     growth = new HashMap<>();

@@ -16,9 +16,9 @@ import io.openwit.storage.parquet.MergeFileSelector;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.VisibleTenants;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.GivenRows;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -116,7 +116,7 @@ final class ExtremeRows {
     }
 
     private Batch different(int count) {
-        BatchColumns columns = begin();
+        OpenBatchColumns columns = begin();
         for (int i = 0; i < count; i++) {
             add(columns, List.of(text(8)));
         }
@@ -132,9 +132,9 @@ final class ExtremeRows {
         for (int i = 0; i < entries; i++) {
             texts.add(random.nextBoolean() ? text(rowBytes / entries) : text(8).repeat(rowBytes / entries / 8));
         }
-        BatchColumns columns = begin();
+        OpenBatchColumns columns = begin();
         // Bodies have no dictionary in a batch.
-        long bytes = place == Place.BODY ? BatchColumns.MAX_MESSAGE_BYTES : expandedBytes;
+        long bytes = place == Place.BODY ? OpenBatchColumns.MAX_MESSAGE_BYTES : expandedBytes;
         for (long row = 0; row < Math.min(bytes / rowBytes, 12_000); row++) {
             add(columns, texts);
         }
@@ -147,14 +147,14 @@ final class ExtremeRows {
         return HexFormat.of().formatHex(bytes);
     }
 
-    private static BatchColumns begin() {
-        BatchColumns columns = BatchColumns.of(Signal.LOGS);
+    private static OpenBatchColumns begin() {
+        OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
         columns.reset(new TenantId("acme"));
         columns.beginPart();
         return columns;
     }
 
-    private void add(BatchColumns columns, List<String> texts) {
+    private void add(OpenBatchColumns columns, List<String> texts) {
         Map<String, String> map = new HashMap<>();
         texts.forEach(text -> map.put("key." + map.size(), text));
         Map<String, Object> value =
@@ -170,7 +170,7 @@ final class ExtremeRows {
         textBytes += texts.stream().mapToLong(String::length).sum();
     }
 
-    private static Batch seal(BatchColumns columns) {
+    private static Batch seal(OpenBatchColumns columns) {
         columns.endPart();
         return columns.seal(new BatchSealer());
     }

@@ -6,7 +6,7 @@ import static io.openwit.storage.files.StorageCrashTest.copyTree;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.TestClocks;
@@ -17,11 +17,11 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.ExpectedFileMarkers;
-import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.ParquetFileSummary;
 import io.openwit.storage.files.StagingFileSnapshot;
-import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.MergeFileSelector;
 import io.openwit.storage.parquet.ParquetFooter;
+import io.openwit.storage.parquet.ParquetTimeRanges;
 import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.columnar.Column;
@@ -143,7 +143,7 @@ class ParquetCompactionTest {
             Files.copy(parquet(merged).getFirst(), gone < 0 ? home.resolve("tmp").resolve(file.getFileName()) : file);
             for (Path source : sources.subList(0, Math.max(0, gone))) {
                 Path deleted = home.resolve(small.relativize(source));
-                new ExpectedFileMarkers(new FileDisk(), home).remove(List.of(deleted));
+                new ExpectedFileMarkers(new FileSystemDisk(), home).remove(List.of(deleted));
                 Files.delete(deleted);
             }
             for (int start = 0; start < 2; start++) {
@@ -245,12 +245,13 @@ class ParquetCompactionTest {
     /// zone.
     private static void writeAsEarlierReleases(Path file) throws Exception {
         Path copy = file.resolveSibling("copy");
-        String batches = ParquetFooter.read(new FileDisk(), file).metadata().get(ParquetFile.BATCHES_KEY);
+        String batches = ParquetFooter.read(new FileSystemDisk(), file).metadata().get(ParquetFileSummary.BATCHES_KEY);
         try (Connection connection = DriverManager.getConnection("jdbc:duckdb:");
                 Statement statement = connection.createStatement()) {
             statement.execute("copy (select * replace (time::timestamp_ns as time, observed_time::timestamp_ns as"
                     + " observed_time) from read_parquet('" + file + "', hive_partitioning = false)) to '" + copy
-                    + "' (format parquet, compression zstd, kv_metadata {'" + ParquetFile.BATCHES_KEY + "': '" + batches
+                    + "' (format parquet, compression zstd, kv_metadata {'" + ParquetFileSummary.BATCHES_KEY + "': '"
+                    + batches
                     + "'})");
         }
         Files.move(copy, file, StandardCopyOption.REPLACE_EXISTING);
@@ -263,19 +264,19 @@ class ParquetCompactionTest {
     /// Simulates a day with a flush every 30 s, with files of up to 1 MiB and 200 batches each.
     @Test
     void aRowIsWrittenAnewAFewTimesAndADayHasFewFiles() {
-        List<ParquetFile> files = new ArrayList<>();
+        List<ParquetFileSummary> files = new ArrayList<>();
         long written = 0;
         int most = 0;
         int flushes = 2880;
         for (int i = 0; i < flushes; i++) {
             files.add(file(i, 1 << 20, 200));
-            for (List<ParquetFile> chosen = ParquetCompaction.choose(files, false);
+            for (List<ParquetFileSummary> chosen = ParquetCompaction.choose(files, false);
                     !chosen.isEmpty();
                     chosen = ParquetCompaction.choose(files, false)) {
                 files.removeAll(chosen);
-                long bytes = chosen.stream().mapToLong(ParquetFile::bytes).sum();
+                long bytes = chosen.stream().mapToLong(ParquetFileSummary::bytes).sum();
                 written += bytes;
-                files.add(file(1_000_000 + i, bytes, chosen.stream().mapToInt(ParquetFile::ranges).sum()));
+                files.add(file(1_000_000 + i, bytes, chosen.stream().mapToInt(ParquetFileSummary::ranges).sum()));
             }
             most = Math.max(most, files.size());
         }
@@ -325,19 +326,20 @@ class ParquetCompactionTest {
 
     @Test
     void aMergeDoesNotCollectThousandsOfRowGroupsFromSmallFiles() {
-        List<ParquetFile> files = IntStream.range(0, 100).mapToObj(i -> file(i, 1 << 20, 1, 100)).toList();
+        List<ParquetFileSummary> files = IntStream.range(0, 100).mapToObj(i -> file(i, 1 << 20, 1, 100)).toList();
 
         assertThat(ParquetCompaction.choose(files, true)).hasSizeBetween(2, 5);
     }
 
-    private static ParquetFile file(int number, long bytes, int ranges) {
+    private static ParquetFileSummary file(int number, long bytes, int ranges) {
         return file(number, bytes, ranges, 1);
     }
 
-    private static ParquetFile file(int number, long bytes, int ranges, int groups) {
+    private static ParquetFileSummary file(int number, long bytes, int ranges, int groups) {
         DayPartition partition = new DayPartition(new TenantId("acme"), Signal.LOGS, LocalDate.of(2026, 1, 1));
         Path path = Path.of("/parquet/" + partition, StagingFileSnapshot.stem(number) + ".parquet");
-        return new ParquetFile(path, partition, bytes, ranges, groups, List.of(), new FileTimes(true, Map.of()), true,
+        return new ParquetFileSummary(path, partition, bytes, ranges, groups, List.of(),
+                new ParquetTimeRanges(true, Map.of()), true,
                 true);
     }
 }

@@ -15,12 +15,12 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.parquet.MergeFileSelector;
 import io.openwit.storage.receive.StagingWriter;
+import io.openwit.storage.sql.LocalQueryInputFiles;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.QuerySnapshot;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.QueryTimeRange.Period;
 import io.openwit.storage.sql.VisibleTenants;
@@ -133,7 +133,7 @@ class SetAsideTest {
     }
 
     private boolean isWarned(QueryTimeRange times, String tenant) throws QueryFailedException {
-        try (QuerySnapshot snapshot = process.snapshot(times, VisibleTenants.only(new TenantId(tenant)))) {
+        try (LocalQueryInputFiles snapshot = process.snapshot(times, VisibleTenants.only(new TenantId(tenant)))) {
             return snapshot.warning().isPresent();
         }
     }

@@ -15,13 +15,13 @@ import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.files.DropReason;
-import io.openwit.storage.files.SizeLimitCutoff;
-import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.RetentionDropReason;
+import io.openwit.storage.files.RetentionSizeCutoff;
+import io.openwit.storage.files.StagedBatchLocation;
 import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.receive.StagingWriter;
-import io.openwit.storage.sql.QuerySnapshot;
+import io.openwit.storage.sql.LocalQueryInputFiles;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
@@ -187,7 +187,7 @@ class TenantRetentionTest {
         Rows dropped = sent.getLast();
         assertThat(process.stage(dropped)).isInstanceOfSatisfying(StagingWriter.Dropped.class,
                 verdict -> assertThat(verdict.key()).isEqualTo("storage_node.retention.max_bytes"));
-        assertThat(process.store.retention.keeps(GLOBEX, StagedBatch.dayOf(dropped.time()))).isFalse();
+        assertThat(process.store.retention.keeps(GLOBEX, StagedBatchLocation.dayOf(dropped.time()))).isFalse();
 
         restart(size(0, files(20), Map.of()));
         assertThat(process.stage(dropped)).isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.FIRST));
@@ -312,7 +312,7 @@ class TenantRetentionTest {
 
     @Test
     void aJumpAheadIsFollowedOnlyAsFarAsItCorrectsAClockThatWasBehindAtTheStart() throws Exception {
-        LocalDate right = StagedBatch.dayOf(FakeClocks.START_NANOS + 40 * DAY);
+        LocalDate right = StagedBatchLocation.dayOf(FakeClocks.START_NANOS + 40 * DAY);
         clocks = new TestClocks(FakeClocks.START_NANOS + 40 * DAY);
         restart(days(7, Map.of()));
         FakeClocks behind = new FakeClocks();
@@ -334,7 +334,7 @@ class TenantRetentionTest {
         store(ACME, 2, 3, 4);
         restart(size(0, files(2), Map.of()));
 
-        try (QuerySnapshot query = process.snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
+        try (LocalQueryInputFiles query = process.snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
             keepFor(40);
             assertThat(process.bodies(query)).hasSize(3);
         }
@@ -395,7 +395,8 @@ class TenantRetentionTest {
     @Test
     void aCutWhileTheClockWasAheadRefusesNoCurrentRowsLater() {
         LocalDate today = LocalDate.parse("2026-01-10");
-        SizeLimitCutoff cut = new SizeLimitCutoff(today.plusDays(5), DropReason.SIZE, today.plusYears(1), 1);
+        RetentionSizeCutoff cut =
+                new RetentionSizeCutoff(today.plusDays(5), RetentionDropReason.SIZE, today.plusYears(1), 1);
 
         assertThat(cut.asOf(today).firstKept()).isEqualTo("2026-01-09");
     }

@@ -2,7 +2,7 @@ package io.openwit.storage.maintenance;
 
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -16,7 +16,7 @@ final class WatchedDisk extends DelegatingDisk {
     }
 
     WatchedDisk() {
-        super(new FileDisk());
+        super(new FileSystemDisk());
     }
 
     void watch(Watcher next) {

@@ -7,7 +7,7 @@ import static io.openwit.storage.parquet.WrittenRows.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import java.io.IOException;
@@ -62,7 +62,7 @@ class DamagedParquetTest {
         byte[] whole = Files.readAllBytes(file);
         for (int length = 0; length < whole.length; length += 97) {
             Files.write(file, Arrays.copyOf(whole, length));
-            assertThatThrownBy(() -> ParquetFooter.read(new FileDisk(), file))
+            assertThatThrownBy(() -> ParquetFooter.read(new FileSystemDisk(), file))
                     .as("%s bytes", length)
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining(file.toString());
@@ -78,7 +78,7 @@ class DamagedParquetTest {
                 bytes[bytes.length - 8 + i] = (byte) (length >>> 8 * i);
             }
             Files.write(file, bytes);
-            assertThatThrownBy(() -> ParquetFooter.read(new FileDisk(), file))
+            assertThatThrownBy(() -> ParquetFooter.read(new FileSystemDisk(), file))
                     .hasMessageContaining("is damaged: its metadata cannot have");
         }
     }
@@ -98,7 +98,7 @@ class DamagedParquetTest {
         }
         Files.write(file, bytes);
 
-        assertThatThrownBy(() -> ParquetFooter.read(new FileDisk(), file))
+        assertThatThrownBy(() -> ParquetFooter.read(new FileSystemDisk(), file))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("damaged footer");
     }
@@ -108,13 +108,13 @@ class DamagedParquetTest {
     void aRowGroupWithANegativeNumberOfRowsIsDamaged() throws Exception {
         Path file = dir.resolve("1.parquet");
         ParquetSchema schema = ParquetSchema.of(Signal.LOGS);
-        try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, schema, new ParquetWriter.Memory())) {
+        try (ParquetWriter out = new ParquetWriter(new FileSystemDisk(), file, schema, new ParquetWriter.Memory())) {
             out.writeGroup(new RowGroupSource(-1, RowGroupExpansion.NONE, _ -> false, (_, _) -> {}));
             var _ = out.finish(METADATA);
         }
 
         assertThatThrownBy(() -> ParquetMerge.merge(
-                new FileDisk(), dir.resolve("2.parquet"), schema, List.of(file), METADATA, () -> false))
+                new FileSystemDisk(), dir.resolve("2.parquet"), schema, List.of(file), METADATA, () -> false))
                 .isInstanceOf(IOException.class)
                 .hasMessage(file + " is damaged: a row group has a negative number of rows");
     }
@@ -128,12 +128,12 @@ class DamagedParquetTest {
                     + "' (format parquet, compression zstd, kv_metadata {'openwit.batches': 'n1-5e0f93aa-3:0-9'})");
         }
 
-        ParquetFooter footer = ParquetFooter.read(new FileDisk(), file);
+        ParquetFooter footer = ParquetFooter.read(new FileSystemDisk(), file);
 
         assertThat(footer.metadata()).containsAllEntriesOf(METADATA);
         assertThat(footer.isMergeable(ParquetSchema.of(Signal.LOGS))).isFalse();
         assertThatThrownBy(() -> ParquetMerge.merge(
-                new FileDisk(), dir.resolve("2.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file), METADATA,
+                new FileSystemDisk(), dir.resolve("2.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file), METADATA,
                 () -> false))
                 .hasMessageContaining(file + " has other columns, or comes from another writer");
     }

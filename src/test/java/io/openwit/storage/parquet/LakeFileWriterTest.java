@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LakeFileWriterTest {
 
     private static final LocalDate DAY = LocalDate.of(2026, 1, 31);
-    private static final Disk DISK = new FileDisk();
+    private static final Disk DISK = new FileSystemDisk();
 
     @TempDir
     Path dir;

@@ -3,15 +3,15 @@ package io.openwit.storage.parquet;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.ParquetBounds;
 import io.openwit.storage.ParquetJava;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.GivenRows;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -61,7 +61,7 @@ class LakeLayoutTest {
         Path second = write(Signal.TRACES, List.of(spans.subList(0, 10)));
         Path merged = dir.resolve("merged");
         ParquetMerge.merge(
-                new FileDisk(), merged, schema(Signal.TRACES), List.of(first, second), Map.of(), () -> false);
+                new FileSystemDisk(), merged, schema(Signal.TRACES), List.of(first, second), Map.of(), () -> false);
 
         assertThat(encodings(first, "trace_id")).containsOnly(Encoding.RLE_DICTIONARY);
         assertThat(encodings(first, "span_id")).contains(Encoding.PLAIN);
@@ -99,7 +99,7 @@ class LakeLayoutTest {
 
     @Test
     void boundsCoverAllRowGroupsWithSignedNumbersAndUnsignedBytes() throws Exception {
-        ParquetFooter footer = ParquetFooter.read(new FileDisk(), write(Signal.LOGS, List.of(
+        ParquetFooter footer = ParquetFooter.read(new FileSystemDisk(), write(Signal.LOGS, List.of(
                 List.of(Map.of("time", 256_000L, "service_name", "é", "flags", 1), Map.of()),
                 List.of(Map.of()),
                 List.of(Map.of("time", -1_000L, "service_name", "a", "flags", 0xffff_ffffL)),
@@ -117,7 +117,7 @@ class LakeLayoutTest {
     @ValueSource(ints = {'z', 'é', Character.MAX_CODE_POINT})
     void boundsOfALongTextIncludeItOrAreLeftOut(int character) throws Exception {
         String text = Character.toString(character).repeat(10_000);
-        ParquetFooter footer = ParquetFooter.read(new FileDisk(), write(Signal.LOGS, List.of(
+        ParquetFooter footer = ParquetFooter.read(new FileSystemDisk(), write(Signal.LOGS, List.of(
                 List.of(Map.of("service_name", "a")), List.of(Map.of("service_name", text)))));
 
         ColumnBounds.of(footer, "service_name").ifPresent(bounds -> {
@@ -142,9 +142,10 @@ class LakeLayoutTest {
     /// Writes a row group for each list of rows. Spans get ids if they have none.
     private Path write(Signal signal, List<List<Map<String, Object>>> groups) throws Exception {
         Path file = dir.resolve(files++ + ".parquet");
-        try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, schema(signal), new ParquetWriter.Memory())) {
+        try (ParquetWriter out =
+                new ParquetWriter(new FileSystemDisk(), file, schema(signal), new ParquetWriter.Memory())) {
             for (List<Map<String, Object>> rows : groups) {
-                BatchColumns columns = BatchColumns.of(signal);
+                OpenBatchColumns columns = OpenBatchColumns.of(signal);
                 columns.reset(new TenantId("acme"));
                 columns.beginPart();
                 for (Map<String, Object> row : rows) {

@@ -6,7 +6,7 @@ import com.github.luben.zstd.Zstd;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.wire.columnar.bytes.Bytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The check of a large query skips only those bytes that the engine verifies by the checksum of zstd.
 class LargePageChecksumsTest {
-    private final Disk disk = new FileDisk();
+    private final Disk disk = new FileSystemDisk();
     private final ByteBuffer buffer = ByteBuffer.allocate(4096);
 
     @TempDir
@@ -39,12 +39,12 @@ class LargePageChecksumsTest {
 
     private PageWriter begin(Path file) throws IOException {
         PageWriter out = new PageWriter(disk.create(file), new PageWriter.Memory());
-        out.out().write(FileChecksums.MAGIC);
+        out.out().write(ParquetFileChecksums.MAGIC);
         return out;
     }
 
     private static void finish(PageWriter out) throws IOException {
-        out.out().write(FileChecksums.encode(out.finishBody(), new byte[1]));
+        out.out().write(ParquetFileChecksums.encode(out.finishBody(), new byte[1]));
     }
 
     /// The number of the file's bytes in which the check misses a flipped bit.
@@ -52,12 +52,12 @@ class LargePageChecksumsTest {
         byte[] good = Files.readAllBytes(file);
         int unchecked = 0;
         try (DiskFile changed = disk.open(file)) {
-            FileChecksums.read(changed, file).verifyBody(changed, buffer);
-            FileChecksums.read(changed, file).verifyBodyExceptLargePages(changed, buffer);
+            ParquetFileChecksums.read(changed, file).verifyBody(changed, buffer);
+            ParquetFileChecksums.read(changed, file).verifyBodyExceptLargePages(changed, buffer);
             for (int at = 0; at < good.length; at++) {
                 changed.write(new ByteBuffer[] {ByteBuffer.wrap(new byte[] {(byte) (good[at] ^ 1 << at % 8)})}, 1, at);
                 try {
-                    FileChecksums.read(changed, file).verifyBodyExceptLargePages(changed, buffer);
+                    ParquetFileChecksums.read(changed, file).verifyBodyExceptLargePages(changed, buffer);
                     unchecked++;
                 } catch (DamagedFileException e) {
                     assertThat(e).hasMessageContaining(file.toString());

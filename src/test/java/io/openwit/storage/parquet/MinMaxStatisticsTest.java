@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Dictionary;
+import io.openwit.wire.columnar.StringDictionary;
 import io.openwit.wire.columnar.bytes.Bytes;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ class MinMaxStatisticsTest {
             .findFirst()
             .orElseThrow();
 
-    private final Dictionary texts = Dictionary.ofTexts();
+    private final StringDictionary texts = StringDictionary.ofTexts();
     private final MinMaxStatistics bounds = new MinMaxStatistics(SERVICE);
 
     /// The characters at the cut are the last ones before a gap, or before the end of Unicode.

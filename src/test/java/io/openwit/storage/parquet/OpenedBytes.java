@@ -1,7 +1,7 @@
 package io.openwit.storage.parquet;
 
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,7 +16,7 @@ public final class OpenedBytes {
 
     public static String of(Path file) throws IOException {
         StringBuilder all = new StringBuilder(Files.readString(file, StandardCharsets.ISO_8859_1));
-        try (DiskFile in = new FileDisk().openForReading(file); ColumnPageReader pages = new ColumnPageReader()) {
+        try (DiskFile in = new FileSystemDisk().openForReading(file); ColumnPageReader pages = new ColumnPageReader()) {
             for (RowGroup group : WrittenRows.groups(file)) {
                 for (ColumnChunk column : group.getColumns()) {
                     pages.open(in, file, column.getMeta_data());

@@ -1,10 +1,10 @@
 package io.openwit.storage.parquet;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.cli.load.OtlpGenerator;
-import io.openwit.wire.columnar.read.IpcCheck;
+import io.openwit.wire.columnar.read.ArrowIpcBoundsChecker;
 import io.openwit.wire.columnar.read.SealedColumnReader;
 import io.openwit.wire.otlp.Reading;
 import java.io.IOException;
@@ -52,7 +52,7 @@ public class ParquetBenchmark {
 
     private final List<ByteBuffer> sealed = new ArrayList<>();
     private final ParquetWriter.Memory memory = new ParquetWriter.Memory();
-    private final ExpandedSize.Meter meter = new ExpandedSize.Meter();
+    private final DictionaryExpandedSize.Meter meter = new DictionaryExpandedSize.Meter();
     private Path written;
     private Path merged;
 
@@ -82,12 +82,12 @@ public class ParquetBenchmark {
     @Benchmark
     @OperationsPerInvocation(ROWS)
     public ParquetFooter write() throws Exception {
-        try (ParquetWriter out = new ParquetWriter(new FileDisk(), written, ParquetSchema.of(signal), memory)) {
+        try (ParquetWriter out = new ParquetWriter(new FileSystemDisk(), written, ParquetSchema.of(signal), memory)) {
             RowGroupPlanner groups = new RowGroupPlanner(out, () -> {});
             for (int i = 0; i < sealed.size(); i++) {
                 ByteBuffer rows = sealed.get(i);
                 SealedColumnReader columns = SealedColumnReader.of(signal, rows);
-                ExpandedSize size = meter.measure(signal, columns, IpcCheck.openedBytes(rows));
+                DictionaryExpandedSize size = meter.measure(signal, columns, ArrowIpcBoundsChecker.openedBytes(rows));
                 ParquetWriter.Batch batch =
                         new ParquetWriter.Batch(BatchId.parse("n1-5e0f93aa-3-" + i), LocalDate.EPOCH, columns, size);
                 if (!groups.hasRoomFor(batch)) {
@@ -103,7 +103,7 @@ public class ParquetBenchmark {
     @Benchmark
     @OperationsPerInvocation(ROWS)
     public ParquetFooter merge() throws IOException {
-        return ParquetMerge.merge(new FileDisk(), merged, ParquetSchema.of(signal), List.of(written), Map.of(),
+        return ParquetMerge.merge(new FileSystemDisk(), merged, ParquetSchema.of(signal), List.of(written), Map.of(),
                 () -> false);
     }
 }

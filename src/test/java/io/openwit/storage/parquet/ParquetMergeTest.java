@@ -8,7 +8,7 @@ import static io.openwit.storage.parquet.WrittenRows.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.cli.bench.BenchBatches;
@@ -51,7 +51,8 @@ class ParquetMergeTest {
 
     private Path merge(Signal signal, Path... sources) throws IOException {
         Path target = dir.resolve("merged.parquet");
-        ParquetMerge.merge(new FileDisk(), target, ParquetSchema.of(signal), List.of(sources), METADATA, () -> false);
+        ParquetMerge.merge(new FileSystemDisk(), target, ParquetSchema.of(signal), List.of(sources), METADATA,
+                () -> false);
         return target;
     }
 
@@ -69,7 +70,7 @@ class ParquetMergeTest {
         Path merged = merge(signal, first, second);
 
         assertThat(groups(merged)).hasSize(1);
-        assertThat(ParquetFooter.read(new FileDisk(), merged).metadata()).isEqualTo(METADATA);
+        assertThat(ParquetFooter.read(new FileSystemDisk(), merged).metadata()).isEqualTo(METADATA);
         List<List<String>> columns = read(merged, signal);
         columns.removeLast();
         assertThat(columns).as("seed " + seed).isEqualTo(WrittenRows.columns(signal, batches));
@@ -171,7 +172,7 @@ class ParquetMergeTest {
         int[] asked = new int[1];
 
         assertThatThrownBy(() -> ParquetMerge.merge(
-                new FileDisk(), dir.resolve("merged.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file, file),
+                new FileSystemDisk(), dir.resolve("merged.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file, file),
                 METADATA,
                 () -> ++asked[0] > 3))
                 .hasMessageContaining("stopped");
@@ -206,7 +207,7 @@ class ParquetMergeTest {
     }
 
     private static FileMetaData footer(Path file) throws IOException {
-        return ParquetFooter.read(new FileDisk(), file).content();
+        return ParquetFooter.read(new FileSystemDisk(), file).content();
     }
 
     /// Replaces the footer by one as the writer of version 1 made it.
@@ -220,7 +221,7 @@ class ParquetMergeTest {
         out.write(Files.readAllBytes(file), 0, body);
         Util.writeFileMetaData(footer, out);
         out.writeBytes(ByteBuffer.allocate(4).order(ByteOrder.LITTLE_ENDIAN).putInt(out.size() - body).array());
-        out.writeBytes(FileChecksums.MAGIC);
+        out.writeBytes(ParquetFileChecksums.MAGIC);
         return Files.write(file, out.toByteArray());
     }
 }

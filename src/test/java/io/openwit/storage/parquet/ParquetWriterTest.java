@@ -3,7 +3,7 @@ package io.openwit.storage.parquet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +24,7 @@ class ParquetWriterTest {
         Path target = dir.resolve("2.parquet");
 
         assertThatThrownBy(() -> ParquetMerge.merge(
-                new FileDisk(), target, ParquetSchema.of(Signal.LOGS), List.of(source), WrittenRows.METADATA,
+                new FileSystemDisk(), target, ParquetSchema.of(Signal.LOGS), List.of(source), WrittenRows.METADATA,
                 () -> Files.exists(target)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("stopped");

@@ -4,14 +4,14 @@ import static io.openwit.storage.parquet.WrittenRows.groups;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.GivenRows;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ class RowGroupPlannerTest {
     Path dir;
 
     private static Batch rows(Signal signal, int rows, IntFunction<Map<String, ?>> row) {
-        BatchColumns columns = BatchColumns.of(signal);
+        OpenBatchColumns columns = OpenBatchColumns.of(signal);
         columns.reset(new TenantId("acme"));
         columns.beginPart();
         for (int i = 0; i < rows; i++) {
@@ -53,7 +53,7 @@ class RowGroupPlannerTest {
     private Path write(String name, Signal signal, Batch... batches) throws Exception {
         Path file = dir.resolve(name);
         try (ParquetWriter out =
-                new ParquetWriter(new FileDisk(), file, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
+                new ParquetWriter(new FileSystemDisk(), file, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
             RowGroupPlanner groups = new RowGroupPlanner(out, () -> {});
             for (Batch batch : batches) {
                 ParquetWriter.Batch rows = WrittenRows.measured(signal, BatchId.parse("n1-5e0f93aa-3-1"), batch);
@@ -70,7 +70,8 @@ class RowGroupPlannerTest {
 
     private Path merge(Signal signal, Path... sources) throws Exception {
         Path file = dir.resolve("merged");
-        ParquetMerge.merge(new FileDisk(), file, ParquetSchema.of(signal), List.of(sources), Map.of(), () -> false);
+        ParquetMerge.merge(new FileSystemDisk(), file, ParquetSchema.of(signal), List.of(sources), Map.of(),
+                () -> false);
         return file;
     }
 
@@ -80,7 +81,7 @@ class RowGroupPlannerTest {
 
     private static int largestPage(Path file) throws Exception {
         int largest = 0;
-        try (DiskFile in = new FileDisk().openForReading(file);
+        try (DiskFile in = new FileSystemDisk().openForReading(file);
                 ColumnPageReader pages = new ColumnPageReader()) {
             for (RowGroup group : groups(file)) {
                 for (ColumnChunk chunk : group.getColumns()) {
@@ -185,8 +186,9 @@ class RowGroupPlannerTest {
     @ParameterizedTest
     @EnumSource
     void theFooterHasWhatOtherReadersAskFor(Signal signal) throws Exception {
-        FileMetaData footer = ParquetFooter.read(new FileDisk(), write("1", signal, WrittenRows.drawn(signal, 1, 20)))
-                .content();
+        FileMetaData footer =
+                ParquetFooter.read(new FileSystemDisk(), write("1", signal, WrittenRows.drawn(signal, 1, 20)))
+                        .content();
 
         assertThat(footer.getVersion()).isEqualTo(1);
         assertThat(footer.getSchema().getLast().getField_id())

@@ -1,15 +1,15 @@
 package io.openwit.storage.parquet;
 
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.GivenRows;
-import io.openwit.wire.columnar.read.IpcCheck;
+import io.openwit.wire.columnar.OpenBatchColumns;
+import io.openwit.wire.columnar.read.ArrowIpcBoundsChecker;
 import io.openwit.wire.columnar.read.SealedColumnReader;
 import io.openwit.wire.otlp.DrawnOtlp;
 import io.openwit.wire.otlp.Reading;
@@ -50,7 +50,7 @@ public final class WrittenRows {
             all.put("key." + i, "value");
         }
         long time = 1_767_225_600_000_000_000L;
-        BatchColumns columns = BatchColumns.of(Signal.LOGS);
+        OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
         columns.reset(new TenantId("acme"));
         columns.beginPart();
         for (int i = 0; i < rows; i++) {
@@ -65,7 +65,7 @@ public final class WrittenRows {
     static Path write(Path file, Signal signal, List<Batch>... groups) throws Exception {
         int number = 0;
         try (ParquetWriter out =
-                new ParquetWriter(new FileDisk(), file, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
+                new ParquetWriter(new FileSystemDisk(), file, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
             for (List<Batch> group : groups) {
                 List<ParquetWriter.Slice> slices = new ArrayList<>();
                 for (Batch batch : group) {
@@ -87,16 +87,17 @@ public final class WrittenRows {
         SealedColumnReader columns = SealedColumnReader.of(signal, batch.rows());
         return new ParquetWriter.Batch(
                 id, LocalDate.EPOCH, columns,
-                new ExpandedSize.Meter().measure(signal, columns, IpcCheck.openedBytes(batch.rows())));
+                new DictionaryExpandedSize.Meter().measure(signal, columns,
+                        ArrowIpcBoundsChecker.openedBytes(batch.rows())));
     }
 
     /// The schema of a file.
     public static List<SchemaElement> elements(Path file) throws IOException {
-        return ParquetFooter.read(new FileDisk(), file).content().getSchema();
+        return ParquetFooter.read(new FileSystemDisk(), file).content().getSchema();
     }
 
     static List<RowGroup> groups(Path file) throws IOException {
-        return ParquetFooter.read(new FileDisk(), file).content().getRow_groups();
+        return ParquetFooter.read(new FileSystemDisk(), file).content().getRow_groups();
     }
 
     /// Reads a file with [ColumnChunkReader].
@@ -109,7 +110,7 @@ public final class WrittenRows {
     static List<List<String>> read(Path file, ParquetSchema schema) throws IOException {
         List<List<String>> columns = new ArrayList<>();
         LeafValues values = new LeafValues();
-        try (DiskFile in = new FileDisk().openForReading(file);
+        try (DiskFile in = new FileSystemDisk().openForReading(file);
                 ColumnPageReader pages = new ColumnPageReader()) {
             ParquetFooter footer = ParquetFooter.read(in, file);
             ColumnChunkReader reader = new ColumnChunkReader(pages);
@@ -128,7 +129,7 @@ public final class WrittenRows {
     /// The columns of sealed rows, in the form of [#read]. The column `batch_id` is missing.
     static List<List<String>> columns(Signal signal, List<Batch> batches) throws Exception {
         List<List<String>> columns = new ArrayList<>();
-        SealedColumnValues leaves = new SealedColumnValues();
+        SealedLeafValueReader leaves = new SealedLeafValueReader();
         LeafValues values = new LeafValues();
         for (LeafColumn leaf : ParquetSchema.of(signal).leaves()) {
             if (!leaf.fields().isEmpty()) {

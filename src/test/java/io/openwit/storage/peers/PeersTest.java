@@ -22,15 +22,15 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.config.PeerConfig;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.config.QueryPeerConfig;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.ledger.StoragePeerTable;
 import io.openwit.storage.lake.ledger.StoragePeerTable.Peer;
 import io.openwit.storage.sql.QueriedLake;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryScope;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.RandomRows;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -87,7 +87,7 @@ class PeersTest {
 
     @Test
     void nodeThatHangsIsNamedUntilItIsForgotten() throws Exception {
-        PeerConfig impatient = new PeerConfig("127.0.0.1", 0, Optional.empty(), Duration.ofMillis(200));
+        QueryPeerConfig impatient = new QueryPeerConfig("127.0.0.1", 0, Optional.empty(), Duration.ofMillis(200));
         RunningStorage s1 = nodes.start("s1", nodes.config("s1").withPeers(impatient), Optional.empty());
         try (ServerSocket hanging = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             table.announce(new Peer(new NodeId("s9"), "127.0.0.1", hanging.getLocalPort(), false, "secret"));
@@ -103,7 +103,7 @@ class PeersTest {
     @Test
     void goneNodeIsForgottenOnlyAfterAMinuteWithoutAStandstill() throws Exception {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-        StorageState store =
+        StorageOnDisk store =
                 new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
         table.announce(new Peer(new NodeId("s9"), "127.0.0.1", 0, false, "secret"));
         nodes.lake.database.change(
@@ -124,7 +124,7 @@ class PeersTest {
     @Test
     void interruptedWaitForOtherNodesDoesNotBlameTheLake() throws Exception {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-        StorageState store =
+        StorageOnDisk store =
                 new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
         QueryScope scope = PeerQueryMessages.parseTicket("copies", clocks.monotonicNanos() + 10_000_000_000L);
         // The answers stay open, because closing waits for the reader, which never runs.
@@ -166,7 +166,7 @@ class PeersTest {
     @Test
     void largeCopyArrivesOverTlsFromANodeWhoseCertificateIsTrusted() throws Exception {
         RunningStorage plain = nodes.start("s2");
-        BatchColumns rows = RandomRows.of(Signal.LOGS, 20_000, 1);
+        OpenBatchColumns rows = RandomRows.of(Signal.LOGS, 20_000, 1);
         put(plain, Signal.LOGS, StorageNodeTest.metadata("t1", "n1-5e0f93aa-3-1", rows.rows()),
                 rows.seal(new BatchSealer()).rows());
         nodes.stop(plain);
@@ -176,7 +176,8 @@ class PeersTest {
                 new NodeCertificates(RunningStorage.CLOCKS, plain.telemetry).server(files, ClientCertificates.ASKED);
         RunningStorage distrusting =
                 nodes.start("s2", nodes.config("s2").withTls(Optional.of(listener)), Optional.empty());
-        PeerConfig trust = new PeerConfig("127.0.0.1", 0, Optional.of(ClientTls.of(files)), Duration.ofMinutes(1));
+        QueryPeerConfig trust =
+                new QueryPeerConfig("127.0.0.1", 0, Optional.of(ClientTls.of(files)), Duration.ofMinutes(1));
 
         RunningStorage s1 = nodes.start(
                 "s1", nodes.config("s1").withTls(Optional.of(listener)).withPeers(trust), Optional.empty());

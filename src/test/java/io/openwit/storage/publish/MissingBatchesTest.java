@@ -10,8 +10,8 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.StagedBatch;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StagedBatchLocation;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.lake.TestLake;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -142,7 +142,7 @@ class MissingBatchesTest {
     }
 
     private static Set<String> missing(RunningStorage storage, String... ids) throws IOException {
-        return storage.missing(StagedBatch.dayOf(SealedLogs.MIDNIGHT), ids);
+        return storage.missing(StagedBatchLocation.dayOf(SealedLogs.MIDNIGHT), ids);
     }
 
     /// @param settled the batch that the sender names as acknowledged; may be empty

@@ -3,7 +3,7 @@ package io.openwit.storage.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
@@ -11,7 +11,7 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.lake.TestLake;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -54,7 +54,7 @@ class PublishTest {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
         try (TestLake lake = TestLake.inDirectory(dir.resolve("lake"));
                 RunningStorage storage = new RunningStorage(
-                        new FileDisk(), RunningStorage.eager(dir.resolve("s1")),
+                        new FileSystemDisk(), RunningStorage.eager(dir.resolve("s1")),
                         Optional.of(telemetry -> lake.open("s1", telemetry)), Optional.empty(), clocks)) {
             lake.commit();
             alterFiles(lake, "add constraint refusing check (false)");

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.CutProxy;
@@ -48,7 +48,7 @@ class CutConnectionTest {
                     UsualWays.flight(new FlightEndpoint("127.0.0.1", proxy.port())),
                     wal.follower("handoff", true),
                     batch -> true,
-                    new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry),
+                    new BatchDeadLetterStore(new FileSystemDisk(), dir.resolve("deadletter"), 1 << 20, telemetry),
                     Runnable::run,
                     FollowedWal.NODE,
                     wal.epoch(),

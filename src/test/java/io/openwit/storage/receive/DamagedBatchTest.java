@@ -12,7 +12,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.columnar.read.SealedArrowMessages;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ class DamagedBatchTest {
                 ByteBuffer sealed = i % 2 == 0 ? SealedLogs.plain("acme", 20, "ä") : SealedLogs.of("acme", 20, "b");
                 ByteBuffer damaged = flipped(sealed, random, 1 + random.nextInt(3));
                 try {
-                    SealedMessages.of(damaged.duplicate());
+                    SealedArrowMessages.of(damaged.duplicate());
                 } catch (Exception e) {
                     continue;
                 }
@@ -77,7 +77,7 @@ class DamagedBatchTest {
     @Test
     void aBatchOfCountlessDictionariesIsRefusedAndTheNextOneTaken() throws Exception {
         ByteBuffer sealed = SealedLogs.of("acme", 2, "a");
-        ByteBuffer dictionary = SealedMessages.of(sealed.duplicate()).iterator().next().encapsulated();
+        ByteBuffer dictionary = SealedArrowMessages.of(sealed.duplicate()).iterator().next().encapsulated();
         int copies = 20_000;
         ByteBuffer many = ByteBuffer.allocate(copies * dictionary.remaining() + sealed.remaining());
         for (int i = 0; i < copies; i++) {

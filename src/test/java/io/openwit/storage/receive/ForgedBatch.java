@@ -1,6 +1,6 @@
 package io.openwit.storage.receive;
 
-import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.columnar.read.SealedArrowMessages;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.apache.arrow.flatbuf.Buffer;
@@ -22,7 +22,7 @@ final class ForgedBatch {
     /// @param original without compression; not changed
     ForgedBatch(ByteBuffer original) throws Exception {
         sealed = ByteBuffer.allocate(original.remaining()).put(original.duplicate()).flip();
-        header = SealedMessages.of(sealed).record().metadata().duplicate().order(ByteOrder.LITTLE_ENDIAN);
+        header = SealedArrowMessages.of(sealed).record().metadata().duplicate().order(ByteOrder.LITTLE_ENDIAN);
         batch = (RecordBatch) Message.getRootAsMessage(header.duplicate().order(ByteOrder.LITTLE_ENDIAN))
                 .header(new RecordBatch());
     }

@@ -10,9 +10,9 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.GivenRows;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.otlp.OtlpRequests;
 import io.openwit.wire.otlp.Reading;
@@ -96,7 +96,7 @@ class IncomingBatchValidatorTest {
     }
 
     private static long check(int rows, IntFunction<Map<String, String>> attributes) throws Exception {
-        BatchColumns columns = BatchColumns.of(Signal.LOGS);
+        OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
         columns.reset(new TenantId("acme"));
         columns.beginPart();
         for (int row = 0; row < rows; row++) {

@@ -12,9 +12,9 @@ import io.openwit.guards.Effort;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.read.BatchOpener;
-import io.openwit.wire.columnar.read.RowCopier;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
+import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.otlp.DrawnOtlp;
 import io.openwit.wire.otlp.Reading;
@@ -47,7 +47,7 @@ class NewestRowTimeTest {
                 BitSet kept = new BitSet();
                 random.ints(rows, 0, rows).limit(1 + random.nextInt(rows)).forEach(kept::set);
                 BatchSealer sealer = new BatchSealer(BatchSealer.Codec.values()[i % BatchSealer.Codec.values().length]);
-                ByteBuffer left = RowCopier.keep(SealedRows.open(batch, 64 << 20), kept, sealer);
+                ByteBuffer left = SelectedRowsBatchBuilder.keep(DecodedBatchRows.open(batch, 64 << 20), kept, sealer);
                 assertSame(signal, kept.cardinality(), left, allocator, seed);
             }
         }
@@ -82,7 +82,7 @@ class NewestRowTimeTest {
 
     private static void assertSame(Signal signal, int rows, ByteBuffer sealed, RootAllocator allocator, long seed)
             throws Exception {
-        try (ArrowReader reader = BatchOpener.open(signal, sealed, allocator)) {
+        try (ArrowReader reader = SealedBatchArrowOpener.open(signal, sealed, allocator)) {
             assertThat(reader.loadNextBatch()).isTrue();
             VectorSchemaRoot root = reader.getVectorSchemaRoot();
             long expected =

@@ -3,12 +3,12 @@ package io.openwit.storage.receive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,12 +23,13 @@ class SharedSenderEndpointsTest {
     private static final NodeId N2 = new NodeId("n2");
 
     private final TestClocks clocks = new TestClocks(1_700_000_000_000_000_000L);
-    private StorageState store;
+    private StorageOnDisk store;
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        store = StorageState.open(new FileDisk(), StorageSetup.of(directory, "127.0.0.1", 0).read(), clocks, telemetry);
+        store = StorageOnDisk.open(new FileSystemDisk(), StorageSetup.of(directory, "127.0.0.1", 0).read(), clocks,
+                telemetry);
     }
 
     @AfterEach

@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.storage.files.StagingFile.Arrival;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
@@ -39,10 +39,11 @@ class StagingWriterTest {
 
     private final Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
 
-    private StorageState store;
+    private StorageOnDisk store;
 
     private StagingWriter stagingWriter() throws IOException {
-        store = StorageState.open(new FileDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
+        store = StorageOnDisk.open(new FileSystemDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS,
+                telemetry);
         return new StagingWriter(store, new Random(3));
     }
 

@@ -2,8 +2,8 @@ package io.openwit.storage.receive;
 
 import io.grpc.ServerCallHandler;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.StorageState;
-import io.openwit.wire.flight.PutMessage;
+import io.openwit.storage.files.StorageOnDisk;
+import io.openwit.wire.flight.StoragePutMessage;
 import java.io.IOException;
 import java.util.Optional;
 import org.apache.arrow.memory.RootAllocator;
@@ -12,12 +12,12 @@ import org.apache.arrow.memory.RootAllocator;
 public final class SteppedFlight {
     private SteppedFlight() {}
 
-    public static ServerCallHandler<PutMessage, byte[]> of(SteppedStore process) throws IOException {
-        StorageState store = process.store;
+    public static ServerCallHandler<StoragePutMessage, byte[]> of(SteppedStore process) throws IOException {
+        StorageOnDisk store = process.store;
         IncomingBatchValidator check =
                 new IncomingBatchValidator(new RootAllocator(), store.config.limits().batchBytes());
         SharedSenderEndpoints shared = new SharedSenderEndpoints(store);
-        return new FlightService(store.config, Optional.empty(), 1, check, process.stagingWriter, shared,
+        return new StorageFlightService(store.config, Optional.empty(), 1, check, process.stagingWriter, shared,
                 store.telemetry);
     }
 }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.NodeId;
@@ -14,9 +14,9 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.BatchToResend;
-import io.openwit.follower.handoff.DuplicateRowFilter;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.FollowedWal;
+import io.openwit.follower.handoff.FrameDuplicateRemover;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.Resender;
@@ -301,7 +301,8 @@ class TwoNodesTest {
                     UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port())),
                     follower,
                     batch -> true,
-                    new BatchDeadLetterStore(new FileDisk(), home.resolve(name + "-deadletter"), 1 << 20, telemetry),
+                    new BatchDeadLetterStore(new FileSystemDisk(), home.resolve(name + "-deadletter"), 1 << 20,
+                            telemetry),
                     Runnable::run,
                     new NodeId(name),
                     wal.epoch(),
@@ -330,7 +331,7 @@ class TwoNodesTest {
         void restore(RunningStorage storage, Random random) throws Exception {
             HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port()));
             try (Resender delivery = new FlightResender(config, RunningStorage.CLOCKS)) {
-                DuplicateRowFilter unique = new DuplicateRowFilter();
+                FrameDuplicateRemover unique = new FrameDuplicateRemover();
                 FollowerCursor archive = wal.reader();
                 for (Frame frame = archive.next(); frame != null; frame = archive.next()) {
                     int rows = frame.header().rows() - frame.duplicates();

@@ -13,7 +13,7 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StoredFiles;
-import io.openwit.storage.files.MissingRowGaps;
+import io.openwit.storage.files.MissingRowsTracker;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -64,7 +64,7 @@ class DamagedAnswersTest {
                 assertThat(alarm).contains(file.toString(), "archive restore DATA_DIR --tenant acme --signal logs");
                 put(storage, "acme", 1, 2000);
                 if (alarm.contains("and then delete")) {
-                    Files.delete(RunningStorage.files(dir, MissingRowGaps.SUFFIX).getFirst());
+                    Files.delete(RunningStorage.files(dir, MissingRowsTracker.SUFFIX).getFirst());
                 }
                 assertThat(storage.json(SUMS)).as("seed %s", seed).isEqualTo(right);
                 assertThat(storage.telemetry.alarms().standing()).isEmpty();
@@ -148,7 +148,8 @@ class DamagedAnswersTest {
                         public void row(List<Object> values) {}
                     });
 
-            assertThat(warnings).singleElement().asString().contains(QuerySnapshot.SET_ASIDE, SqlRewriter.MIXED_SETS);
+            assertThat(warnings).singleElement().asString().contains(LocalQueryInputFiles.SET_ASIDE,
+                    SqlRewriter.MIXED_SETS);
         }
     }
 

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.wal.FaultDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,11 +21,12 @@ class FailedEngineTest {
     @Test
     void anEngineThatCannotBeOpenedRaisesAnAlarmUntilItOpens(@TempDir Path dir) throws Exception {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
-        try (StorageState store = StorageState.open(
-                new FileDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
+        try (StorageOnDisk store = StorageOnDisk.open(
+                new FileSystemDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
                 StagedRowCopies copies = new StagedRowCopies(store);
                 RootAllocator allocator = new RootAllocator();
-                SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator, Thread.ofPlatform())) {
+                StorageQueryRunner sql =
+                        new StorageQueryRunner(store, copies, Optional.empty(), allocator, Thread.ofPlatform())) {
             Path obstacle = Files.createDirectory(dir.resolve("tmp/shape.parquet"));
 
             assertThatThrownBy(sql::openEngine).isInstanceOf(IOException.class);
@@ -41,11 +42,12 @@ class FailedEngineTest {
     void theEngineIsOpenedWithoutAQueryOnlyWhenTheDiskFills(@TempDir Path dir) throws Exception {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
         FaultDisk disk = new FaultDisk();
-        try (StorageState store =
-                StorageState.open(disk, RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
+        try (StorageOnDisk store =
+                StorageOnDisk.open(disk, RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
                 StagedRowCopies copies = new StagedRowCopies(store);
                 RootAllocator allocator = new RootAllocator();
-                SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator, Thread.ofPlatform())) {
+                StorageQueryRunner sql =
+                        new StorageQueryRunner(store, copies, Optional.empty(), allocator, Thread.ofPlatform())) {
             Files.createDirectory(dir.resolve("tmp/shape.parquet"));
 
             disk.usableBytes(1L << 30);

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
@@ -16,8 +16,8 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.files.StagedBatchParquetEncoder;
 import io.openwit.storage.files.StagedRowReader;
-import io.openwit.storage.files.StagingFile;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StagingFileAppender;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.wire.flight.FlightBatchMetadata;
@@ -36,7 +36,7 @@ class InMemoryStagedCopiesTest {
     Path dir;
 
     private final Metrics metrics = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop()).metrics();
-    private final InMemoryStagedCopies copies = new InMemoryStagedCopies(new FileDisk(), metrics);
+    private final InMemoryStagedCopies copies = new InMemoryStagedCopies(new FileSystemDisk(), metrics);
 
     private Path create(String name, long bytes) throws IOException {
         Path file = copies.create(dir.resolve(name));
@@ -70,17 +70,17 @@ class InMemoryStagedCopiesTest {
             arrivals.add(new Arrival(FlightBatchMetadata.parse(json), json, SealedLogs.of("acme", 4, "b"), 0));
         }
         Path copy = dir.resolve("copy.parquet");
-        StagedBatchParquetEncoder encoder = new StagedBatchParquetEncoder(new FileDisk(), copies::checkLimit);
+        StagedBatchParquetEncoder encoder = new StagedBatchParquetEncoder(new FileSystemDisk(), copies::checkLimit);
 
-        try (StagingFile file = StagingFile.create(new FileDisk(), dir.resolve("1.land"), 1);
-                DiskFile in = new FileDisk().openForReading(file.path())) {
+        try (StagingFileAppender file = StagingFileAppender.create(new FileSystemDisk(), dir.resolve("1.land"), 1);
+                DiskFile in = new FileSystemDisk().openForReading(file.path())) {
             StagedRowReader staged = new StagedRowReader(file.path(), in);
             encoder.write(() -> copies.create(copy), ParquetSchema.of(Signal.LOGS), staged, file.append(arrivals),
                     (batch, cause) -> {});
         }
 
         assertThat(copy).isSymbolicLink();
-        assertThat(ParquetFooter.read(new FileDisk(), copy).rows()).isEqualTo(4);
+        assertThat(ParquetFooter.read(new FileSystemDisk(), copy).rows()).isEqualTo(4);
         copies.delete(copy);
         assertThat(metrics.storageCopiesInMemory.get()).isZero();
     }

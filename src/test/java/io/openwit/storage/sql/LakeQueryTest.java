@@ -17,15 +17,15 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.StorageNodeTest;
-import io.openwit.storage.lake.TableSchema;
-import io.openwit.storage.parquet.FileTimes;
+import io.openwit.storage.lake.LakeTableSchema;
+import io.openwit.storage.parquet.ParquetTimeRanges;
 import io.openwit.storage.parquet.RowTimeColumns;
-import io.openwit.storage.peers.LakeSnapshot;
+import io.openwit.storage.peers.LakeQueryInputFiles;
 import io.openwit.storage.sql.QueriedLake.Point;
 import io.openwit.wire.columnar.ArrowSchemas;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.GivenRows;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.RandomRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -82,7 +82,7 @@ class LakeQueryTest {
         RunningStorage s2 = nodes.start("s2");
         try (RunningStorage local = RunningStorage.start(RunningStorage.eager(dir.resolve("local")))) {
             for (Signal signal : Signal.values()) {
-                for (BatchColumns rows : List.of(extremeRows(signal), RandomRows.of(signal, 60, 1))) {
+                for (OpenBatchColumns rows : List.of(extremeRows(signal), RandomRows.of(signal, 60, 1))) {
                     String metadata = StorageNodeTest.metadata("t1", signal.label() + "-5e0f93aa-3-" + rows.rows(),
                             rows.rows()).replace("\"logs\"", '"' + signal.label() + '"');
                     ByteBuffer sealed = rows.seal(new BatchSealer()).rows();
@@ -118,8 +118,8 @@ class LakeQueryTest {
     }
 
     /// A row for each number, with that number in all columns and members of numbers and times.
-    private static BatchColumns extremeRows(Signal signal) {
-        BatchColumns columns = BatchColumns.of(signal);
+    private static OpenBatchColumns extremeRows(Signal signal) {
+        OpenBatchColumns columns = OpenBatchColumns.of(signal);
         columns.reset(new TenantId("t1"));
         columns.beginPart();
         for (long number : new long[] {0, 1, -1, Integer.MIN_VALUE, Long.MAX_VALUE - 1, Long.MAX_VALUE, -Long.MAX_VALUE,
@@ -199,21 +199,22 @@ class LakeQueryTest {
     @Test
     void wholeCopyGoesBeforeOneWithoutItsDuplicates() {
         BatchId origin = BatchId.parse("gateway-5e0f93aa-3-1");
-        StagedPart reduced = partOf("n1", new GatewayBatchName(origin, 3));
-        StagedPart whole = partOf("n2", new GatewayBatchName(origin, 0));
+        StagedParquetFile reduced = partOf("n1", new GatewayBatchName(origin, 3));
+        StagedParquetFile whole = partOf("n2", new GatewayBatchName(origin, 0));
 
-        assertThat(StagedPart.choose(List.of(reduced, whole), Set.of())).containsOnlyKeys(whole.file());
+        assertThat(StagedParquetFile.choose(List.of(reduced, whole), Set.of())).containsOnlyKeys(whole.file());
     }
 
-    private static StagedPart partOf(String node, GatewayBatchName origin) {
-        return new StagedPart(Signal.LOGS, Path.of(node), new FileTimes(true, Map.of()),
-                List.of(new StagedPart.Named(BatchId.parse(node + "-5e0f93aa-3-1"), Optional.of(origin))));
+    private static StagedParquetFile partOf(String node, GatewayBatchName origin) {
+        return new StagedParquetFile(Signal.LOGS, Path.of(node), new ParquetTimeRanges(true, Map.of()),
+                List.of(new StagedParquetFile.Named(BatchId.parse(node + "-5e0f93aa-3-1"), Optional.of(origin))));
     }
 
     @Test
     void tenantLearnsNothingOfAnotherInTheSameFile() throws Exception {
         String other = IntStream.range(0, 1000).mapToObj(number -> "other" + number)
-                .filter(name -> TableSchema.bucketOf(new TenantId(name)) == TableSchema.bucketOf(new TenantId("acme")))
+                .filter(name -> LakeTableSchema.bucketOf(new TenantId(name))
+                        == LakeTableSchema.bucketOf(new TenantId("acme")))
                 .findFirst()
                 .orElseThrow();
         RunningStorage s2 = nodes.start("s2", nodes.config("s2").withFlush(Duration.ofHours(1), 787), Optional.empty());
@@ -344,7 +345,7 @@ class LakeQueryTest {
         assertThat(s1.number(COUNT)).isEqualTo(ROWS);
 
         nodes.lake.lake.ledger().noteOutdated("by the test");
-        assertThat(countAndWarning(s1)).isEqualTo(ROWS + ": " + LakeSnapshot.SET_BACK);
+        assertThat(countAndWarning(s1)).isEqualTo(ROWS + ": " + LakeQueryInputFiles.SET_BACK);
         nodes.lake.database.close();
         assertThatThrownBy(() -> s1.number(COUNT)).hasMessageStartingWith("the lake cannot be read: Postgres at ");
     }
@@ -370,8 +371,8 @@ class LakeQueryTest {
         }
         RunningStorage s2 = nodes.start("s2");
 
-        assertThat(countAndWarning(s2)).isEqualTo("0: " + QuerySnapshot.NOT_IMPORTED);
-        assertThat(countAndWarning(s1)).isEqualTo("0: on s2, " + QuerySnapshot.NOT_IMPORTED);
+        assertThat(countAndWarning(s2)).isEqualTo("0: " + LocalQueryInputFiles.NOT_IMPORTED);
+        assertThat(countAndWarning(s1)).isEqualTo("0: on s2, " + LocalQueryInputFiles.NOT_IMPORTED);
     }
 
     private DataFile committedFile() throws IOException {

@@ -3,7 +3,7 @@ package io.openwit.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectStore;
@@ -13,8 +13,8 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.config.PeerConfig;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.config.QueryPeerConfig;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.lake.ledger.LakeLedger;
@@ -94,7 +94,7 @@ public final class QueriedLake implements AutoCloseable {
     public StorageSetup config(String node) {
         return RunningStorage.eager(dir.resolve(node))
                 .withSql(256L << 20, 2, Duration.ofMinutes(2), 10_000)
-                .withPeers(new PeerConfig("127.0.0.1", 0, Optional.empty(), Duration.ofMinutes(1)));
+                .withPeers(new QueryPeerConfig("127.0.0.1", 0, Optional.empty(), Duration.ofMinutes(1)));
     }
 
     public RunningStorage start(String node) throws IOException {
@@ -104,7 +104,7 @@ public final class QueriedLake implements AutoCloseable {
     public RunningStorage start(String node, StorageSetup config, Optional<Predicate<String>> tokens)
             throws IOException {
         running.add(new RunningStorage(
-                new FileDisk(), config, Optional.of(telemetry -> open(node, telemetry)), tokens,
+                new FileSystemDisk(), config, Optional.of(telemetry -> open(node, telemetry)), tokens,
                 RunningStorage.CLOCKS));
         return running.getLast();
     }

@@ -72,7 +72,7 @@ class QueryFormatsTest {
         storage.node.sql().query(
                 "select 'a,b' as \"x,y\", 'say \"hi\"' as q, '' as empty, null as none, 7 as n, map {'k': 'v'} as m",
                 VisibleTenants.ALL,
-                new QueryCsv(out));
+                new CsvResultWriter(out));
 
         assertThat(out).hasToString(
                 "\"x,y\",q,empty,none,n,m\n\"a,b\",\"say \"\"hi\"\"\",\"\",,7,\"{\"\"k\"\":\"\"v\"\"}\"\n");
@@ -81,7 +81,7 @@ class QueryFormatsTest {
     @Test
     void aTableAlignsItsColumnsAndCountsItsRows() throws Exception {
         StringBuilder out = new StringBuilder();
-        QueryTable table = new QueryTable(out, true);
+        TextTableResultWriter table = new TextTableResultWriter(out, true);
         storage.node.sql().query(
                 "select * from (values ('a', 5), ('long\nname', 12345)) t(service_name, n)", VisibleTenants.ALL, table);
         table.finish();
@@ -98,7 +98,7 @@ class QueryFormatsTest {
     @Test
     void aTableOfManyRowsIsWrittenAsItComes() throws Exception {
         StringBuilder out = new StringBuilder();
-        QueryTable table = new QueryTable(out, true);
+        TextTableResultWriter table = new TextTableResultWriter(out, true);
         storage.node.sql().query("select * from range(1000)", VisibleTenants.ALL, table);
         table.finish();
 
@@ -109,29 +109,29 @@ class QueryFormatsTest {
     void aTableCutsLongValuesOnlyIfItIsAskedTo() throws Exception {
         String sql = "select '" + "x".repeat(70) + "' as body";
 
-        assertThat(written(sql, out -> new QueryTable(out, true))).contains("\n" + "x".repeat(59) + "…\n");
-        assertThat(written(sql, out -> new QueryTable(out, false))).contains("\n" + "x".repeat(70) + "\n");
-        assertThat(written(sql.replace("x", "🙂"), out -> new QueryTable(out, true))).contains("🙂…\n");
+        assertThat(written(sql, out -> new TextTableResultWriter(out, true))).contains("\n" + "x".repeat(59) + "…\n");
+        assertThat(written(sql, out -> new TextTableResultWriter(out, false))).contains("\n" + "x".repeat(70) + "\n");
+        assertThat(written(sql.replace("x", "🙂"), out -> new TextTableResultWriter(out, true))).contains("🙂…\n");
     }
 
     @Test
     void aHugeValueIsNotHeldBackAndPadsNoOtherRow() throws Exception {
         StringBuilder out = new StringBuilder();
-        QueryTable table = new QueryTable(out, false);
+        TextTableResultWriter table = new TextTableResultWriter(out, false);
         table.columns(List.of(new QueryResultSink.Column("a", "VARCHAR"), new QueryResultSink.Column("b", "VARCHAR")));
 
-        table.row(List.of("x".repeat(QueryTable.SAMPLE_CHARS), "1"));
+        table.row(List.of("x".repeat(TextTableResultWriter.SAMPLE_CHARS), "1"));
         table.row(List.of("", "2"));
 
         assertThat(out.toString().lines().map(String::length))
-                .endsWith(QueryTable.SAMPLE_CHARS + 3, QueryTable.MAX_WIDTH + 3);
+                .endsWith(TextTableResultWriter.SAMPLE_CHARS + 3, TextTableResultWriter.MAX_WIDTH + 3);
     }
 
     @Test
     void theVerticalFormatHasALineForEachColumnAndIndentsTheLinesOfAValue() throws Exception {
         String sql = "select * from (values (1, 'failed\nn    | 9' || chr(27)), (2, null)) t(n, body)";
 
-        assertThat(written(sql, QueryVertical::new)).isEqualTo("""
+        assertThat(written(sql, VerticalResultWriter::new)).isEqualTo("""
                 n    | 1
                 body | failed
                      | n    | 9.

@@ -224,7 +224,8 @@ class QueryNumbersTest {
     @Test
     void theRewriterKnowsTheColumnsOfTheViewsInTheirOrder() throws QueryFailedException {
         for (Signal signal : Signal.values()) {
-            List<String> names = SqlType.of(signal).members().stream().map(SqlType.Member::name).toList();
+            List<String> names =
+                    SqlExpressionType.of(signal).members().stream().map(SqlExpressionType.Member::name).toList();
 
             assertThat(storage.json("select string_agg(column_name, ' ') from (describe " + signal.label() + ")"))
                     .contains("\"" + String.join(" ", names) + "\"");

@@ -355,7 +355,7 @@ class SqlGuardTest {
                         .executeQuery("select distinct lower(function_name) from duckdb_functions()")) {
             while (names.next()) {
                 String name = names.getString(1);
-                if (SqlFunctions.allows(name) == refused.contains(name)) {
+                if (AllowedSqlFunctions.allows(name) == refused.contains(name)) {
                     unknown.add(name);
                 }
             }
@@ -457,7 +457,7 @@ class SqlGuardTest {
     }
 
     private static QueryResultSink nothing() {
-        return new QueryJson(new Nowhere());
+        return new JsonResultWriter(new Nowhere());
     }
 
     /// Discards everything written to it.

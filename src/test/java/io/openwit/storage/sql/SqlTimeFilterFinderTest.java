@@ -109,8 +109,8 @@ class SqlTimeFilterFinderTest {
 
     @Test
     void theCurrentTimeIsThatOfTheStatement() throws Exception {
-        SqlStatement statement =
-                SqlStatement.read(connection, "from traces where start_time > now() and end_time < now()");
+        CheckedSqlStatement statement =
+                CheckedSqlStatement.read(connection, "from traces where start_time > now() and end_time < now()");
 
         Map<String, Period> periods = neededTimes(statement, Signal.TRACES).periods();
 
@@ -129,14 +129,14 @@ class SqlTimeFilterFinderTest {
     }
 
     private static String needed(String sql, Signal signal) throws Exception {
-        return new TreeMap<>(neededTimes(SqlStatement.read(connection, sql), signal).periods())
+        return new TreeMap<>(neededTimes(CheckedSqlStatement.read(connection, sql), signal).periods())
                 .entrySet().stream()
                 .map(entry -> entry.getKey() + " " + day(entry.getValue().from()) + " to "
                         + day(entry.getValue().to()))
                 .collect(Collectors.joining(", "));
     }
 
-    private static QueryTimeRange neededTimes(SqlStatement statement, Signal signal) throws SQLException {
+    private static QueryTimeRange neededTimes(CheckedSqlStatement statement, Signal signal) throws SQLException {
         return statement.needed(connection).getOrDefault(signal, QueryTimeRange.ALL);
     }
 

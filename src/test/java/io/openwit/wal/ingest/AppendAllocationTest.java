@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.NodeId;
@@ -36,7 +36,7 @@ class AppendAllocationTest {
     Path dir;
 
     private final ManualClocks clocks = new ManualClocks();
-    private final FileDisk disk = new FileDisk();
+    private final FileSystemDisk disk = new FileSystemDisk();
     private long salt;
 
     @Test

@@ -114,7 +114,7 @@ class RecognitionTest {
         consume(SPAN);
         node.fencing().confirm(clocks.monotonicNanos());
 
-        clocks.pass(Fencing.MAX_SILENCE.toNanos() + 1);
+        clocks.pass(ReplacedProcessGuard.MAX_SILENCE.toNanos() + 1);
         assertThat(ask(SPAN)).isEmpty();
 
         node.fencing().confirm(clocks.monotonicNanos());

@@ -23,7 +23,7 @@ class CollidingTextsTest {
     /// twice.
     @Test
     void textsOfOneHashTakeABoundedNumberOfStepsEach() {
-        Dictionary dictionary = new Dictionary(new CorrectedTextCounter());
+        StringDictionary dictionary = new StringDictionary(new CorrectedTextCounter());
         byte[] texts = texts();
         for (int round = 0; round < 2; round++) {
             for (int i = 0; i < TEXTS; i++) {
@@ -32,7 +32,7 @@ class CollidingTextsTest {
         }
 
         // This counts the steps: a text that was added twice is one whose lookup stopped at the limit.
-        assertThat(dictionary.size()).as("texts that collide").isEqualTo(2 * TEXTS - Dictionary.MAX_PROBES);
+        assertThat(dictionary.size()).as("texts that collide").isEqualTo(2 * TEXTS - StringDictionary.MAX_PROBES);
     }
 
     @Test
@@ -41,13 +41,13 @@ class CollidingTextsTest {
             for (int changed = 0; changed < length; changed++) {
                 byte[] bytes = ("a".repeat(length + changed) + "b" + "a".repeat(length + Bytes.SLACK)).getBytes(UTF_8);
                 long[] slices = {Slice.of(0, length), Slice.of(length, length), Slice.of(0, length)};
-                DictionaryKeys keys = new DictionaryKeys(3);
-                new Fingerprint(new FingerprintKey(1, 2)).add(0, bytes, slices, 0, 0, 3, new long[3], new long[3],
+                DictionaryLookupKeys keys = new DictionaryLookupKeys(3);
+                new FingerprintHasher(new FingerprintKey(1, 2)).add(0, bytes, slices, 0, 0, 3, new long[3], new long[3],
                         keys);
                 Arrays.fill(keys.hashes, 7);
                 int[] numbers = new int[3];
 
-                Dictionary.ofTexts().index(bytes, slices, 0, 0, 3, keys, numbers);
+                StringDictionary.ofTexts().index(bytes, slices, 0, 0, 3, keys, numbers);
 
                 assertThat(numbers).as("byte %d of %d", changed, length).containsExactly(0, 1, 0);
             }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.read.BatchOpener;
+import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -30,7 +30,7 @@ class DuckDbReadsSealedRowsTest {
     private static List<String> query(Signal signal, ByteBuffer rows, String sql) throws Exception {
         List<String> found = new ArrayList<>();
         try (BufferAllocator allocator = new RootAllocator();
-                ArrowReader reader = BatchOpener.open(signal, rows, allocator);
+                ArrowReader reader = SealedBatchArrowOpener.open(signal, rows, allocator);
                 ArrowArrayStream stream = ArrowArrayStream.allocateNew(allocator);
                 Connection connection = DriverManager.getConnection("jdbc:duckdb:")) {
             Data.exportArrayStream(allocator, reader, stream);
@@ -62,7 +62,7 @@ class DuckDbReadsSealedRowsTest {
 
     @Test
     void attributesAreFoundByTheirKeys() throws Exception {
-        LogColumns columns = (LogColumns) BatchColumns.of(Signal.LOGS);
+        LogColumns columns = (LogColumns) OpenBatchColumns.of(Signal.LOGS);
         columns.reset(new TenantId("acme"));
         columns.beginPart();
         for (int row = 0; row < 3; row++) {

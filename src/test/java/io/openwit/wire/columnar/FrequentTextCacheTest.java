@@ -20,8 +20,8 @@ class FrequentTextCacheTest {
     private static final int BLOCK = FrequentTextCache.LEAST_STRINGS;
 
     private final SplittableRandom random = new SplittableRandom(34);
-    private final FrequentTextCache cache = new FrequentTextCache(new Fingerprint(KEY));
-    private final Dictionary dictionary = Dictionary.ofTexts();
+    private final FrequentTextCache cache = new FrequentTextCache(new FingerprintHasher(KEY));
+    private final StringDictionary dictionary = StringDictionary.ofTexts();
 
     @Test
     void stringsThatDifferInOneByteAreToldApart() {
@@ -60,7 +60,7 @@ class FrequentTextCacheTest {
     void eachDictionaryHasNumbersOfItsOwn() {
         add(dictionary, halves("GET", "PUT"));
 
-        assertThat(add(Dictionary.ofTexts(), halves("PUT", "GET"))).isEqualTo(BLOCK);
+        assertThat(add(StringDictionary.ofTexts(), halves("PUT", "GET"))).isEqualTo(BLOCK);
     }
 
     @Test
@@ -102,7 +102,7 @@ class FrequentTextCacheTest {
     /// Adds a block with random bytes between its strings, and checks each result.
     ///
     /// @return how many strings the cache has done
-    private int add(Dictionary to, List<String> texts) {
+    private int add(StringDictionary to, List<String> texts) {
         Bytes wire = new Bytes(64);
         long[] slices = new long[1 + BLOCK];
         for (int i = 0; i < BLOCK; i++) {
@@ -119,7 +119,7 @@ class FrequentTextCacheTest {
 
         int done = cache.add(TAG, wire.array(), slices, 1, BLOCK, high, low, to, numbers);
 
-        Fingerprint alone = new Fingerprint(KEY);
+        FingerprintHasher alone = new FingerprintHasher(KEY);
         for (int i = 0; i < BLOCK; i++) {
             int at = Slice.at(slices[1 + i]);
             int length = Slice.length(slices[1 + i]);

@@ -17,7 +17,7 @@ public final class GivenRows {
     /// Appends a row. The columns append the tenant themselves.
     ///
     /// @param time time of the row, for the batch's header
-    public static void append(BatchColumns columns, Map<?, ?> row, long time) {
+    public static void append(OpenBatchColumns columns, Map<?, ?> row, long time) {
         for (StructColumn.Named named : columns.columns) {
             if (!named.name().equals("tenant")) {
                 append(named.column(), row.get(named.name()));
@@ -36,7 +36,7 @@ public final class GivenRows {
             case IntColumn ints -> ints.append(((Number) value).intValue());
             case LongColumn longs -> longs.append(
                     value instanceof Double real ? Double.doubleToRawLongBits(real) : ((Number) value).longValue());
-            case FixedColumn ids -> ids.append(HexFormat.of().parseHex((String) value), 0);
+            case FixedWidthColumn ids -> ids.append(HexFormat.of().parseHex((String) value), 0);
             case Utf8Column texts -> {
                 byte[] text = slack((String) value);
                 texts.append(text, 0, text.length - Bytes.SLACK);

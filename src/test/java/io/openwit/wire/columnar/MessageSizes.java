@@ -4,7 +4,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.columnar.read.SealedArrowMessages;
 import java.nio.ByteBuffer;
 import org.apache.arrow.flatbuf.Buffer;
 import org.apache.arrow.flatbuf.DictionaryBatch;
@@ -18,7 +18,7 @@ public final class MessageSizes {
     /// Size of the largest message without compression.
     public static long largestPlain(Batch batch) throws MalformedBatchException {
         long largest = 0;
-        for (SealedMessages.Message message : SealedMessages.of(batch.rows())) {
+        for (SealedArrowMessages.Message message : SealedArrowMessages.of(batch.rows())) {
             largest = Math.max(largest, plain(message));
         }
         return largest;
@@ -27,15 +27,15 @@ public final class MessageSizes {
     /// Size of the largest message as it was sealed.
     public static long largest(Batch batch) throws MalformedBatchException {
         long largest = 0;
-        for (SealedMessages.Message message : SealedMessages.of(batch.rows())) {
+        for (SealedArrowMessages.Message message : SealedArrowMessages.of(batch.rows())) {
             largest = Math.max(largest, message.encapsulated().remaining());
         }
         return largest;
     }
 
-    private static long plain(SealedMessages.Message message) {
+    private static long plain(SealedArrowMessages.Message message) {
         Message flat = Message.getRootAsMessage(message.metadata().duplicate().order(LITTLE_ENDIAN));
-        RecordBatch record = message.kind() == SealedMessages.Kind.RECORD
+        RecordBatch record = message.kind() == SealedArrowMessages.Kind.RECORD
                 ? (RecordBatch) flat.header(new RecordBatch())
                 : ((DictionaryBatch) flat.header(new DictionaryBatch())).data();
         ByteBuffer body = message.body().duplicate().order(LITTLE_ENDIAN);

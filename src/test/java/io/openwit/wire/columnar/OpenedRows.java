@@ -3,7 +3,7 @@ package io.openwit.wire.columnar;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.read.BatchOpener;
+import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ public final class OpenedRows {
     public static List<Map<String, @Nullable Object>> of(Signal signal, ByteBuffer rows) throws IOException {
         List<Map<String, @Nullable Object>> opened = new ArrayList<>();
         try (BufferAllocator allocator = new RootAllocator();
-                ArrowReader reader = BatchOpener.open(signal, rows, allocator)) {
+                ArrowReader reader = SealedBatchArrowOpener.open(signal, rows, allocator)) {
             while (reader.loadNextBatch()) {
                 opened.addAll(loaded(signal, reader));
             }

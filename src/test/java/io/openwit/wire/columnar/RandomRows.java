@@ -17,21 +17,21 @@ public final class RandomRows {
         random = new Random(seed);
     }
 
-    public static BatchColumns of(Signal signal, int rows, long seed) {
-        BatchColumns columns = BatchColumns.of(signal);
+    public static OpenBatchColumns of(Signal signal, int rows, long seed) {
+        OpenBatchColumns columns = OpenBatchColumns.of(signal);
         columns.reset(new TenantId("t1"));
         append(columns, rows, seed);
         return columns;
     }
 
     /// Appends one part.
-    static void append(BatchColumns columns, int rows, long seed) {
+    static void append(OpenBatchColumns columns, int rows, long seed) {
         columns.beginPart();
         appendRows(columns, rows, seed);
         columns.endPart();
     }
 
-    static void appendRows(BatchColumns columns, int rows, long seed) {
+    static void appendRows(OpenBatchColumns columns, int rows, long seed) {
         RandomRows source = new RandomRows(seed);
         for (int row = 0; row < rows; row++) {
             source.fill(columns);
@@ -41,7 +41,7 @@ public final class RandomRows {
     }
 
     /// Adds a value to each column except the tenant, which the columns append themselves.
-    void fill(BatchColumns columns) {
+    void fill(OpenBatchColumns columns) {
         for (StructColumn.Named named : columns.columns) {
             if (!named.name().equals("tenant")) {
                 fill(named.column(), named.nullable());
@@ -49,7 +49,7 @@ public final class RandomRows {
         }
     }
 
-    static void fillOne(BatchColumns columns, long seed) {
+    static void fillOne(OpenBatchColumns columns, long seed) {
         new RandomRows(seed).fill(columns);
     }
 
@@ -62,7 +62,7 @@ public final class RandomRows {
             case BoolColumn bools -> bools.append(random.nextBoolean() ? 1 : 0, 1, 1);
             case IntColumn ints -> ints.append(random.nextInt());
             case LongColumn longs -> longs.append(random.nextLong());
-            case FixedColumn fixed -> {
+            case FixedWidthColumn fixed -> {
                 byte[] bytes = new byte[16];
                 random.nextBytes(bytes);
                 fixed.append(bytes, 0);

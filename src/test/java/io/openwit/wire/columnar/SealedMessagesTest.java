@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.model.BatchCopy;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.columnar.read.SealedArrowMessages;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -30,7 +30,7 @@ class SealedMessagesTest {
         int id = 0;
         int bytes = 0;
         int records = 0;
-        for (SealedMessages.Message message : SealedMessages.of(rows)) {
+        for (SealedArrowMessages.Message message : SealedArrowMessages.of(rows)) {
             bytes += message.encapsulated().remaining();
             assertThat(message.metadata().remaining() % 8).isZero();
             assertThat(message.body().remaining() % 8).isZero();
@@ -46,23 +46,24 @@ class SealedMessagesTest {
         }
         assertThat(bytes).isEqualTo(rows.remaining());
         assertThat(records).isEqualTo(1);
-        assertThat(id).isEqualTo(BatchColumns.of(signal).dictionaries.size());
+        assertThat(id).isEqualTo(OpenBatchColumns.of(signal).dictionaries.size());
     }
 
     @Test
     void bytesThatAreNotSealedRowsAreMalformed() {
         byte[] rows = BatchCopy.bytes(RandomRows.of(Signal.LOGS, 20, 1).seal(new BatchSealer()).rows());
 
-        assertThatThrownBy(() -> SealedMessages.of(ByteBuffer.allocate(0))).isInstanceOf(MalformedBatchException.class);
-        assertThatThrownBy(() -> SealedMessages.of(ByteBuffer.wrap(ArrowSchemas.schemaMessage(Signal.LOGS))))
+        assertThatThrownBy(() -> SealedArrowMessages.of(ByteBuffer.allocate(0)))
+                .isInstanceOf(MalformedBatchException.class);
+        assertThatThrownBy(() -> SealedArrowMessages.of(ByteBuffer.wrap(ArrowSchemas.schemaMessage(Signal.LOGS))))
                 .isInstanceOf(MalformedBatchException.class);
         for (int length = 1; length < rows.length; length += 37) {
             ByteBuffer cut = ByteBuffer.wrap(Arrays.copyOf(rows, length));
-            assertThatThrownBy(() -> SealedMessages.of(cut)).isInstanceOf(MalformedBatchException.class);
+            assertThatThrownBy(() -> SealedArrowMessages.of(cut)).isInstanceOf(MalformedBatchException.class);
         }
         byte[] twice = Arrays.copyOf(rows, rows.length * 2);
         System.arraycopy(rows, 0, twice, rows.length, rows.length);
-        assertThatThrownBy(() -> SealedMessages.of(ByteBuffer.wrap(twice)))
+        assertThatThrownBy(() -> SealedArrowMessages.of(ByteBuffer.wrap(twice)))
                 .isInstanceOf(MalformedBatchException.class)
                 .hasMessageContaining("follow the record batch");
     }

@@ -31,7 +31,7 @@ class FlightMessageTest {
     private final List<byte[]> written = new ArrayList<>();
     private final SplitMessages split = new SplitMessages();
     private final GrpcMessageCoalescer joined = new GrpcMessageCoalescer(piece -> written.addAll(split.add(piece)));
-    private final FlightWriter writer = new FlightWriter(joined);
+    private final FlightMessageWriter writer = new FlightMessageWriter(joined);
 
     @Test
     void aSchemaHasTheBytesThatArrowGives() {
@@ -54,7 +54,7 @@ class FlightMessageTest {
         joined.flush();
 
         assertThat(written).containsExactly(recordBatch().toByteArray());
-        assertThat(FlightWriter.dataBytes(ByteBuffer.wrap(HEADER), ByteBuffer.wrap(METADATA), direct))
+        assertThat(FlightMessageWriter.dataBytes(ByteBuffer.wrap(HEADER), ByteBuffer.wrap(METADATA), direct))
                 .isEqualTo(written.getFirst().length);
     }
 

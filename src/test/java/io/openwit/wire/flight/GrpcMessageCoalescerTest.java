@@ -83,7 +83,7 @@ class GrpcMessageCoalescerTest {
             GrpcMessageCoalescer messages = new GrpcMessageCoalescer(call::sendMessage);
             List<byte[]> sent = List.of(bytes(1), bytes(200), bytes(3_000_000), new byte[MAX_PIECE_BYTES], bytes(50));
 
-            sent.forEach(header -> new FlightWriter(messages).data(ByteBuffer.wrap(header), NONE, NONE));
+            sent.forEach(header -> new FlightMessageWriter(messages).data(ByteBuffer.wrap(header), NONE, NONE));
             messages.flush();
             call.sendMessage(new ByteArrayInputStream(new byte[] {FlightMessage.HEADER << 3 | 2, 1, 9}));
 
@@ -103,7 +103,7 @@ class GrpcMessageCoalescerTest {
                     call.request(Integer.MAX_VALUE);
                     return new ServerCall.Listener<>() {
                         @Override
-                        public void onMessage(PutMessage message) {
+                        public void onMessage(StoragePutMessage message) {
                             headers.add(((FlightMessage) message).header());
                         }
                     };

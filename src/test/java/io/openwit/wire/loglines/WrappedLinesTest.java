@@ -81,7 +81,7 @@ class WrappedLinesTest {
         List<LogRecord> records = records(false, piece.repeat(200));
 
         assertThat(records).hasSize(4)
-                .allMatch(each -> each.getSerializedSize() < CriLines.MAX_JOINED_BYTES + (20 << 10));
+                .allMatch(each -> each.getSerializedSize() < CriLogLineReader.MAX_JOINED_BYTES + (20 << 10));
         assertThat(records.stream().mapToInt(each -> each.getBody().getStringValue().length()).sum())
                 .isEqualTo(200 << 14);
     }

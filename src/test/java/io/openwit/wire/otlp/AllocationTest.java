@@ -7,12 +7,12 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.guards.Effort;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class AllocationTest {
     private static final int MILLION_ROWS_BATCHES = 125;
     private static final int WARM_UP_BATCHES = 25;
 
-    private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
+    private final OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, Reading.KEY);
     private final RequestReadResult result = new RequestReadResult();
     private final BatchSealer sealer = new BatchSealer();
 
@@ -80,8 +80,8 @@ class AllocationTest {
 
     private double bytesPerRow(Signal signal, int batches, boolean seal) throws MalformedRequestException {
         byte[][] requests = requests(signal);
-        BatchColumns columns = BatchColumns.of(signal);
-        ColumnsProvider target = new OneBatch(columns);
+        OpenBatchColumns columns = OpenBatchColumns.of(signal);
+        OpenBatchProvider target = new OneBatch(columns);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long allocated = 0;
         long sealed = 0;

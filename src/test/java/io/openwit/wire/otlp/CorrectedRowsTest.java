@@ -24,7 +24,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -246,8 +246,8 @@ class CorrectedRowsTest {
 
     @Test
     void theNoticeNamesWhatWasLostWithItsCounts() throws Exception {
-        ReaderLimits limits =
-                new ReaderLimits(2, 10, true, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, ReaderLimits.DEPTH);
+        RowContentLimits limits =
+                new RowContentLimits(2, 10, true, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, RowContentLimits.DEPTH);
         Reading reading = new Reading(Signal.TRACES, limits)
                 .read(traces(
                         span().addAttributes(entry("a", "longer than the limit")).build(),
@@ -266,8 +266,8 @@ class CorrectedRowsTest {
     /// Their attributes identify them, so the limit for the number of attributes must not reject them either.
     @Test
     void resourcesAndPointsHaveNoLimitOfAttributesAlsoWhereRowsAreRejectedForIt() throws Exception {
-        ReaderLimits strict =
-                new ReaderLimits(2, 100, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, ReaderLimits.DEPTH);
+        RowContentLimits strict =
+                new RowContentLimits(2, 100, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, RowContentLimits.DEPTH);
         Gauge.Builder gauge = Gauge.newBuilder();
         for (int i = 0; i < 3; i++) {
             gauge.addDataPoints(point(0).setAsInt(i)

@@ -8,12 +8,12 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.load.OtlpGenerator;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
@@ -47,13 +47,13 @@ public class DecodeBenchmark {
     public Signal signal;
 
     private final byte[][] requests = new byte[REQUESTS][];
-    private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
+    private final OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, Reading.KEY);
     private final RequestReadResult result = new RequestReadResult();
     private final BatchSealer sealer = new BatchSealer();
     private final byte[] body = new byte[1 << 20];
-    private BatchColumns columns = BatchColumns.of(Signal.LOGS);
-    private BatchColumns full = columns;
-    private ColumnsProvider target = new OneBatch(columns);
+    private OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
+    private OpenBatchColumns full = columns;
+    private OpenBatchProvider target = new OneBatch(columns);
     private int next;
 
     @Setup
@@ -79,7 +79,7 @@ public class DecodeBenchmark {
     }
 
     private void open() {
-        columns = BatchColumns.of(signal);
+        columns = OpenBatchColumns.of(signal);
         target = new OneBatch(columns);
         next = 0;
     }
@@ -87,7 +87,7 @@ public class DecodeBenchmark {
     /// Includes the copy of a request from network buffers into contiguous memory.
     @Benchmark
     @OperationsPerInvocation(ROWS)
-    public BatchColumns decode() throws MalformedRequestException {
+    public OpenBatchColumns decode() throws MalformedRequestException {
         if (next % REQUESTS == 0) {
             columns.reset(TenantId.DEFAULT);
         }

@@ -27,7 +27,7 @@ import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FieldOrderTest {
     private static final int SEEDS = Effort.of(2, 15);
 
-    /// Longer than the scopes in which [ScopeTailFinder] searches nothing.
+    /// Longer than the scopes in which [ScopeLastRowFinder] searches nothing.
     private static final int LONG_SCOPE_BYTES = ProtobufReader.PREFETCHED_BYTES * 3 / 2;
 
     private static final NumberDataPoint POINT = NumberDataPoint.newBuilder().setTimeUnixNano(TIME).setAsInt(1).build();
@@ -137,7 +137,7 @@ class FieldOrderTest {
         byte[] body = new byte[Reading.OFFSET + request.length + Bytes.SLACK];
         System.arraycopy(request, 0, body, Reading.OFFSET, request.length);
 
-        byte[] letter = new RejectedRowCopier(ReaderLimits.DEFAULT)
+        byte[] letter = new RejectedRowCopier(RowContentLimits.DEFAULT)
                 .request(Signal.METRICS, body, Reading.OFFSET, request.length, reading.result, 1 << 20);
 
         assertThat(ExportMetricsServiceRequest.parseFrom(letter).getResourceMetrics(0).getScopeMetrics(0).getMetrics(0))

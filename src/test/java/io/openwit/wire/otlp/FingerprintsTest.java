@@ -38,14 +38,14 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.EqualRowNumbering;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.otlp.answer.RequestTimePrecision.Precision;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.otlp.answer.TimeUniquenessChecker.Precision;
+import io.openwit.wire.rules.RowContentLimits;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -67,11 +67,11 @@ class FingerprintsTest {
 
     private static BatchHeader header(byte[] request, String tenant, FingerprintKey key, long nameLow)
             throws MalformedRequestException {
-        BatchColumns columns = BatchColumns.of(Signal.LOGS);
+        OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
         columns.reset(new TenantId(tenant));
         columns.beginPart();
         byte[] body = Arrays.copyOf(request, request.length + Bytes.SLACK);
-        new OtlpReader(ReaderLimits.DEFAULT, key)
+        new OtlpReader(RowContentLimits.DEFAULT, key)
                 .read(Signal.LOGS, body, 0, request.length, Reading.ARRIVAL, new OneBatch(columns),
                         new RequestReadResult());
         EqualRowNumbering ordinals = new EqualRowNumbering();

@@ -11,11 +11,11 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import io.openwit.wire.otlp.json.OtlpJsonWriter;
-import io.openwit.wire.otlp.write.ArrowTranscoder;
+import io.openwit.wire.otlp.write.ArrowToOtlpTranscoder;
 import io.openwit.wire.otlp.write.OtlpWriter;
 import java.io.IOException;
 import java.io.InputStream;
@@ -64,7 +64,7 @@ class GoldenBatchTest {
         ByteSink otlp = new ByteSink(1 << 20);
         ByteSink json = new ByteSink(1 << 20);
 
-        new OtlpWriter(SealedRows.open(batch, 1 << 20)).write(otlp);
+        new OtlpWriter(DecodedBatchRows.open(batch, 1 << 20)).write(otlp);
         new OtlpJsonWriter().toJson(signal, otlp.array(), 0, otlp.length(), json);
 
         assertThat(new String(json.array(), 0, json.length(), UTF_8)).isEqualTo(goldenJson(signal));
@@ -88,7 +88,7 @@ class GoldenBatchTest {
         ByteSink otlp = new ByteSink(1 << 20);
         ByteSink json = new ByteSink(1 << 20);
 
-        ArrowTranscoder.toProtobuf(signal, new TenantId("acme"), stream, stream.length, otlp, _ -> {});
+        ArrowToOtlpTranscoder.toProtobuf(signal, new TenantId("acme"), stream, stream.length, otlp, _ -> {});
         new OtlpJsonWriter().toJson(signal, otlp.array(), 0, otlp.length(), json);
 
         assertThat(new String(json.array(), 0, json.length(), UTF_8)).isEqualTo(goldenJson(signal));
@@ -99,7 +99,7 @@ class GoldenBatchTest {
     void theBatchHasEveryField(Signal signal) throws Exception {
         byte[] json = goldenJson(signal).getBytes(UTF_8);
         ByteSink otlp = new ByteSink(1 << 20);
-        new JsonTranscoder().toProtobuf(signal, json, 0, json.length, otlp);
+        new OtlpJsonTranscoder().toProtobuf(signal, json, 0, json.length, otlp);
         Message request =
                 DrawnOtlp.request(signal).mergeFrom(otlp.array(), 0, otlp.length()).build();
 
@@ -118,11 +118,11 @@ class GoldenBatchTest {
     void theJsonComesBackThroughTheSource(Signal signal) throws Exception {
         byte[] json = goldenJson(signal).getBytes(UTF_8);
         ByteSink otlp = new ByteSink(1 << 20);
-        new JsonTranscoder().toProtobuf(signal, json, 0, json.length, otlp);
+        new OtlpJsonTranscoder().toProtobuf(signal, json, 0, json.length, otlp);
         Reading reading = new Reading(signal).read(Arrays.copyOf(otlp.array(), otlp.length()));
 
         ByteSink back = new ByteSink(1 << 20);
-        new OtlpWriter(SealedRows.open(reading.seal(), 1 << 20)).write(back);
+        new OtlpWriter(DecodedBatchRows.open(reading.seal(), 1 << 20)).write(back);
         ByteSink jsonBack = new ByteSink(1 << 20);
         new OtlpJsonWriter().toJson(signal, back.array(), 0, back.length(), jsonBack);
 

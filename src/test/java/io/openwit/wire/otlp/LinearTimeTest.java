@@ -18,8 +18,8 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.NdjsonTranscoder;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.otlp.json.JsonTranscoder;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
+import io.openwit.wire.rules.RowContentLimits;
 import java.io.ByteArrayOutputStream;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -43,8 +43,8 @@ class LinearTimeTest {
     /// Below this time, clock and garbage collector have more influence than the input.
     private static final long NEGLIGIBLE_NANOS = 20_000_000;
 
-    private static final ReaderLimits WIDE = new ReaderLimits(
-            1_000_000, 1 << 28, true, Long.MAX_VALUE, Long.MAX_VALUE, 1L << 40, ReaderLimits.DEPTH);
+    private static final RowContentLimits WIDE = new RowContentLimits(
+            1_000_000, 1 << 28, true, Long.MAX_VALUE, Long.MAX_VALUE, 1L << 40, RowContentLimits.DEPTH);
 
     private interface Work {
         void run() throws Exception;
@@ -82,7 +82,7 @@ class LinearTimeTest {
         return reading(Signal.LOGS, WIDE, request);
     }
 
-    private static Work reading(Signal signal, ReaderLimits limits, byte[] request) {
+    private static Work reading(Signal signal, RowContentLimits limits, byte[] request) {
         Reading reading = new Reading(signal, limits);
         return () -> {
             reading.columns.reset(TenantId.DEFAULT);
@@ -96,7 +96,7 @@ class LinearTimeTest {
 
     private static Work transcoding(String json) {
         byte[] text = json.getBytes(UTF_8);
-        JsonTranscoder transcoder = new JsonTranscoder();
+        OtlpJsonTranscoder transcoder = new OtlpJsonTranscoder();
         ByteSink sink = new ByteSink(1 << 26);
         return () -> {
             sink.clear();
@@ -196,8 +196,8 @@ class LinearTimeTest {
                 .setAsInt(1)
                 .build()
                 .toByteArray());
-        ReaderLimits ofShortTexts = new ReaderLimits(
-                128, 1 << 16, true, Long.MAX_VALUE, Long.MAX_VALUE, 1L << 40, ReaderLimits.DEPTH);
+        RowContentLimits ofShortTexts = new RowContentLimits(
+                128, 1 << 16, true, Long.MAX_VALUE, Long.MAX_VALUE, 1L << 40, RowContentLimits.DEPTH);
         assertLinear(count -> {
             byte[] name = new byte[count * 8];
             Arrays.fill(name, (byte) 'n');
@@ -218,8 +218,8 @@ class LinearTimeTest {
                 .setAsInt(1)
                 .build()
                 .toByteArray());
-        ReaderLimits ofFew = new ReaderLimits(
-                10, 1 << 28, true, Long.MAX_VALUE, Long.MAX_VALUE, 1L << 40, ReaderLimits.DEPTH);
+        RowContentLimits ofFew = new RowContentLimits(
+                10, 1 << 28, true, Long.MAX_VALUE, Long.MAX_VALUE, 1L << 40, RowContentLimits.DEPTH);
         assertLinear(count -> reading(
                 Signal.METRICS,
                 ofFew,

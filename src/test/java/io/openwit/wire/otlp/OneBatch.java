@@ -1,16 +1,16 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.wire.columnar.BatchColumns;
+import io.openwit.wire.columnar.OpenBatchColumns;
 
 /// All rows of a small request go to the same columns, whatever their resource.
-public record OneBatch(BatchColumns columns) implements ColumnsProvider {
+public record OneBatch(OpenBatchColumns columns) implements OpenBatchProvider {
     @Override
-    public BatchColumns columnsFor(long resourceHash) {
+    public OpenBatchColumns columnsFor(long resourceHash) {
         return columns;
     }
 
     @Override
-    public BatchColumns nextPiece(BatchColumns full, long resourceHash) {
+    public OpenBatchColumns nextPiece(OpenBatchColumns full, long resourceHash) {
         throw new AssertionError("a small request is not cut");
     }
 

@@ -38,13 +38,13 @@ import io.opentelemetry.proto.trace.v1.Status;
 import io.openwit.base.model.BatchCopy;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -59,10 +59,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the treatment of bad content; see docs/reference/bad-input.md.
 class OtlpReaderBadInputTest {
-    private static final ReaderLimits SMALL =
-            new ReaderLimits(3, 10, true, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 64);
-    private static final ReaderLimits STRICT =
-            new ReaderLimits(3, 10, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 64);
+    private static final RowContentLimits SMALL =
+            new RowContentLimits(3, 10, true, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 64);
+    private static final RowContentLimits STRICT =
+            new RowContentLimits(3, 10, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 64);
 
     private static ByteString zeros(int length) {
         return ByteString.copyFrom(new byte[length]);
@@ -348,8 +348,8 @@ class OtlpReaderBadInputTest {
         Metric small = Metric.newBuilder().setName("m").setGauge(points).build();
         Metric large = small.toBuilder().addMetadata(entry("a", "x".repeat(300))).build();
 
-        ReaderLimits longerThanAPoint =
-                new ReaderLimits(3, 200, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, ReaderLimits.DEPTH);
+        RowContentLimits longerThanAPoint =
+                new RowContentLimits(3, 200, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, RowContentLimits.DEPTH);
 
         Reading reading = new Reading(Signal.METRICS, longerThanAPoint).read(metrics(small, large, small));
 
@@ -385,8 +385,8 @@ class OtlpReaderBadInputTest {
             System.arraycopy(event, 0, events, 9 * i, 9);
         }
 
-        ReaderLimits onePiece = new ReaderLimits(
-                128, 1 << 16, true, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, ReaderLimits.DEPTH);
+        RowContentLimits onePiece = new RowContentLimits(
+                128, 1 << 16, true, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, RowContentLimits.DEPTH);
         assertThatThrownBy(() -> new Reading(Signal.LOGS, onePiece).read(message(1, message(2, rows))))
                 .isInstanceOf(LargeRequestException.class)
                 .hasMessageContaining("send fewer rows");
@@ -458,12 +458,12 @@ class OtlpReaderBadInputTest {
         Reading reading = new Reading(Signal.LOGS).read(request);
 
         assertThat(reading.result.corrected(CorrectionReason.TRUNCATED)).isEqualTo(1);
-        assertThat(reading.columns.messageBytes()).isLessThan(BatchColumns.MAX_MESSAGE_BYTES);
+        assertThat(reading.columns.messageBytes()).isLessThan(OpenBatchColumns.MAX_MESSAGE_BYTES);
     }
 
     @Test
     void aRowIsNotCutBecauseTheNextOneIsTooLarge() throws Exception {
-        ReaderLimits limits = ReaderLimits.DEFAULT.halved().halved().halved().halved();
+        RowContentLimits limits = RowContentLimits.DEFAULT.halved().halved().halved().halved();
         byte[] small =
                 message(2, message(6, concat(message(1, new byte[] {'a'}), message(2, message(1, new byte[20_000])))));
         ByteArrayOutputStream attributes = new ByteArrayOutputStream();
@@ -506,8 +506,8 @@ class OtlpReaderBadInputTest {
         Arrays.fill(text, (byte) 1);
         byte[] body = message(5, message(5, message(1, message(1, text))));
         byte[] request = message(1, message(2, message(2, concat(new byte[] {89, 1, 1, 1, 1, 1, 1, 1, 17}, body))));
-        ReaderLimits limits = new ReaderLimits(
-                128, 1 << 16, true, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, ReaderLimits.DEPTH);
+        RowContentLimits limits = new RowContentLimits(
+                128, 1 << 16, true, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, RowContentLimits.DEPTH);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         Reading reading = new Reading(Signal.LOGS, limits);
         reading.read(logs(log().build()));

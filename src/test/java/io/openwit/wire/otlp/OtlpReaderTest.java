@@ -46,12 +46,12 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -570,9 +570,9 @@ class OtlpReaderTest {
     @Test
     void aRequestWithoutRowsAsksForNoColumns() throws Exception {
         RequestReadResult result = new RequestReadResult();
-        ColumnsProvider none = new ColumnsProvider() {
+        OpenBatchProvider none = new OpenBatchProvider() {
             @Override
-            public BatchColumns columnsFor(long resourceHash) {
+            public OpenBatchColumns columnsFor(long resourceHash) {
                 throw new AssertionError("there is no row");
             }
 
@@ -582,11 +582,11 @@ class OtlpReaderTest {
             }
 
             @Override
-            public BatchColumns nextPiece(BatchColumns full, long resourceHash) {
+            public OpenBatchColumns nextPiece(OpenBatchColumns full, long resourceHash) {
                 throw new AssertionError("there is no row");
             }
         };
-        OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
+        OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, Reading.KEY);
 
         for (byte[] request : List.of(
                 new byte[0],
@@ -643,12 +643,12 @@ class OtlpReaderTest {
     }
 
     private static List<Integer> pieces(byte[] request, String tenant) throws Exception {
-        ReaderLimits limits = new ReaderLimits(64, 1024, true, Long.MAX_VALUE, Long.MAX_VALUE, 5000, 64);
-        List<BatchColumns> used = new ArrayList<>();
-        ColumnsProvider target = new ColumnsProvider() {
+        RowContentLimits limits = new RowContentLimits(64, 1024, true, Long.MAX_VALUE, Long.MAX_VALUE, 5000, 64);
+        List<OpenBatchColumns> used = new ArrayList<>();
+        OpenBatchProvider target = new OpenBatchProvider() {
             @Override
-            public BatchColumns columnsFor(long resourceHash) {
-                BatchColumns columns = BatchColumns.of(Signal.LOGS);
+            public OpenBatchColumns columnsFor(long resourceHash) {
+                OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
                 columns.reset(new TenantId(tenant));
                 columns.beginPart();
                 used.add(columns);
@@ -656,7 +656,7 @@ class OtlpReaderTest {
             }
 
             @Override
-            public BatchColumns nextPiece(BatchColumns full, long resourceHash) {
+            public OpenBatchColumns nextPiece(OpenBatchColumns full, long resourceHash) {
                 assertThat(full.partBytes()).isBetween(4000L, 5000L);
                 return columnsFor(resourceHash);
             }
@@ -677,7 +677,7 @@ class OtlpReaderTest {
                         new RequestReadResult());
         List<Integer> rows = new ArrayList<>();
         int seen = 0;
-        for (BatchColumns columns : used) {
+        for (OpenBatchColumns columns : used) {
             columns.endPart();
             rows.add(columns.rows());
             List<Map<String, Object>> opened = OpenedRows.of(

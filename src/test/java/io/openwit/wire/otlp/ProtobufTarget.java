@@ -10,14 +10,14 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.rules.Normalisation;
-import io.openwit.wire.rules.Normalisation.KeyCase;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.AttributeNormalisation.KeyCase;
+import io.openwit.wire.rules.DeclaredAttributeSchema;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Type;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.RowSchema;
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.RowSchema.Type;
-import io.openwit.wire.rules.RowSchema.Unknown;
-import io.openwit.wire.rules.SeenKeys;
+import io.openwit.wire.rules.SeenAttributeKeys;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -39,9 +39,10 @@ public final class ProtobufTarget {
 
     /// The operator's rules for every second request, by its length. They name attributes of the seeds.
     private static final RowRules RULES = new RowRules(
-            Optional.of(new RowSchema(Map.of("cpus", INT, "http.status_code", INT, "k", TEXT), Unknown.KEEP)),
+            Optional.of(
+                    new DeclaredAttributeSchema(Map.of("cpus", INT, "http.status_code", INT, "k", TEXT), Unknown.KEEP)),
             false,
-            new Normalisation(List.of("host*"), List.of("lib", "a*"), Map.of("b", "k"), KeyCase.SNAKE_CASE));
+            new AttributeNormalisation(List.of("host*"), List.of("lib", "a*"), Map.of("b", "k"), KeyCase.SNAKE_CASE));
 
     private static final Map<Signal, Reading> READINGS = new EnumMap<>(Signal.class);
 
@@ -76,7 +77,7 @@ public final class ProtobufTarget {
         Reading reading = READINGS.computeIfAbsent(signal, Reading::new);
         reading.columns.reset(TenantId.DEFAULT);
         reading.result.clear();
-        reading.reader.rules(request.length % 2 == 0 ? RowRules.NONE : RULES, SeenKeys.NONE);
+        reading.reader.rules(request.length % 2 == 0 ? RowRules.NONE : RULES, SeenAttributeKeys.NONE);
         reading.read(request);
         if (reading.result.rows() == 0) {
             return;

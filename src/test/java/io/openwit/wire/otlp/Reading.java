@@ -5,13 +5,13 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,17 +29,17 @@ public final class Reading {
 
     public final Signal signal;
     public final RequestReadResult result = new RequestReadResult();
-    public final BatchColumns columns;
+    public final OpenBatchColumns columns;
     public final OtlpReader reader;
 
     public Reading(Signal signal) {
-        this(signal, ReaderLimits.DEFAULT);
+        this(signal, RowContentLimits.DEFAULT);
     }
 
-    public Reading(Signal signal, ReaderLimits limits) {
+    public Reading(Signal signal, RowContentLimits limits) {
         this.signal = signal;
         reader = new OtlpReader(limits, KEY);
-        columns = BatchColumns.of(signal);
+        columns = OpenBatchColumns.of(signal);
         columns.reset(new TenantId("acme"));
     }
 

@@ -20,13 +20,13 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.NdjsonTranscoder;
 import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.redact.SensitiveKind;
-import io.openwit.wire.rules.Normalisation;
-import io.openwit.wire.rules.ReaderLimits;
-import io.openwit.wire.rules.Redaction;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.DeclaredAttributeSchema;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.RedactionRules;
+import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.RowSchema;
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.SeenKeys;
+import io.openwit.wire.rules.SeenAttributeKeys;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// `normalisation.redact` in the decoder and in dead letters.
 class RedactedRowsTest {
-    private static final Redaction ALL = Redaction.of(Set.of(SensitiveKind.values()));
+    private static final RedactionRules ALL = RedactionRules.of(Set.of(SensitiveKind.values()));
 
     @ParameterizedTest
     @EnumSource
@@ -53,7 +53,7 @@ class RedactedRowsTest {
             if (masked.result.rows() == 0) {
                 continue;
             }
-            RejectedRowCopier letters = new RejectedRowCopier(ReaderLimits.DEFAULT);
+            RejectedRowCopier letters = new RejectedRowCopier(RowContentLimits.DEFAULT);
             letters.rules(rules(ALL), false);
             byte[] letter = letters.whole(signal, Arrays.copyOf(sent, sent.length + Bytes.SLACK), sent.length, 1 << 24);
 
@@ -84,7 +84,7 @@ class RedactedRowsTest {
 
     @Test
     void keysDecideWhatIsExceptedTechnicalOrSecretAsAWhole() throws Exception {
-        RowRules rules = rules(new Redaction(ALL.find(), ALL.patterns(), false, List.of("client.*")));
+        RowRules rules = rules(new RedactionRules(ALL.find(), ALL.patterns(), false, List.of("client.*")));
 
         String row = lines(rules, """
                 {"service":"leak@a.de","client.address":"10.0.0.1","client.hops":[{"a":"10.0.0.2"}],\
@@ -97,8 +97,8 @@ class RedactedRowsTest {
 
     @Test
     void aHashInATextStaysAndARenamedKeyCounts() throws Exception {
-        Normalisation byKeys = new Normalisation(
-                List.of(), List.of("token"), Map.of("pw", "password"), Normalisation.KeyCase.KEEP, true);
+        AttributeNormalisation byKeys = new AttributeNormalisation(
+                List.of(), List.of("token"), Map.of("pw", "password"), AttributeNormalisation.KeyCase.KEEP, true);
         RowRules rules = new RowRules(Optional.empty(), false, byKeys.with(Optional.empty(), ALL));
 
         Reading read = lines(rules, "{\"pw\":\"leak\",\"message\":\"::1 {\\\"token\\\":\\\"abc\\\"}\"}");
@@ -125,7 +125,7 @@ class RedactedRowsTest {
         // The first line makes its keys known, so the others take another way through the decoder.
         byte[] sent = request(json.replaceAll("[«»]", "").repeat(3));
         Reading masked = new Reading(Signal.LOGS).read(request(json.replaceAll("«.*?»", "\"<secret>\"").repeat(3)));
-        RejectedRowCopier letters = new RejectedRowCopier(ReaderLimits.DEFAULT);
+        RejectedRowCopier letters = new RejectedRowCopier(RowContentLimits.DEFAULT);
         letters.rules(rules(ALL), false);
         byte[] letter =
                 letters.whole(Signal.LOGS, Arrays.copyOf(sent, sent.length + Bytes.SLACK), sent.length, 1 << 20);
@@ -171,11 +171,12 @@ class RedactedRowsTest {
     @ParameterizedTest
     @CsvSource({"pass,password", "password,pass", "password,note", "pw,password", "password,version"})
     void theStrongerOfTwoNamesCountsInRowsAndInvalidLines(String sentAs, String storedAs) throws Exception {
-        Normalisation renaming =
-                new Normalisation(List.of(), List.of(), Map.of(sentAs, storedAs), Normalisation.KeyCase.KEEP);
+        AttributeNormalisation renaming =
+                new AttributeNormalisation(List.of(), List.of(), Map.of(sentAs, storedAs),
+                        AttributeNormalisation.KeyCase.KEEP);
         RowRules rules = new RowRules(Optional.empty(), false, renaming.with(Optional.empty(), ALL));
         String line = "{\"" + sentAs + "\":\"letmein\",\"a\":1";
-        RejectedRowCopier letters = new RejectedRowCopier(ReaderLimits.DEFAULT);
+        RejectedRowCopier letters = new RejectedRowCopier(RowContentLimits.DEFAULT);
         letters.rules(rules, false);
 
         assertThat(lines(rules, line + "}").row().toString()).contains("<secret>").doesNotContain("letmein");
@@ -185,8 +186,9 @@ class RedactedRowsTest {
 
     @Test
     void aSecretIsMaskedEvenIfTheSchemaMakesItANumber() throws Exception {
-        RowSchema schema = new RowSchema(
-                Map.of("password", new Declared(RowSchema.Type.INT, false, List.of())), RowSchema.Unknown.KEEP);
+        DeclaredAttributeSchema schema = new DeclaredAttributeSchema(
+                Map.of("password", new Declared(DeclaredAttributeSchema.Type.INT, false, List.of())),
+                DeclaredAttributeSchema.Unknown.KEEP);
         RowRules rules = new RowRules(Optional.of(schema), false, rules(ALL).normalisation());
 
         assertThat(lines(rules, "{\"password\":\"987654\"}").row())
@@ -195,8 +197,9 @@ class RedactedRowsTest {
 
     @Test
     void aStringThatTheSchemaMakesANumberStaysOne() throws Exception {
-        RowSchema schema = new RowSchema(
-                Map.of("id", new Declared(RowSchema.Type.INT, false, List.of())), RowSchema.Unknown.KEEP);
+        DeclaredAttributeSchema schema = new DeclaredAttributeSchema(
+                Map.of("id", new Declared(DeclaredAttributeSchema.Type.INT, false, List.of())),
+                DeclaredAttributeSchema.Unknown.KEEP);
         RowRules rules = new RowRules(Optional.of(schema), false, rules(ALL).normalisation());
 
         assertThat(lines(rules, "{\"id\":\"4111111111111111\"}").row().toString()).contains("4111111111111111");
@@ -204,7 +207,7 @@ class RedactedRowsTest {
 
     @Test
     void aValueAtTheLimitOfItsTextLeavesNoBeginning() throws Exception {
-        String filling = " ".repeat(ReaderLimits.DEFAULT.maxValueBytes() - 4);
+        String filling = " ".repeat(RowContentLimits.DEFAULT.maxValueBytes() - 4);
 
         Reading read = lines(rules(ALL), "{\"message\":\"" + filling + "leak@example.com\"}");
 
@@ -214,19 +217,19 @@ class RedactedRowsTest {
 
     @Test
     void aRequestThatGrowsBeyondTheLimitIsRefused() {
-        RowRules hashing = rules(new Redaction(ALL.find(), ALL.patterns(), true, List.of()));
+        RowRules hashing = rules(new RedactionRules(ALL.find(), ALL.patterns(), true, List.of()));
 
         assertThatThrownBy(() -> lines(hashing, ("{\"message\":\"" + "::1 ".repeat(10_000) + "\"}\n").repeat(60)))
                 .isInstanceOf(LargeRequestException.class).hasMessageContaining("normalisation.redact");
     }
 
-    private static RowRules rules(Redaction redaction) {
-        return new RowRules(Optional.empty(), false, Normalisation.NONE.with(Optional.empty(), redaction));
+    private static RowRules rules(RedactionRules redaction) {
+        return new RowRules(Optional.empty(), false, AttributeNormalisation.NONE.with(Optional.empty(), redaction));
     }
 
     private static Reading reading(Signal signal, RowRules rules) {
         Reading reading = new Reading(signal);
-        reading.reader.rules(rules, SeenKeys.NONE);
+        reading.reader.rules(rules, SeenAttributeKeys.NONE);
         return reading;
     }
 

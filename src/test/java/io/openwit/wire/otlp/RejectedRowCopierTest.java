@@ -24,7 +24,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.SplittableRandom;
@@ -36,12 +36,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Rows are decoded and stored in blocks. A rejected row must leave nothing behind, whatever its position in a block.
 class RejectedRowCopierTest {
-    private static final int ROWS = 4 * RowCollector.ROWS + 3;
+    private static final int ROWS = 4 * RowBlockCollector.ROWS + 3;
     private static final long TIME = OtlpRequests.TIME;
 
     /// Rejects rows beyond its limits: 4 attributes, and values of 200 bytes.
-    private static final ReaderLimits STRICT =
-            new ReaderLimits(4, 200, false, Long.MAX_VALUE, Long.MAX_VALUE, 8 << 20, ReaderLimits.DEPTH);
+    private static final RowContentLimits STRICT =
+            new RowContentLimits(4, 200, false, Long.MAX_VALUE, Long.MAX_VALUE, 8 << 20, RowContentLimits.DEPTH);
 
     private static MessageLite request(Signal signal, BitSet bad, boolean without) {
         return request(signal, bad, row -> !without || !bad.get(row));
@@ -141,13 +141,13 @@ class RejectedRowCopierTest {
 
         byte[] body = new byte[Reading.OFFSET + sent.size() + ByteSink.SLACK_BYTES];
         sent.copyTo(body, Reading.OFFSET);
-        byte[] copy = new RejectedRowCopier(ReaderLimits.DEFAULT).request(signal, body, Reading.OFFSET, sent.size(),
+        byte[] copy = new RejectedRowCopier(RowContentLimits.DEFAULT).request(signal, body, Reading.OFFSET, sent.size(),
                 reading.result, Integer.MAX_VALUE);
 
         ByteString theirs = request(signal, bad, bad::get).toByteString();
         assertThat(some.getParserForType().parseFrom(copy))
                 .isEqualTo(some.getParserForType().parseFrom(theirs.concat(theirs)));
-        assertThat(new RejectedRowCopier(ReaderLimits.DEFAULT).request(signal, body, Reading.OFFSET, sent.size(),
+        assertThat(new RejectedRowCopier(RowContentLimits.DEFAULT).request(signal, body, Reading.OFFSET, sent.size(),
                 reading.result, 1)).as("no room").isEmpty();
     }
 

@@ -18,7 +18,7 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,7 @@ class RetentionLimitTest {
     /// Milliseconds in a field for nanoseconds: a time in 1970.
     private static final long ABSURD = TIME / 1_000_000;
 
-    private static final ReaderLimits WEEK = ReaderLimits.DEFAULT.withRetention(new RetentionDays(7, Map.of()));
+    private static final RowContentLimits WEEK = RowContentLimits.DEFAULT.withRetention(new RetentionDays(7, Map.of()));
 
     @ParameterizedTest
     @EnumSource(Signal.class)

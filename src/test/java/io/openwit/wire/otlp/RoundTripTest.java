@@ -11,8 +11,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
 import io.openwit.guards.RandomCases;
-import io.openwit.wire.columnar.BatchColumns;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.OpenBatchColumns;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.write.OtlpWriter;
 import java.util.EnumMap;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 /// Tests the round trip OTLP → columns → sealed → opened → OTLP with random values in every field of the protocol. The
 /// differences that [CanonicalOtlp] describes are allowed.
 ///
-/// Attributes beyond the limits of `ReaderLimits` and invalid UTF-8, which protobuf-java cannot represent, are not
+/// Attributes beyond the limits of `RowContentLimits` and invalid UTF-8, which protobuf-java cannot represent, are not
 /// generated. Both have separate tests.
 @Tag(Effort.SLOW)
 class RoundTripTest {
@@ -91,13 +91,13 @@ class RoundTripTest {
     /// if no row was accepted.
     private static Message thereAndBack(Signal signal, Message request) throws Exception {
         Reading reading = READINGS.computeIfAbsent(signal, Reading::new);
-        BatchColumns columns = reading.columns;
+        OpenBatchColumns columns = reading.columns;
         columns.reset(new TenantId("acme"));
         reading.result.clear();
         reading.read(request);
         ByteSink out = new ByteSink(1 << 24);
         if (columns.rows() > 0) {
-            new OtlpWriter(SealedRows.open(reading.seal(), 1 << 24)).write(out);
+            new OtlpWriter(DecodedBatchRows.open(reading.seal(), 1 << 24)).write(out);
         }
         return DrawnOtlp.request(signal).mergeFrom(out.array(), 0, out.length()).build();
     }

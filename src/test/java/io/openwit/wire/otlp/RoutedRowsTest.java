@@ -6,12 +6,12 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -58,20 +58,20 @@ class RoutedRowsTest {
     }
 
     /// Batches among which the rows of a request are divided by their resource.
-    private static final class Routes implements ColumnsProvider {
+    private static final class Routes implements OpenBatchProvider {
         private final Signal signal;
-        private final BatchColumns[] batches;
-        private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
+        private final OpenBatchColumns[] batches;
+        private final OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, Reading.KEY);
 
         Routes(Signal signal, int count) {
             this.signal = signal;
-            batches = new BatchColumns[count];
-            Arrays.setAll(batches, i -> BatchColumns.of(signal));
+            batches = new OpenBatchColumns[count];
+            Arrays.setAll(batches, i -> OpenBatchColumns.of(signal));
         }
 
         @Override
         public void restart() {
-            for (BatchColumns batch : batches) {
+            for (OpenBatchColumns batch : batches) {
                 batch.abandonPart();
                 batch.beginPart();
             }
@@ -79,14 +79,14 @@ class RoutedRowsTest {
 
         /// Each row with its fingerprint, sorted.
         List<String> read(byte[] request) throws Exception {
-            for (BatchColumns batch : batches) {
+            for (OpenBatchColumns batch : batches) {
                 batch.reset(TenantId.DEFAULT);
                 batch.beginPart();
             }
             byte[] body = Arrays.copyOf(request, request.length + Bytes.SLACK);
             reader.read(signal, body, 0, request.length, Reading.ARRIVAL, this, new RequestReadResult());
             List<String> rows = new ArrayList<>();
-            for (BatchColumns batch : batches) {
+            for (OpenBatchColumns batch : batches) {
                 batch.endPart();
                 if (batch.rows() > 0) {
                     addRows(batch.seal(new BatchSealer()), rows);
@@ -111,12 +111,12 @@ class RoutedRowsTest {
         }
 
         @Override
-        public BatchColumns columnsFor(long resourceHash) {
+        public OpenBatchColumns columnsFor(long resourceHash) {
             return batches[(int) Long.remainderUnsigned(resourceHash, batches.length)];
         }
 
         @Override
-        public BatchColumns nextPiece(BatchColumns full, long resourceHash) {
+        public OpenBatchColumns nextPiece(OpenBatchColumns full, long resourceHash) {
             throw new AssertionError("a small request is not cut");
         }
     }

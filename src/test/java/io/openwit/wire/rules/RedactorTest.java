@@ -9,10 +9,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.redact.CustomRedactionPattern;
 import io.openwit.wire.redact.Planted;
 import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.redact.SensitiveKind;
-import io.openwit.wire.redact.UserPattern;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -37,12 +37,12 @@ class RedactorTest {
     private static final ObjectMapper JSON = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
     private final Random random = new Random(Effort.SEED);
-    private final TextHashes hashes = new TextHashes();
+    private final Sha256TextHasher hashes = new Sha256TextHasher();
     private final Redactor redactor = new Redactor(hashes);
 
     @BeforeEach
     void findAllKinds() {
-        redactor.rules(Redaction.of(Set.of(SensitiveKind.values())));
+        redactor.rules(RedactionRules.of(Set.of(SensitiveKind.values())));
     }
 
     @Test
@@ -122,7 +122,7 @@ class RedactorTest {
 
     @Test
     void onlyTheChosenKindsAreReplacedAndCounted() {
-        redactor.rules(new Redaction(Set.of(SensitiveKind.IP), pattern("Ö-[0-9]{2}"), false, List.of()));
+        redactor.rules(new RedactionRules(Set.of(SensitiveKind.IP), pattern("Ö-[0-9]{2}"), false, List.of()));
         Map<String, Long> hits = new HashMap<>();
 
         assertThat(redacted("😀 a@b.de ::1 Ö-12Ö-34 \\u00d6-56")).isEqualTo("😀 a@b.de <ip> <own><own> <own>");
@@ -133,8 +133,8 @@ class RedactorTest {
     /// The hash is test case 2 of RFC 4231.
     @Test
     void aHashIsTheHmacOfTheUnescapedValueAndIsNotRedactedAgain() {
-        hashes.key(Optional.of(new SecretKeySpec("Jefe".getBytes(UTF_8), TextHashes.HMAC)));
-        redactor.rules(new Redaction(Set.of(SensitiveKind.SECRET), pattern("[0-9]{5}"), true, List.of()));
+        hashes.key(Optional.of(new SecretKeySpec("Jefe".getBytes(UTF_8), Sha256TextHasher.HMAC)));
+        redactor.rules(new RedactionRules(Set.of(SensitiveKind.SECRET), pattern("[0-9]{5}"), true, List.of()));
         String hashed = "pwd=<secret:5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843>";
 
         assertThat(redacted("pwd=what%20do%20ya%20want%20for%20nothing?")).isEqualTo(hashed);
@@ -144,7 +144,7 @@ class RedactorTest {
     @ParameterizedTest
     @ValueSource(strings = {"a\\S+", ".{3}", "[1nu]", "\\\\", "\"", "(?s).+", "x*"})
     void jsonStaysValidWhateverAPatternMatches(String written) throws Exception {
-        redactor.rules(new Redaction(Set.of(SensitiveKind.values()), pattern(written), false, List.of()));
+        redactor.rules(new RedactionRules(Set.of(SensitiveKind.values()), pattern(written), false, List.of()));
         for (int round = 0; round < 500; round++) {
             String sent =
                     JSON.valueToTree(List.of(-12.5, Map.of(noise(), List.of(noise(), true, 31)))).toPrettyString();
@@ -177,7 +177,7 @@ class RedactorTest {
                 "sk-", "eyJ.", "://a:", "basic+", "--a", "<", "-----BEGIN ", " ", "\u1c80", ";pwd=a "})
     @Timeout(30)
     void aLongTextTakesLinearTime(String part) {
-        redactor.rules(new Redaction(Set.of(SensitiveKind.values()), pattern("(?i)\\pL\\Wв"), false, List.of()));
+        redactor.rules(new RedactionRules(Set.of(SensitiveKind.values()), pattern("(?i)\\pL\\Wв"), false, List.of()));
 
         assertThat(redacted("a@b.de " + part.repeat(400_000 / part.length()) + '"')).startsWith("<email> ");
     }
@@ -185,7 +185,7 @@ class RedactorTest {
     @Test
     @Timeout(30)
     void aPatternThatReadsOnAfterEachMatchHidesTheRestOfALongText() {
-        redactor.rules(new Redaction(Set.of(), pattern("a.*b|a"), false, List.of()));
+        redactor.rules(new RedactionRules(Set.of(), pattern("a.*b|a"), false, List.of()));
 
         assertThat(redacted("a ".repeat(50_000))).matches("(<own> ){10,40}<own>");
     }
@@ -193,11 +193,11 @@ class RedactorTest {
     @ParameterizedTest
     @ValueSource(strings = {"(a", "(?=a)", "((a{1000}){1000}){1000}", "(?i)[ä-\\x{2000}]", "(?i)\u1c80"})
     void aPatternThatCannotRunIsRefused(String written) {
-        assertThatThrownBy(() -> UserPattern.of(written)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> CustomRedactionPattern.of(written)).isInstanceOf(IllegalArgumentException.class);
     }
 
-    private static SortedMap<String, UserPattern> pattern(String written) {
-        return new TreeMap<>(Map.of("own", UserPattern.of(written)));
+    private static SortedMap<String, CustomRedactionPattern> pattern(String written) {
+        return new TreeMap<>(Map.of("own", CustomRedactionPattern.of(written)));
     }
 
     private String redacted(String text) {

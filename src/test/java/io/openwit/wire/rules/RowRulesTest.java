@@ -19,7 +19,7 @@ import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.read.BatchOpener;
+import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.OneBatch;
 import io.openwit.wire.otlp.OtlpRequests;
@@ -27,10 +27,10 @@ import io.openwit.wire.otlp.Reading;
 import io.openwit.wire.otlp.RejectedRowCopier;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.rules.Normalisation.KeyCase;
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.RowSchema.Type;
-import io.openwit.wire.rules.RowSchema.Unknown;
+import io.openwit.wire.rules.AttributeNormalisation.KeyCase;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Type;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
 import java.io.ByteArrayOutputStream;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -53,12 +53,13 @@ class RowRulesTest {
     private static final Declared INT = new Declared(Type.INT, false, List.of());
 
     private static RowRules schema(Map<String, Declared> attributes, Unknown unknown) {
-        return new RowRules(Optional.of(new RowSchema(attributes, unknown)), false, Normalisation.NONE);
+        return new RowRules(Optional.of(new DeclaredAttributeSchema(attributes, unknown)), false,
+                AttributeNormalisation.NONE);
     }
 
     private static RowRules normalisation(List<String> drop, List<String> hash, Map<String, String> rename,
             KeyCase keys) {
-        return new RowRules(Optional.empty(), false, new Normalisation(drop, hash, rename, keys));
+        return new RowRules(Optional.empty(), false, new AttributeNormalisation(drop, hash, rename, keys));
     }
 
     private static KeyValue entry(String key, String value) {
@@ -99,7 +100,7 @@ class RowRulesTest {
     @SafeVarargs
     private static Reading read(Signal signal, RowRules rules, List<KeyValue>... rows) throws Exception {
         Reading reading = new Reading(signal);
-        reading.reader.rules(rules, SeenKeys.NONE);
+        reading.reader.rules(rules, SeenAttributeKeys.NONE);
         return reading.read(request(signal, List.of(rows)));
     }
 
@@ -128,7 +129,7 @@ class RowRulesTest {
     private static String uncompressed(Reading reading) throws Exception {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         try (var allocator = new RootAllocator();
-                var batch = BatchOpener.open(reading.signal, reading.seal().rows(), allocator)) {
+                var batch = SealedBatchArrowOpener.open(reading.signal, reading.seal().rows(), allocator)) {
             batch.loadNextBatch();
             for (var dictionary : batch.getDictionaryVectors().values()) {
                 for (int i = 0; i < dictionary.getVector().getValueCount(); i++) {
@@ -276,10 +277,10 @@ class RowRulesTest {
 
     @Test
     void rowsThatAreRejectedForDifferentReasonsAreCopiedInTheirOrder() throws Exception {
-        ReaderLimits limits =
-                new ReaderLimits(10, 20, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, ReaderLimits.DEPTH);
+        RowContentLimits limits =
+                new RowContentLimits(10, 20, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, RowContentLimits.DEPTH);
         Reading reading = new Reading(Signal.LOGS, limits);
-        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenKeys.NONE);
+        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
         ExportLogsServiceRequest request = OtlpRequests.logs(
                 OtlpRequests.log().addAttributes(entry("n", "one")).build(),
                 OtlpRequests.log().setTimeUnixNano(-1).setObservedTimeUnixNano(-1).build(),
@@ -315,7 +316,7 @@ class RowRulesTest {
         byte[] broken = OtlpRequests.replaced(
                 OtlpRequests.traces(span).toByteArray(), new byte[] {18, 2, '@', '@'}, new byte[] {26, 5, '@', '@'});
         Reading reading = new Reading(Signal.TRACES);
-        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenKeys.NONE);
+        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
 
         assertThatThrownBy(() -> reading.read(broken)).isInstanceOf(MalformedRequestException.class);
     }
@@ -334,9 +335,9 @@ class RowRulesTest {
     @EnumSource
     void typesAreCountedAndConflictsCanBeRejected(Signal signal) throws Exception {
         for (boolean rejects : new boolean[] {false, true}) {
-            SeenKeys seen = new SeenKeys(new AtomicInteger(10));
+            SeenAttributeKeys seen = new SeenAttributeKeys(new AtomicInteger(10));
             Reading reading = new Reading(signal);
-            reading.reader.rules(new RowRules(Optional.empty(), rejects, Normalisation.NONE), seen);
+            reading.reader.rules(new RowRules(Optional.empty(), rejects, AttributeNormalisation.NONE), seen);
             for (int i = 0; i < 2; i++) {
                 reading.read(request(signal, List.of(
                         List.of(entry("size", 1), entry("k", "v")),
@@ -356,7 +357,7 @@ class RowRulesTest {
 
     @Test
     void keysBeyondTheLimitAreReportedAsMissing() throws Exception {
-        SeenKeys seen = new SeenKeys(new AtomicInteger(2));
+        SeenAttributeKeys seen = new SeenAttributeKeys(new AtomicInteger(2));
         Reading reading = new Reading(Signal.LOGS);
         reading.reader.rules(RowRules.NONE, seen);
 
@@ -380,7 +381,7 @@ class RowRulesTest {
             request.writeBytes(i % 10 == 0 ? mixed : rejected);
         }
         Reading reading = new Reading(signal);
-        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenKeys.NONE);
+        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
 
         reading.read(request.toByteArray());
 
@@ -409,7 +410,7 @@ class RowRulesTest {
         }
         assertThat(new Reading(Signal.LOGS).read(request(Signal.LOGS, List.of(List.of(split)))).result.rows()).isOne();
         Reading reading = new Reading(Signal.LOGS);
-        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenKeys.NONE);
+        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
 
         byte[] refused = request(Signal.LOGS, List.of(List.of(entry("n", "one")), List.of(split))).toByteArray();
         assertThatThrownBy(() -> reading.read(refused))
@@ -422,7 +423,7 @@ class RowRulesTest {
 
     @Test
     void rowsOfARefusedRequestAreNotCounted() throws Exception {
-        SeenKeys seen = new SeenKeys(new AtomicInteger(10));
+        SeenAttributeKeys seen = new SeenAttributeKeys(new AtomicInteger(10));
         Reading reading = new Reading(Signal.LOGS);
         reading.reader.rules(RowRules.NONE, seen);
         byte[] request = request(Signal.LOGS, Collections.nCopies(100, List.of(entry("size", 1)))).toByteArray();

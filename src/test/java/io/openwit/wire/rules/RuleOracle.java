@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.RowSchema.Type;
-import io.openwit.wire.rules.RowSchema.Unknown;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Type;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,7 +39,8 @@ final class RuleOracle {
     /// @param schema null if none applies
     /// @return null if the row must be rejected
     static @Nullable Stored apply(
-            List<KeyValue> received, @Nullable RowSchema schema, Normalisation rules) throws Exception {
+            List<KeyValue> received, @Nullable DeclaredAttributeSchema schema, AttributeNormalisation rules)
+            throws Exception {
         List<KeyValue> sorted = new ArrayList<>(received);
         sorted.sort(Comparator.comparing(entry -> entry.getKey().getBytes(UTF_8), Arrays::compareUnsigned));
         List<Named> named = new ArrayList<>();
@@ -82,7 +83,7 @@ final class RuleOracle {
         return stored(withoutEqualTwins(named, rules), rules);
     }
 
-    private static List<Named> withoutEqualTwins(List<Named> named, Normalisation rules) {
+    private static List<Named> withoutEqualTwins(List<Named> named, AttributeNormalisation rules) {
         List<Named> kept = new ArrayList<>();
         Map<String, Named> firsts = new LinkedHashMap<>();
         for (Named each : named) {
@@ -99,7 +100,7 @@ final class RuleOracle {
         return kept;
     }
 
-    private static Stored stored(List<Named> named, Normalisation rules) throws Exception {
+    private static Stored stored(List<Named> named, AttributeNormalisation rules) throws Exception {
         Set<String> names = new HashSet<>();
         named.forEach(each -> names.add(each.name));
         Map<String, @Nullable String> attributes = new LinkedHashMap<>();
@@ -168,7 +169,7 @@ final class RuleOracle {
                 || declared.type() == Type.DOUBLE && declared.values().contains(text.replaceFirst("\\.0$", ""));
     }
 
-    private static boolean matches(List<String> patterns, String key, Normalisation rules) {
+    private static boolean matches(List<String> patterns, String key, AttributeNormalisation rules) {
         List<String> cased = patterns.stream().map(pattern -> cased(pattern, rules.keys())).toList();
         return Stream.of(key, key.replaceFirst("(?<=.)#\\d+$", ""))
                 .flatMap(name -> Stream.of(name, rules.rename().getOrDefault(name, name)))
@@ -181,7 +182,7 @@ final class RuleOracle {
                 : key.equals(pattern));
     }
 
-    private static String cased(String name, Normalisation.KeyCase keys) {
+    private static String cased(String name, AttributeNormalisation.KeyCase keys) {
         return switch (keys) {
             case KEEP -> name;
             case LOWERCASE -> name.toLowerCase(Locale.ROOT);

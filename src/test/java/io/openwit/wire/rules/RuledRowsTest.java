@@ -17,10 +17,10 @@ import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
 import io.openwit.wire.otlp.OtlpRequests;
 import io.openwit.wire.otlp.Reading;
-import io.openwit.wire.rules.Normalisation.KeyCase;
-import io.openwit.wire.rules.RowSchema.Declared;
-import io.openwit.wire.rules.RowSchema.Type;
-import io.openwit.wire.rules.RowSchema.Unknown;
+import io.openwit.wire.rules.AttributeNormalisation.KeyCase;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Type;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -59,16 +59,16 @@ class RuledRowsTest {
         return random.nextInt(3) > 0 ? List.of() : List.of(any(KEYS), random.nextBoolean() ? "internal.*" : any(KEYS));
     }
 
-    private Normalisation normalisation() {
+    private AttributeNormalisation normalisation() {
         Map<String, String> rename = new HashMap<>();
         for (int i = random.nextInt(4); i > 0; i--) {
             rename.put(any(KEYS), any(KEYS.subList(0, 6)));
         }
         rename.remove("");
-        return new Normalisation(someKeys(), someKeys(), rename, any(List.of(KeyCase.values())));
+        return new AttributeNormalisation(someKeys(), someKeys(), rename, any(List.of(KeyCase.values())));
     }
 
-    private Optional<RowSchema> schema() {
+    private Optional<DeclaredAttributeSchema> schema() {
         if (random.nextInt(3) == 0) {
             return Optional.empty();
         }
@@ -79,7 +79,8 @@ class RuledRowsTest {
                     new Declared(any(List.of(Type.values())), random.nextInt(4) == 0, values));
         }
         return Optional
-                .of(new RowSchema(declared, any(List.of(Unknown.KEEP, Unknown.KEEP, Unknown.DROP, Unknown.REJECT))));
+                .of(new DeclaredAttributeSchema(declared,
+                        any(List.of(Unknown.KEEP, Unknown.KEEP, Unknown.DROP, Unknown.REJECT))));
     }
 
     private AnyValue value() {
@@ -199,7 +200,7 @@ class RuledRowsTest {
     private static void read(Reading reading, RowRules rules, byte[] request) throws Exception {
         reading.result.clear();
         reading.columns.reset(TenantId.DEFAULT);
-        reading.reader.rules(rules, SeenKeys.NONE);
+        reading.reader.rules(rules, SeenAttributeKeys.NONE);
         reading.read(request);
     }
 

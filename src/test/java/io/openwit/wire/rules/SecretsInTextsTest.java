@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.redact.NameValuePairs;
 import io.openwit.wire.redact.SearchedText;
 import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.redact.SecretPairDetector;
 import io.openwit.wire.redact.SensitiveKind;
 import io.openwit.wire.redact.SensitiveValueFinder;
 import java.util.Map;
@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Timeout;
 class SecretsInTextsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final Redactor redactor = new Redactor(new TextHashes());
+    private final Redactor redactor = new Redactor(new Sha256TextHasher());
 
     @BeforeEach
     void findAllKinds() {
-        redactor.rules(Redaction.of(Set.of(SensitiveKind.values())));
+        redactor.rules(RedactionRules.of(Set.of(SensitiveKind.values())));
     }
 
     @Test
@@ -197,11 +197,11 @@ class SecretsInTextsTest {
     @Test
     void keysAndArraysOfAttributesFollowTheRulesOfTexts() {
         SensitiveValueFinder finder = new SensitiveValueFinder(Set.of(SensitiveKind.SECRET), new TreeMap<>());
-        SecretKeyHint ofPair = NameValuePairs.hintOfElement(SearchedText.of("password"), true);
+        SecretKeyHint ofPair = SecretPairDetector.hintOfElement(SearchedText.of("password"), true);
 
         assertAll(() -> assertThat(finder.isSecret(SearchedText.of("email"), ofPair)).isFalse(),
                 () -> assertThat(finder.isSecret(SearchedText.of("letmein"), ofPair)).isTrue(),
-                () -> assertThat(NameValuePairs.hintOfName(SearchedText.of("user[password]")))
+                () -> assertThat(SecretPairDetector.hintOfName(SearchedText.of("user[password]")))
                         .isEqualTo(SecretKeyHint.PASSWORD),
                 () -> assertThat(SecretKeyHint.of("secret").ofMember("secretName")).isEqualTo(SecretKeyHint.NONE));
     }

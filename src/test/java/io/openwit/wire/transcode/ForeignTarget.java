@@ -9,7 +9,7 @@ import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loki.LokiJsonTranscoder;
-import io.openwit.wire.loki.LokiTranscoder;
+import io.openwit.wire.loki.LokiProtobufTranscoder;
 import io.openwit.wire.otlp.OneBatch;
 import io.openwit.wire.otlp.ProtobufTarget;
 import io.openwit.wire.otlp.Reading;
@@ -34,7 +34,7 @@ public final class ForeignTarget {
         Transcoder transcoder = switch (Math.floorMod(input[0], 5)) {
             case 0 -> new RemoteWriteTranscoder(false);
             case 1 -> new RemoteWriteTranscoder(true);
-            case 2 -> new LokiTranscoder();
+            case 2 -> new LokiProtobufTranscoder();
             case 3 -> LokiJsonTranscoder::toProtobuf;
             default -> new ElasticsearchTranscoder("logs", false);
         };

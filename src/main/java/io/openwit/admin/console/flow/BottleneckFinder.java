@@ -282,7 +282,7 @@ final class BottleneckFinder {
             return Optional.empty();
         }
         String sentence = "Clients wait, because at least " + about((double) flow.overdueRows(), "row")
-                + " got no answer from an ingest node within " + duration(FlowMeter.WINDOW) + ".";
+                + " got no answer from an ingest node within " + duration(FlowFiguresReader.WINDOW) + ".";
         return Optional.of(new FlowVerdict(Grade.WARN, "unanswered", sentence, null));
     }
 
@@ -312,15 +312,15 @@ final class BottleneckFinder {
         return flow.tenants().values().stream()
                 .filter(tenant -> !tenant.quotaRefusals().isEmpty())
                 .max(Comparator.comparingDouble(tenant -> tenant.refusals().getOrDefault("quota", 0.0)))
-                .flatMap(TenantVerdicts::quota);
+                .flatMap(TenantBottleneckFinder::quota);
     }
 
     private Optional<FlowVerdict> rejections() {
         return flow.gateway()
-                .filter(gateway -> TenantVerdicts.rejectsMany(gateway.rates()))
+                .filter(gateway -> TenantBottleneckFinder.rejectsMany(gateway.rates()))
                 .flatMap(gateway -> gateway.tenants().values().stream()
                         .max(Comparator.comparingDouble(tenant -> tenant.rates().rejected())))
-                .flatMap(TenantVerdicts::rejections);
+                .flatMap(TenantBottleneckFinder::rejections);
     }
 
     /// Applies only while no row arrives, because a stray client is no reason to worry about a node that works.
@@ -348,7 +348,7 @@ final class BottleneckFinder {
                         .orElse(0.0));
         long rows = flow.gateway().map(gateway -> gateway.balance().received()).orElse(0L)
                 + flow.wal().map(WalFlow::rows).or(() -> flow.storage().map(StorageFlow::rows)).orElse(0L);
-        return TenantVerdicts.calm(flow, rows, rate);
+        return TenantBottleneckFinder.calm(flow, rows, rate);
     }
 
     /// Whether clients are told to retry for lack of room. Throttling by a quota does not count.

@@ -2,7 +2,7 @@ package io.openwit.admin.console.flow;
 
 import io.openwit.admin.console.flow.FlowFigures.Load;
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
-import io.openwit.base.telemetry.RowBalance;
+import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.prometheus.metrics.core.metrics.Counter;
 import java.util.HashMap;
 import java.util.Map;
@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
 /// Turns two readings of the counters into rates per second. All rates are 0 if no time lies between the readings.
-record CounterRates(CounterSnapshot first, CounterSnapshot last) {
+record CounterRates(FlowCounterSnapshot first, FlowCounterSnapshot last) {
     double rate(Counter counter, String name) {
         return rate(first.value(counter, name), last.value(counter, name));
     }
@@ -28,8 +28,8 @@ record CounterRates(CounterSnapshot first, CounterSnapshot last) {
 
     RowRates ofTenant(String tenant) {
         return rates(
-                first.balances().getOrDefault(tenant, RowBalance.ZERO),
-                last.balances().getOrDefault(tenant, RowBalance.ZERO));
+                first.balances().getOrDefault(tenant, RowOutcomeCounts.ZERO),
+                last.balances().getOrDefault(tenant, RowOutcomeCounts.ZERO));
     }
 
     RowRates ofAllTenants() {
@@ -38,12 +38,12 @@ record CounterRates(CounterSnapshot first, CounterSnapshot last) {
 
     /// At least this many rows were in flight during the whole window: all but those that were received in it.
     long rowsInFlightThroughout() {
-        RowBalance after = total(last);
+        RowOutcomeCounts after = total(last);
         return Math.max(0, after.inFlight() - (after.received() - total(first).received()));
     }
 
-    static RowBalance total(CounterSnapshot reading) {
-        return reading.balances().values().stream().reduce(RowBalance.ZERO, RowBalance::plus);
+    static RowOutcomeCounts total(FlowCounterSnapshot reading) {
+        return reading.balances().values().stream().reduce(RowOutcomeCounts.ZERO, RowOutcomeCounts::plus);
     }
 
     /// The load of the loops with these names together.
@@ -60,7 +60,7 @@ record CounterRates(CounterSnapshot first, CounterSnapshot last) {
                 : new Load(share.applyAsDouble("busy"), share.applyAsDouble("idle"), share.applyAsDouble("blocked"));
     }
 
-    private RowRates rates(RowBalance before, RowBalance after) {
+    private RowRates rates(RowOutcomeCounts before, RowOutcomeCounts after) {
         return new RowRates(
                 rate((double) before.received(), (double) after.received()),
                 rate((double) before.accepted(), (double) after.accepted()),

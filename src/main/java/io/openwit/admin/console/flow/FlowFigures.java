@@ -2,7 +2,7 @@ package io.openwit.admin.console.flow;
 
 import io.openwit.base.model.MemberState;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.RowBalance;
+import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.follower.FollowerDescription;
 import java.util.List;
 import java.util.Map;
@@ -41,19 +41,19 @@ public record FlowFigures(
         static final Load UNKNOWN = new Load(0, 0, 0);
     }
 
-    /// The changes of a [RowBalance], in rows.
+    /// The changes of a [RowOutcomeCounts], in rows.
     public record RowRates(double received, double accepted, double duplicate, double rejected, double refused) {
         static final RowRates ZERO = new RowRates(0, 0, 0, 0, 0);
     }
 
     /// @param memoryShare of the memory for requests, 0 to 1
-    /// @param overdueRows at least this many rows have been in flight for [FlowMeter#WINDOW] seconds
+    /// @param overdueRows at least this many rows have been in flight for [FlowFiguresReader#WINDOW] seconds
     /// @param sources those that were used since the start, by the value of the label `source`
     /// @param refusals requests that are rejected or throttled as a whole, by reason
     record GatewayFlow(
             Load load,
             double memoryShare,
-            RowBalance balance,
+            RowOutcomeCounts balance,
             long overdueRows,
             RowRates rates,
             Map<String, SourceFlow> sources,
@@ -70,7 +70,7 @@ public record FlowFigures(
     /// @param quotaRefusals the rates of the requests that a quota throttles, by its name
     record TenantFlow(
             String name,
-            RowBalance balance,
+            RowOutcomeCounts balance,
             RowRates rates,
             double bytesPerSecond,
             Map<String, Double> rejectedRows,

@@ -2,7 +2,7 @@ package io.openwit.admin.console.flow;
 
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.NodeStatus;
+import io.openwit.admin.NodeReadiness;
 import io.openwit.admin.console.flow.FlowFigures.FollowerFlow;
 import io.openwit.admin.console.flow.FlowFigures.GatewayFlow;
 import io.openwit.admin.console.flow.FlowFigures.Load;
@@ -17,7 +17,7 @@ import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.Release;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.RowBalance;
+import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.source.SourceSettings;
 import io.openwit.source.kafka.KafkaSettings;
@@ -39,52 +39,54 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param hasHttpTls whether the OTLP/HTTP source uses TLS
 public record FlowPage(FlowSampler sampler, Config config, Instant started, boolean hasHttpTls,
-        Supplier<NodeStatus> status)
+        Supplier<NodeReadiness> status)
         implements
             AdminRoute {
     private static final Set<String> ALL_INTERFACES = Set.of("0.0.0.0", "::");
 
     @Override
-    public FlowView answer(AdminRequest request) throws IOException {
+    public FlowPageResponse answer(AdminRequest request) throws IOException {
         Sample sample = sampler.latest();
-        NodeStatus node = status.get();
+        NodeReadiness node = status.get();
         String tenant = request.caller().tenant().map(TenantId::value).orElse(null);
         FlowFigures flow = sample.figures();
         FlowVerdict verdict = sample.verdict();
-        Optional<RowBalance> balance = flow.gateway().map(GatewayFlow::balance);
+        Optional<RowOutcomeCounts> balance = flow.gateway().map(GatewayFlow::balance);
         Optional<RowRates> rates = flow.gateway().map(GatewayFlow::rates);
         if (tenant != null) {
             TenantFlow own = flow.tenants().get(tenant);
             flow = flow.withoutStages();
             verdict = sample.tenants().getOrDefault(tenant, sample.unknownTenant());
-            balance = balance.map(_ -> own == null ? RowBalance.ZERO : own.balance());
+            balance = balance.map(_ -> own == null ? RowOutcomeCounts.ZERO : own.balance());
             rates = rates.map(_ -> own == null ? RowRates.ZERO : own.rates());
         }
         long walEnd = flow.wal().map(WalFlow::end).orElse(0L);
-        return new FlowView(
+        return new FlowPageResponse(
                 node.node(), node.role(), Release.version(), node.state(), node.ready(),
                 sample.time().truncatedTo(ChronoUnit.MILLIS).toString(),
                 started.truncatedTo(ChronoUnit.MILLIS).toString(),
-                new FlowView.Asker(tenant, tenant == null, config.get(AccessSettings.AUTHENTICATION)),
+                new FlowPageResponse.Asker(tenant, tenant == null, config.get(AccessSettings.AUTHENTICATION)),
                 has(sampler.stages),
                 httpUrl(node, request.host()),
-                new FlowView.Judgement(verdict.level().label(), verdict.sentence(), verdict.stage()),
+                new FlowPageResponse.Judgement(verdict.level().label(), verdict.sentence(), verdict.stage()),
                 balance.orElse(null),
                 rates.orElse(null),
                 flow.gateway().map(gateway -> sources(gateway, node)).orElse(List.of()),
-                flow.gateway().map(its -> new FlowView.GatewayStage(known(its.load()), its.memoryShare())).orElse(null),
+                flow.gateway().map(its -> new FlowPageResponse.GatewayStage(known(its.load()), its.memoryShare()))
+                        .orElse(null),
                 flow.wal().map(FlowPage::wal).orElse(null),
                 flow.followers().stream().map(follower -> follower(follower, walEnd)).toList(),
                 flow.storage().map(FlowPage::storage).orElse(null),
                 flow.alarms().entrySet().stream()
-                        .map(alarm -> new FlowView.Standing(
+                        .map(alarm -> new FlowPageResponse.Standing(
                                 alarm.getKey(), alarm.getValue(), Alarm.ofName(alarm.getKey()).remedy()))
                         .toList());
     }
 
-    private FlowView.Has has(PipelineStages stages) {
+    private FlowPageResponse.Has has(PipelineStages stages) {
         boolean hasWal = stages.wal().isPresent();
-        return new FlowView.Has(stages.hasGateway(), hasWal, stages.hasStorage(), hasWal, kafkaBrokers().isPresent(),
+        return new FlowPageResponse.Has(stages.hasGateway(), hasWal, stages.hasStorage(), hasWal,
+                kafkaBrokers().isPresent(),
                 stages.hasGateway() || hasWal);
     }
 
@@ -94,7 +96,7 @@ public record FlowPage(FlowSampler sampler, Config config, Instant started, bool
     }
 
     /// A port on all interfaces gets the name by which the caller has reached the admin port.
-    private @Nullable String httpUrl(NodeStatus node, String viewersHost) {
+    private @Nullable String httpUrl(NodeReadiness node, String viewersHost) {
         String address = node.doors().get("http");
         if (address == null) {
             return null;
@@ -104,7 +106,7 @@ public record FlowPage(FlowSampler sampler, Config config, Instant started, bool
         return (hasHttpTls ? "https://" : "http://") + new HostPort(host, bound.port());
     }
 
-    private List<FlowView.SourceStage> sources(GatewayFlow gateway, NodeStatus node) {
+    private List<FlowPageResponse.SourceStage> sources(GatewayFlow gateway, NodeReadiness node) {
         Map<String, @Nullable String> addresses = new LinkedHashMap<>();
         addresses.put("grpc", node.doors().get("grpc"));
         addresses.put("http", node.doors().get("http"));
@@ -112,30 +114,30 @@ public record FlowPage(FlowSampler sampler, Config config, Instant started, bool
         addresses.put("bulk", gateway.sources().containsKey("bulk") ? node.doors().get("grpc") : null);
         addresses.put("kafka", kafkaBrokers().orElse(null));
         addresses.values().removeIf(Objects::isNull);
-        List<FlowView.SourceStage> sources = new ArrayList<>();
+        List<FlowPageResponse.SourceStage> sources = new ArrayList<>();
         addresses.forEach((name, address) -> {
             SourceFlow source = gateway.sources().getOrDefault(name, new SourceFlow(0, 0, OptionalDouble.empty()));
-            sources.add(new FlowView.SourceStage(
+            sources.add(new FlowPageResponse.SourceStage(
                     name, address, source.rowsPerSecond(), source.bytesPerSecond(), known(source.lagRecords())));
         });
         return sources;
     }
 
-    private static FlowView.WalStage wal(WalFlow wal) {
-        return new FlowView.WalStage(known(wal.load()), wal.rowsPerSecond(), wal.usedBytes(), wal.maxBytes(),
+    private static FlowPageResponse.WalStage wal(WalFlow wal) {
+        return new FlowPageResponse.WalStage(known(wal.load()), wal.rowsPerSecond(), wal.usedBytes(), wal.maxBytes(),
                 wal.oldest(), wal.end(), known(wal.secondsUntilFull()));
     }
 
-    private static FlowView.FollowerStage follower(FollowerFlow follower, long walEnd) {
-        return new FlowView.FollowerStage(
+    private static FlowPageResponse.FollowerStage follower(FollowerFlow follower, long walEnd) {
+        return new FlowPageResponse.FollowerStage(
                 follower.description().name(), follower.description().kind(), follower.description().target(),
                 known(follower.load()),
                 follower.failure().isPresent(), walEnd - follower.lagBytes(), follower.lagBytes(), follower.lagRows(),
                 follower.ageSeconds(), follower.rowsPerSecond(), known(follower.secondsToCatchUp()));
     }
 
-    private static FlowView.StorageStage storage(StorageFlow storage) {
-        return new FlowView.StorageStage(known(storage.load()), storage.rowsPerSecond(), storage.pendingRows(),
+    private static FlowPageResponse.StorageStage storage(StorageFlow storage) {
+        return new FlowPageResponse.StorageStage(known(storage.load()), storage.rowsPerSecond(), storage.pendingRows(),
                 storage.bytes(), storage.freeBytes());
     }
 

@@ -50,7 +50,7 @@ public final class FlowSampler {
 
     private final Supplier<MemberState> state;
     private final Clocks clocks;
-    private final FlowMeter meter;
+    private final FlowFiguresReader meter;
     private final SampledAlarms alarms;
     private final VerdictDebouncer ofNode = new VerdictDebouncer();
     private final VerdictDebouncer ofUnknownTenant = new VerdictDebouncer();
@@ -72,7 +72,7 @@ public final class FlowSampler {
         this.stages = stages;
         this.state = state;
         this.clocks = clocks;
-        meter = new FlowMeter(stages, telemetry);
+        meter = new FlowFiguresReader(stages, telemetry);
         alarms = new SampledAlarms(clocks, telemetry.alarms());
     }
 
@@ -89,14 +89,14 @@ public final class FlowSampler {
         figures.tenants().forEach((name, tenant) -> verdicts.put(
                 name,
                 ofTenants.computeIfAbsent(name, _ -> new VerdictDebouncer())
-                        .next(TenantVerdicts.of(Optional.of(tenant), figures))));
+                        .next(TenantBottleneckFinder.of(Optional.of(tenant), figures))));
         latest = new Sample(
                 now,
                 Instant.EPOCH.plusNanos(clocks.wallNanos()),
                 figures,
                 ofNode.next(BottleneckFinder.of(figures)),
                 verdicts,
-                ofUnknownTenant.next(TenantVerdicts.of(Optional.empty(), figures)));
+                ofUnknownTenant.next(TenantBottleneckFinder.of(Optional.empty(), figures)));
         hasSampled.countDown();
     }
 

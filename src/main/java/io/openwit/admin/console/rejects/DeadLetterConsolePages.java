@@ -4,16 +4,16 @@ import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRouteException;
 import io.openwit.admin.AdminServer;
-import io.openwit.admin.api.DeadLetterCollection;
 import io.openwit.admin.api.DeadLetterContent;
 import io.openwit.admin.api.DeadLetterGroups;
+import io.openwit.admin.api.DeadLettersOfKind;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.config.RulesYamlWriter;
-import io.openwit.config.rules.GatewayLimits;
+import io.openwit.config.rules.GatewayConfigFactory;
 import io.openwit.gateway.DryRun;
-import io.openwit.gateway.rules.SeenSchemas;
-import io.openwit.gateway.rules.TenantRules;
+import io.openwit.gateway.rules.RowRuleSupplier;
+import io.openwit.gateway.rules.SeenAttributeTypes;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 
 /// The paths behind the console's view of rejects. Thread-safe.
 public final class DeadLetterConsolePages {
-    private final List<DeadLetterCollection> kinds;
+    private final List<DeadLettersOfKind> kinds;
 
     /// Held while a dead letter is in memory, because it may be as large as a request.
     private final Semaphore looking = new Semaphore(1, true);
@@ -38,16 +38,17 @@ public final class DeadLetterConsolePages {
     }
 
     /// @param config its `drop` and `hash` apply to examples for as long as the node has no gateway
-    public DeadLetterConsolePages(List<DeadLetterCollection> kinds, Config config, Clocks clocks) {
+    public DeadLetterConsolePages(List<DeadLettersOfKind> kinds, Config config, Clocks clocks) {
         this.kinds = List.copyOf(kinds);
-        DryRun own = new DryRun(GatewayLimits.of(config), clocks, () -> false, TenantRules.NONE, new SeenSchemas());
+        DryRun own = new DryRun(GatewayConfigFactory.of(config), clocks, () -> false, RowRuleSupplier.NONE,
+                new SeenAttributeTypes());
         rules = new Rules(own, () -> config, false);
     }
 
     public void addTo(AdminServer routes) {
         routes.add(AdminPath.LETTER_GROUPS, request -> {
             DeadLetterGroups groups = new DeadLetterGroups();
-            for (DeadLetterCollection kind : kinds) {
+            for (DeadLettersOfKind kind : kinds) {
                 kind.count(request.caller(), groups);
             }
             return groups.page();
@@ -55,7 +56,7 @@ public final class DeadLetterConsolePages {
         routes.add(AdminPath.LETTER_EXAMPLE, request -> withLetter(request, deadLetter -> {
             Rules present = rules;
             boolean canTry = present.areOfGateway() && DeadLetterDryRun.obstacle(deadLetter).isEmpty();
-            return DeadLetterPreview.of(deadLetter, canTry, present.config().get(), present.dryRun());
+            return DeadLetterPreviewer.of(deadLetter, canTry, present.config().get(), present.dryRun());
         }));
     }
 
@@ -75,7 +76,7 @@ public final class DeadLetterConsolePages {
                 .orElseThrow(() -> new IllegalArgumentException("name the dead letter: ?letter=ID"));
         looking.acquireUninterruptibly();
         try {
-            for (DeadLetterCollection kind : kinds) {
+            for (DeadLettersOfKind kind : kinds) {
                 Optional<DeadLetterContent> deadLetter = kind.content(id, request.caller());
                 if (deadLetter.isPresent()) {
                     return page.of(deadLetter.get());

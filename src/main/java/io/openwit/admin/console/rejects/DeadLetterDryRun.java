@@ -1,13 +1,13 @@
 package io.openwit.admin.console.rejects;
 
 import io.openwit.admin.api.DeadLetterContent;
-import io.openwit.admin.console.ConsoleRow;
+import io.openwit.admin.console.DisplayedTelemetryRow;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.config.DraftRulesReader;
-import io.openwit.config.rules.GatewayLimits;
+import io.openwit.config.rules.GatewayConfigFactory;
 import io.openwit.config.rules.RowRulesReader;
 import io.openwit.gateway.DryRun;
 import java.io.IOException;
@@ -22,7 +22,7 @@ final class DeadLetterDryRun {
     /// An answer names only the first mistakes of a draft.
     private static final int MAX_MISTAKES = 5;
 
-    record Page(long accepted, long rejected, List<String> notes, List<ConsoleRow.Fields> rows) {}
+    record Page(long accepted, long rejected, List<String> notes, List<DisplayedTelemetryRow.Fields> rows) {}
 
     private DeadLetterDryRun() {}
 
@@ -49,9 +49,9 @@ final class DeadLetterDryRun {
             throw new IllegalArgumentException("no rules can be tried: " + obstacle.get());
         }
         Config drafted = read(draft, present);
-        DryRunPreview rows = new DryRunPreview(deadLetter);
-        DryRun.Result result = dryRun.with(GatewayLimits.of(drafted), RowRulesReader.book(drafted)).run(
-                DeadLetterPreview.tenantOf(deadLetter),
+        DryRunRowCollector rows = new DryRunRowCollector(deadLetter);
+        DryRun.Result result = dryRun.with(GatewayConfigFactory.of(drafted), RowRulesReader.book(drafted)).run(
+                DeadLetterPreviewer.tenantOf(deadLetter),
                 deadLetter.request().orElseThrow(),
                 deadLetter.value(),
                 deadLetter.value().length,
@@ -65,7 +65,7 @@ final class DeadLetterDryRun {
         present.differences(drafted).stream()
                 .filter(key -> !RowRulesReader.isReloaded(key))
                 .forEach(key -> notes.add("A change of `" + key + "` takes effect after a restart."));
-        List<ConsoleRow.Fields> shown = rows.after(result.outcome());
+        List<DisplayedTelemetryRow.Fields> shown = rows.after(result.outcome());
         return result.outcome() instanceof Accepted accepted
                 ? new Page(accepted.rows(), accepted.rejected(), notes, shown)
                 : new Page(0, 0, notes, shown);

@@ -2,8 +2,8 @@ package io.openwit.admin.console.tail;
 
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.console.ConsoleRow;
-import io.openwit.admin.console.tail.TailCursors.Place;
+import io.openwit.admin.console.DisplayedTelemetryRow;
+import io.openwit.admin.console.tail.TailCursorCodec.Place;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.wal.Wal;
@@ -25,18 +25,18 @@ public final class TailPage implements AdminRoute {
     /// Held for a turn. Guards the other fields.
     private final Lock turn = new ReentrantLock(true);
     private final WalTailReader wal;
-    private final TailCursors cursors;
+    private final TailCursorCodec cursors;
     private final TailCpuBudget budget;
 
     /// @param skippedUncounted whether a part of the WAL was passed over whose rows are not in `skippedRows`
     /// @param more whether rows may wait for the next call
-    /// @param rows the oldest first; each has at least the [ConsoleRow.Fields]
+    /// @param rows the oldest first; each has at least the [DisplayedTelemetryRow.Fields]
     public record Rows(String cursor, long skippedRows, boolean skippedUncounted, boolean more, List<Object> rows) {}
 
     /// @param secret that the node keeps over restarts
     public TailPage(Wal wal, FingerprintKey secret, Clocks clocks, int processors) {
         this.wal = new WalTailReader(wal);
-        cursors = new TailCursors(secret, wal.node());
+        cursors = new TailCursorCodec(secret, wal.node());
         budget = new TailCpuBudget(clocks, this.wal::end, processors);
     }
 

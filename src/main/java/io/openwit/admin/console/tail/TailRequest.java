@@ -1,7 +1,7 @@
 package io.openwit.admin.console.tail;
 
 import io.openwit.admin.AdminRequest;
-import io.openwit.admin.console.ConsoleRow.Length;
+import io.openwit.admin.console.DisplayedTelemetryRow.Length;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wal.WalTailReader.Seen;

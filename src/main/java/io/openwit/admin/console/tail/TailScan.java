@@ -1,14 +1,14 @@
 package io.openwit.admin.console.tail;
 
-import io.openwit.admin.console.ConsoleRow;
-import io.openwit.admin.console.tail.TailCursors.Place;
+import io.openwit.admin.console.DisplayedTelemetryRow;
+import io.openwit.admin.console.tail.TailCursorCodec.Place;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.handoff.select.ServiceNameCondition;
 import io.openwit.wal.WalTailReader;
 import io.openwit.wal.WalTailReader.Content;
 import io.openwit.wal.WalTailReader.Seen;
-import io.openwit.wire.columnar.read.RowOpener;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class TailScan implements WalTailReader.Visitor {
     private final WalTailReader wal;
     private final TailCpuBudget budget;
     private final TailRequest asked;
-    private final RowOpener opener = new RowOpener(MAX_OPENED_BYTES);
+    private final SealedBatchDecoder opener = new SealedBatchDecoder(MAX_OPENED_BYTES);
 
     /// The selected batches that have not been opened, the oldest first. The budget limits their number.
     private final Deque<Seen> waiting = new ArrayDeque<>();
@@ -171,11 +171,11 @@ final class TailScan implements WalTailReader.Visitor {
     private int show(Seen batch, int first, int step) throws IOException {
         int unseen = unseenRows(batch);
         if (batch.rowBytes() == 0) {
-            add(ConsoleRow.ofRepeats(batch.signal(), batch.tenant(), batch.id(), unseen), 0);
+            add(DisplayedTelemetryRow.ofRepeats(batch.signal(), batch.tenant(), batch.id(), unseen), 0);
             return unseen;
         }
         Content content = wal.read(batch).orElse(null);
-        SealedRows opened = content == null ? null : open(batch, content);
+        DecodedBatchRows opened = content == null ? null : open(batch, content);
         if (content == null || opened == null) {
             skippedRows += unseen;
             return unseen;
@@ -184,7 +184,7 @@ final class TailScan implements WalTailReader.Visitor {
         int done = 0;
         for (int row = first; done < unseen && !isAnswerFull(); row += step, done++) {
             if (matches.test(row)) {
-                ConsoleRow shown = new ConsoleRow(
+                DisplayedTelemetryRow shown = new DisplayedTelemetryRow(
                         opened, row, asked.length(), batch.tenant(), batch.id(), content.duplicates().get(row));
                 add(shown.fields(), shown.bytes());
             }
@@ -193,17 +193,17 @@ final class TailScan implements WalTailReader.Visitor {
     }
 
     /// Null if the rows are too large or malformed. The handoff reports a malformed batch.
-    private @Nullable SealedRows open(Seen batch, Content content) {
+    private @Nullable DecodedBatchRows open(Seen batch, Content content) {
         budget.chargeOpening(Math.clamp(batch.sourceBytes(), batch.rowBytes(), MAX_OPENED_BYTES));
         try {
-            SealedRows opened = opener.open(batch.signal(), content.sealed());
+            DecodedBatchRows opened = opener.open(batch.signal(), content.sealed());
             return opened.rows() == batch.rows() ? opened : null;
         } catch (MalformedBatchException _) {
             return null;
         }
     }
 
-    private IntPredicate matchesIn(SealedRows opened) {
+    private IntPredicate matchesIn(DecodedBatchRows opened) {
         IntPredicate all = _ -> true;
         return asked.service().map(name -> new ServiceNameCondition(List.of(name)).isMetIn(opened)).orElse(all)
                 .and(asked.grep().map(text -> new TailTextSearch(text, budget).in(opened)).orElse(all));

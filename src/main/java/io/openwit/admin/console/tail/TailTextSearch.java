@@ -1,8 +1,8 @@
 package io.openwit.admin.console.tail;
 
 import io.openwit.follower.handoff.select.TextMatchCache;
-import io.openwit.wire.columnar.read.OpenedColumn;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.DecodedColumn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -19,7 +19,7 @@ final class TailTextSearch {
         this.budget = budget;
     }
 
-    IntPredicate in(SealedRows rows) {
+    IntPredicate in(DecodedBatchRows rows) {
         List<String> texts = switch (rows.signal()) {
             case LOGS -> List.of("body", "event_name");
             case TRACES -> List.of("name", "status_message");
@@ -32,7 +32,7 @@ final class TailTextSearch {
         return places.stream().reduce(IntPredicate::or).orElseThrow();
     }
 
-    private IntPredicate inValues(OpenedColumn maps) {
+    private IntPredicate inValues(DecodedColumn maps) {
         IntPredicate values = inTexts(maps.mapValues());
         return row -> {
             for (int at = maps.first(row); at < maps.end(row); at++) {
@@ -44,7 +44,7 @@ final class TailTextSearch {
         };
     }
 
-    private IntPredicate inTexts(OpenedColumn texts) {
+    private IntPredicate inTexts(DecodedColumn texts) {
         TextMatchCache verdicts = new TextMatchCache(texts, text -> {
             budget.chargeSearch(0, text.length());
             return folded(text).contains(wanted) ? FOUND : 0;

@@ -9,13 +9,13 @@ public final class PostgresAddressException extends Exception {
 
     /// @param why quotes no part of the string, because any part may belong to the password
     static PostgresAddressException malformed(String why) {
-        return new PostgresAddressException(PostgresAddress.KEY + " is malformed: " + why
+        return new PostgresAddressException(PostgresConnector.KEY + " is malformed: " + why
                 + "; write postgresql://user:password@host:port/database, and percent-encode the password or put it"
-                + " into " + PostgresAddress.PASSWORD_KEY);
+                + " into " + PostgresConnector.PASSWORD_KEY);
     }
 
     /// @param why continues the name of the option
     static PostgresAddressException ofOption(String name, String why) {
-        return new PostgresAddressException(PostgresAddress.KEY + ": the option " + name + " " + why);
+        return new PostgresAddressException(PostgresConnector.KEY + ": the option " + name + " " + why);
     }
 }

@@ -17,9 +17,10 @@ record PostgresHost(String host, int port, String address) {
 
     /// Reads the lists in `host`, `hostaddr` and `port`. A single port counts for all hosts.
     static List<PostgresHost> allOf(Properties options) throws PostgresAddressException {
-        List<String> addresses = ConnectionString.parts(',', options.getProperty("hostaddr", ""));
-        List<String> hosts = ConnectionString.parts(',', options.getProperty("host", String.join(",", addresses)));
-        List<String> ports = ConnectionString.parts(',', options.getProperty("port", ""));
+        List<String> addresses = PostgresConnectionString.parts(',', options.getProperty("hostaddr", ""));
+        List<String> hosts =
+                PostgresConnectionString.parts(',', options.getProperty("host", String.join(",", addresses)));
+        List<String> ports = PostgresConnectionString.parts(',', options.getProperty("port", ""));
         if (options.containsKey("hostaddr") && addresses.size() != hosts.size()) {
             throw ofOption("hostaddr", "needs one address for each host");
         }

@@ -32,7 +32,7 @@ public final class PostgresTls extends WrappedFactory {
     public PostgresTls(Properties options) throws PostgresAddressException {
         protocols = protocols(options);
         sendsName = !options.getProperty("sslsni", "1").equals("0");
-        PostgresCertificates certificates = new PostgresCertificates(options);
+        PostgresCertificateReader certificates = new PostgresCertificateReader(options);
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(certificates.keys(), certificates.trust(), null);
@@ -46,7 +46,7 @@ public final class PostgresTls extends WrappedFactory {
     static void configure(Properties options) throws PostgresAddressException {
         String mode = mode(options);
         options.setProperty("sslmode", mode);
-        if (PostgresCertificates.trustsSystem(options) && !mode.equals("verify-full")) {
+        if (PostgresCertificateReader.trustsSystem(options) && !mode.equals("verify-full")) {
             throw ofOption("sslrootcert", "can be system only with sslmode=verify-full, because public CAs sign"
                     + " certificates for any owner of a name");
         }
@@ -74,7 +74,8 @@ public final class PostgresTls extends WrappedFactory {
     }
 
     private static String mode(Properties options) {
-        boolean verifies = PostgresCertificates.trustsSystem(options) || options.getProperty("ssl", "").equals("true");
+        boolean verifies =
+                PostgresCertificateReader.trustsSystem(options) || options.getProperty("ssl", "").equals("true");
         return options.getProperty("sslmode", verifies ? "verify-full" : "prefer");
     }
 

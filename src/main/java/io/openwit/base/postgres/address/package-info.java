@@ -1,4 +1,4 @@
-/// Reads the connection string of Postgres, and opens connections as it says. Start with [PostgresAddress].
+/// Reads the connection string of Postgres, and opens connections as it says. Start with [PostgresConnector].
 @NullMarked
 package io.openwit.base.postgres.address;
 

@@ -8,9 +8,9 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.JoinedBatchSplitter;
-import io.openwit.follower.archive.bucket.ArchivePack.Entry;
+import io.openwit.follower.archive.bucket.ArchivePackReader.Entry;
 import io.openwit.follower.handoff.BatchIdSet;
-import io.openwit.follower.handoff.EndpointHistory;
+import io.openwit.follower.handoff.StorageEndpointHistory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.LocalDate;
@@ -48,7 +48,7 @@ public final class ArchiveBucketReader {
     public record Damage(ObjectUrl object, long offset, long rows, String what) {}
 
     /// A selected batch.
-    record Found(ArchiveObjectName name, ObjectUrl url, ArchivePack pack, Entry entry) {
+    record Found(ArchiveObjectName name, ObjectUrl url, ArchivePackReader pack, Entry entry) {
         JoinedBatchSplitter.Single read() throws IOException, MalformedBatchException {
             return pack.single(entry);
         }
@@ -95,12 +95,12 @@ public final class ArchiveBucketReader {
     }
 
     /// Which endpoint each batch belongs to, for each directory `URL/NODE`. Damage is left to the reading of the days.
-    public Map<ObjectUrl, EndpointHistory> endpoints() throws IOException {
-        Map<ObjectUrl, EndpointHistory> histories = new LinkedHashMap<>();
+    public Map<ObjectUrl, StorageEndpointHistory> endpoints() throws IOException {
+        Map<ObjectUrl, StorageEndpointHistory> histories = new LinkedHashMap<>();
         for (Map.Entry<ObjectUrl, List<Listed>> node : summaries.entrySet()) {
-            EndpointHistory history = EndpointHistory.NONE;
+            StorageEndpointHistory history = StorageEndpointHistory.NONE;
             for (Listed object : node.getValue()) {
-                Optional<PackSeriesSummary> summary = summary(object.url(), _ -> {});
+                Optional<ArchivePackSequenceSummary> summary = summary(object.url(), _ -> {});
                 history = summary.isPresent() ? history.join(summary.get().endpoints()) : history;
             }
             histories.put(node.getKey(), history);
@@ -139,7 +139,7 @@ public final class ArchiveBucketReader {
         for (Listed object : summaries.getOrDefault(folder, List.of())) {
             ArchiveObjectName name = ArchiveObjectName.parse(object.url()).orElseThrow();
             if (name.day().equals(day)) {
-                counts.put(name, summary(object.url(), damages).map(PackSeriesSummary::packs).orElse(0));
+                counts.put(name, summary(object.url(), damages).map(ArchivePackSequenceSummary::packs).orElse(0));
             }
         }
         List<UploadedPack> packs = new ArrayList<>();
@@ -176,10 +176,11 @@ public final class ArchiveBucketReader {
         }
     }
 
-    private Optional<PackSeriesSummary> summary(ObjectUrl object, Consumer<Damage> damages) throws IOException {
+    private Optional<ArchivePackSequenceSummary> summary(ObjectUrl object, Consumer<Damage> damages)
+            throws IOException {
         String what = "the object is damaged";
         try {
-            Optional<PackSeriesSummary> summary = PackSeriesSummary.read(store, object);
+            Optional<ArchivePackSequenceSummary> summary = ArchivePackSequenceSummary.read(store, object);
             if (summary.isPresent()) {
                 return summary;
             }
@@ -195,7 +196,7 @@ public final class ArchiveBucketReader {
             Consumer<Damage> damages)
             throws IOException, InterruptedException {
         ObjectUrl object = uploaded.object.url();
-        try (ArchivePack pack = new ArchivePack(store, uploaded.object)) {
+        try (ArchivePackReader pack = new ArchivePackReader(store, uploaded.object)) {
             List<Entry> entries;
             try {
                 entries = pack.readIndex();

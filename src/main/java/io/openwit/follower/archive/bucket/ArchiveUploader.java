@@ -5,8 +5,8 @@ import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.Wakeup;
@@ -14,11 +14,11 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.archive.ArchiveCatalogueTailReader;
+import io.openwit.follower.archive.ArchiveCatalogueTailReader.Located;
+import io.openwit.follower.archive.ArchiveCatalogueTailReader.Slice;
 import io.openwit.follower.archive.ArchiveReader;
-import io.openwit.follower.archive.CatalogueTailReader;
-import io.openwit.follower.archive.CatalogueTailReader.Located;
-import io.openwit.follower.archive.CatalogueTailReader.Slice;
-import io.openwit.follower.handoff.EndpointHistory;
+import io.openwit.follower.handoff.StorageEndpointHistory;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -46,8 +46,9 @@ import org.jspecify.annotations.Nullable;
 /// Copies what the archive has forced to `archive.url`. The archive never waits for it, and the backlog stays in the
 /// archive's files.
 ///
-/// Every [#ROUND] it reads the new entries of each catalogue, and puts their batches as [ArchivePack]s, the oldest day
-/// first. The mark of a day is forced after its pack is in the bucket, so a kill can only upload batches twice.
+/// Every [#ROUND] it reads the new entries of each catalogue, and puts their batches as [ArchivePackReader]s, the
+/// oldest day first. The mark of a day is forced after its pack is in the bucket, so a kill can only upload batches
+/// twice.
 ///
 /// The packs of a day are numbered within a *series*, whose name is random. Each start, and each failed put of a pack,
 /// begins a new series. So no name gets other batches later: not by a successor with the same node id, and not by a
@@ -81,15 +82,15 @@ public final class ArchiveUploader implements Stepper {
     private final Alarms alarms;
     private final Metrics metrics;
     private final ArchiveReader archive;
-    private final UploadedPositions marks;
-    private final MissedUploadRecord notUploaded;
+    private final ArchiveUploadProgress marks;
+    private final MissedArchiveUploads notUploaded;
     private final Job uploading;
     private final ArchiveBucketRetention retention;
-    private final Map<TenantId, ArchiveBucketErasure> erasures = new ConcurrentHashMap<>();
+    private final Map<TenantId, ArchiveBucketEraser> erasures = new ConcurrentHashMap<>();
     private final Wakeup wakeup = new Wakeup();
 
     /// The days that are open, or have entries to upload.
-    private final SortedMap<LocalDate, CatalogueTailReader> tails = new TreeMap<>();
+    private final SortedMap<LocalDate, ArchiveCatalogueTailReader> tails = new TreeMap<>();
 
     /// The length that the catalogue of each other day had when it was read last.
     private final Map<LocalDate, Long> settled = new HashMap<>();
@@ -98,7 +99,7 @@ public final class ArchiveUploader implements Stepper {
     private @Nullable ArchiveObjectName last;
 
     private boolean isSummaryDue;
-    private EndpointHistory endpoints = EndpointHistory.NONE;
+    private StorageEndpointHistory endpoints = StorageEndpointHistory.NONE;
     private boolean isInRound;
     private long roundBeganNanos;
 
@@ -139,8 +140,8 @@ public final class ArchiveUploader implements Stepper {
         alarms = telemetry.alarms();
         metrics = telemetry.metrics();
         archive = new ArchiveReader(disk, config.archive());
-        marks = new UploadedPositions(disk, config.archive(), config.folder());
-        notUploaded = new MissedUploadRecord(disk, config.archive(), alarms);
+        marks = new ArchiveUploadProgress(disk, config.archive(), config.folder());
+        notUploaded = new MissedArchiveUploads(disk, config.archive(), alarms);
         retention = new ArchiveBucketRetention(config, store, wal, clocks, alarms);
         // A file can vanish by a merge or an erasure while its batches are read, so one failure is no alarm.
         uploading = Job.inRounds(ROUND, clocks, this::shipSome).retrying(new Backoff(SHORT_ROUND, ROUND)).alarm(
@@ -176,8 +177,8 @@ public final class ArchiveUploader implements Stepper {
 
     /// Begins to remove a tenant from the bucket, in place of an earlier erasure. Call this when the node's archive
     /// has none of its batches. Thread-safe.
-    public ArchiveBucketErasure erase(ArchiveBucketErasure.Order order) {
-        ArchiveBucketErasure erasure = new ArchiveBucketErasure(config, store, disk, clocks, order);
+    public ArchiveBucketEraser erase(ArchiveBucketEraser.Order order) {
+        ArchiveBucketEraser erasure = new ArchiveBucketEraser(config, store, disk, clocks, order);
         erasures.put(order.tenant(), erasure);
         wakeup.wake();
         return erasure;
@@ -185,7 +186,7 @@ public final class ArchiveUploader implements Stepper {
 
     /// Raises an alarm if the bucket lacks rows of a day that the node's retention is about to delete. Thread-safe.
     public void beforeDeletion(LocalDate day) {
-        CatalogueTailReader tail = new CatalogueTailReader(archive, day, marks.of(day));
+        ArchiveCatalogueTailReader tail = new ArchiveCatalogueTailReader(archive, day, marks.of(day));
         String deleted = "retention has deleted " + day + " on the node, and ";
         try {
             tail.refresh();
@@ -206,7 +207,7 @@ public final class ArchiveUploader implements Stepper {
     @Override
     public boolean step() {
         boolean worked = ship();
-        for (ArchiveBucketErasure erasure : erasures.values()) {
+        for (ArchiveBucketEraser erasure : erasures.values()) {
             worked |= erasure.job.step();
         }
         erasures.values().removeIf(erasure -> erasure.waitsFor().isEmpty());
@@ -272,8 +273,8 @@ public final class ArchiveUploader implements Stepper {
         settled.keySet().retainAll(days);
         marks.keepOnly(days);
         for (LocalDate day : days) {
-            CatalogueTailReader tail =
-                    tails.computeIfAbsent(day, _ -> new CatalogueTailReader(archive, day, marks.of(day)));
+            ArchiveCatalogueTailReader tail =
+                    tails.computeIfAbsent(day, _ -> new ArchiveCatalogueTailReader(archive, day, marks.of(day)));
             long bytes = tail.catalogueBytes();
             if (!Objects.equals(settled.get(day), bytes)) {
                 settled.remove(day);
@@ -288,7 +289,7 @@ public final class ArchiveUploader implements Stepper {
         isInRound = true;
     }
 
-    private void ship(LocalDate day, CatalogueTailReader tail) throws IOException {
+    private void ship(LocalDate day, ArchiveCatalogueTailReader tail) throws IOException {
         Slice slice = tail.next(config.packBytes());
         if (!slice.batches().isEmpty()) {
             put(day, tail, slice.batches());
@@ -308,20 +309,21 @@ public final class ArchiveUploader implements Stepper {
         }
     }
 
-    private void put(LocalDate day, CatalogueTailReader tail, List<Located> batches) throws IOException {
+    private void put(LocalDate day, ArchiveCatalogueTailReader tail, List<Located> batches) throws IOException {
         ArchiveObjectName before = last;
         if (before == null || !before.day().equals(day)) {
             before = new ArchiveObjectName(config.folder(), day, HexFormat.of().toHexDigits(random.nextLong()), 0);
-            endpoints = EndpointHistory.read(disk, config.archive(), LOG::warning);
-            new PackSeriesSummary(0, endpoints).put(store, before.summary());
+            endpoints = StorageEndpointHistory.read(disk, config.archive(), LOG::warning);
+            new ArchivePackSequenceSummary(0, endpoints).put(store, before.summary());
         }
         ArchiveObjectName name = before.withNumber(before.number() + 1);
-        byte[] head = ArchivePack.head(
-                batches.stream().map(batch -> new ArchivePack.Entry(batch.tenant(), batch.signal(), batch.entry()))
+        byte[] head = ArchivePackReader.head(
+                batches.stream()
+                        .map(batch -> new ArchivePackReader.Entry(batch.tenant(), batch.signal(), batch.entry()))
                         .toList());
         long bytes = head.length + batches.stream().mapToLong(batch -> batch.entry().length()).sum();
         last = null;
-        store.put(name.pack(batches.getFirst().entry().arrivalNanos()), new ObjectContent(
+        store.put(name.pack(batches.getFirst().entry().arrivalNanos()), new ObjectUploadBody(
                 bytes, () -> counted(new SequenceInputStream(new ByteArrayInputStream(head), tail.open(batches)))));
         last = name;
         isSummaryDue = true;
@@ -341,14 +343,14 @@ public final class ArchiveUploader implements Stepper {
     private void putDueSummary() throws IOException {
         ArchiveObjectName name = last;
         if (isSummaryDue && name != null) {
-            new PackSeriesSummary(name.number(), endpoints).put(store, name.summary());
+            new ArchivePackSequenceSummary(name.number(), endpoints).put(store, name.summary());
             isSummaryDue = false;
         }
     }
 
     private void endRound() throws IOException {
-        Optional<CatalogueTailReader> damaged =
-                tails.values().stream().filter(CatalogueTailReader::isDamaged).findFirst();
+        Optional<ArchiveCatalogueTailReader> damaged =
+                tails.values().stream().filter(ArchiveCatalogueTailReader::isDamaged).findFirst();
         if (damaged.isPresent()) {
             alarms.raise(Alarm.ARCHIVE_BUCKET_FAILING, CATALOGUE, damaged.get().catalogue()
                     + " is damaged, so its later batches are not shipped; restart the node, which rebuilds it");
@@ -363,7 +365,7 @@ public final class ArchiveUploader implements Stepper {
 
     private void showLag() {
         long now = wal.nowNanos().getAsLong();
-        long bytes = tails.values().stream().mapToLong(CatalogueTailReader::bytesLeft).sum();
+        long bytes = tails.values().stream().mapToLong(ArchiveCatalogueTailReader::bytesLeft).sum();
         Duration lag = Duration.ofNanos(tails.values().stream()
                 .filter(tail -> tail.bytesLeft() > 0)
                 .mapToLong(tail -> Math.max(0, now - tail.oldestNanos()))

@@ -1,5 +1,5 @@
-/// The copy of the archive in a bucket or a directory, `archive.url`. Read [ArchiveUploader] first, then [ArchivePack]
-/// and [ArchiveBucketReader].
+/// The copy of the archive in a bucket or a directory, `archive.url`. Read [ArchiveUploader] first, then
+/// [ArchivePackReader] and [ArchiveBucketReader].
 @NullMarked
 package io.openwit.follower.archive.bucket;
 

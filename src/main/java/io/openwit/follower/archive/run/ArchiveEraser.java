@@ -2,12 +2,12 @@ package io.openwit.follower.archive.run;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasurePlace;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.TaskMailbox;
-import io.openwit.follower.archive.ArchivedTenant;
-import io.openwit.follower.archive.bucket.ArchiveBucketErasure;
+import io.openwit.follower.archive.TenantArchiveFiles;
+import io.openwit.follower.archive.bucket.ArchiveBucketEraser;
 import io.openwit.follower.archive.bucket.ArchiveUploader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,9 +26,9 @@ public record ArchiveEraser(
         Disk disk, Path directory, Writer writer, Optional<TaskMailbox> thread, Optional<ArchiveUploader> bucket)
         implements
             Eraser {
-    /// Calls [ArchivedTenant#erase].
+    /// Calls [TenantArchiveFiles#erase].
     public interface Writer {
-        void erase(ArchivedTenant files, String day) throws IOException;
+        void erase(TenantArchiveFiles files, String day) throws IOException;
     }
 
     @Override
@@ -38,13 +38,13 @@ public record ArchiveEraser(
 
     @Override
     public Optional<String> describe(TenantId tenant) throws IOException {
-        Map<String, Long> days = new ArchivedTenant(disk, directory, tenant).bytesByDay();
+        Map<String, Long> days = new TenantArchiveFiles(disk, directory, tenant).bytesByDay();
         long bytes = days.values().stream().mapToLong(Long::longValue).sum();
         return days.isEmpty() ? Optional.empty() : Optional.of("days: " + days.size() + ", bytes: " + bytes);
     }
 
     @Override
-    public Work beginInBucket(Erasure erasure) {
+    public Work beginInBucket(TenantErasureRecord erasure) {
         return eraseIn(bucket.orElseThrow(), erasure)::waitsFor;
     }
 
@@ -52,18 +52,18 @@ public record ArchiveEraser(
         return thread.isPresent() ? thread.get().call(task) : task.run();
     }
 
-    private static ArchiveBucketErasure eraseIn(ArchiveUploader uploader, Erasure erasure) {
+    private static ArchiveBucketEraser eraseIn(ArchiveUploader uploader, TenantErasureRecord erasure) {
         return uploader.erase(
-                new ArchiveBucketErasure.Order(erasure.tenant(), erasure.ordered(), erasure.takingPart(),
+                new ArchiveBucketEraser.Order(erasure.tenant(), erasure.ordered(), erasure.takingPart(),
                         erasure.cuts()));
     }
 
     @Override
-    public Work begin(Erasure erasure) {
-        ArchivedTenant files = new ArchivedTenant(disk, directory, erasure.tenant());
+    public Work begin(TenantErasureRecord erasure) {
+        TenantArchiveFiles files = new TenantArchiveFiles(disk, directory, erasure.tenant());
         Set<String> erased = new HashSet<>();
         return new Work() {
-            private Optional<ArchiveBucketErasure> shipped = Optional.empty();
+            private Optional<ArchiveBucketEraser> shipped = Optional.empty();
 
             @Override
             public Optional<String> advance() throws IOException {
@@ -80,7 +80,7 @@ public record ArchiveEraser(
                     // The bucket comes second, so that no later pack has batches of the tenant.
                     shipped = bucket.map(uploader -> eraseIn(uploader, erasure));
                 }
-                return shipped.flatMap(ArchiveBucketErasure::waitsFor);
+                return shipped.flatMap(ArchiveBucketEraser::waitsFor);
             }
         };
     }

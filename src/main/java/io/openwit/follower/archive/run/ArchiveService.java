@@ -14,16 +14,16 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.FollowerDescription;
 import io.openwit.follower.FollowerService;
-import io.openwit.follower.ReportedPosition;
-import io.openwit.follower.archive.Archive;
+import io.openwit.follower.ReportedFollowerPosition;
 import io.openwit.follower.archive.ArchiveConfig;
-import io.openwit.follower.archive.ArchiveIndex;
+import io.openwit.follower.archive.ArchivePostgresIndexer;
 import io.openwit.follower.archive.ArchiveScrub;
 import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.follower.archive.ArchiveWriter;
 import io.openwit.follower.archive.bucket.ArchiveUploadConfig;
 import io.openwit.follower.archive.bucket.ArchiveUploader;
 import io.openwit.follower.metastore.ArchiveTables;
-import io.openwit.wal.BadSectorDisk;
+import io.openwit.wal.BadSectorTolerantDisk;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Wal;
 import java.io.IOException;
@@ -44,7 +44,7 @@ public final class ArchiveService implements FollowerService {
     private final Disk disk;
     private final Path directory;
     private final FollowerCursor follower;
-    private final Archive archive;
+    private final ArchiveWriter archive;
     private final TaskMailbox archiving;
     private final ArchiveTables index;
     private final StepperThreads.Group writing;
@@ -83,7 +83,7 @@ public final class ArchiveService implements FollowerService {
         if (wiring.get(ArchiveSettings.ARCHIVE_ENABLED)) {
             return new ArchiveService(wiring, disk, wal, walBytes, bucket, index);
         }
-        wal.followers().release(Archive.NAME);
+        wal.followers().release(ArchiveWriter.NAME);
         return new SwitchedOff(wiring, disk);
     }
 
@@ -102,15 +102,16 @@ public final class ArchiveService implements FollowerService {
         upkeep = wiring.threads();
         directory = directory(wiring);
         try {
-            Archive.leaveMissed(directory, wal.followers(), disk, wiring.clocks());
+            ArchiveWriter.leaveMissed(directory, wal.followers(), disk, wiring.clocks());
         } catch (IOException e) {
             LOG.warning("the batches that the archive missed while it was off cannot be recorded as skipped: "
                     + FailureText.of(e));
         }
-        follower = wal.follower(Archive.NAME, true);
+        follower = wal.follower(ArchiveWriter.NAME, true);
         long volume = Files.getFileStore(wiring.directory().path()).getTotalSpace();
         ArchiveConfig config = ArchiveSettings.read(wiring.config(), directory, volume, walBytes);
-        archive = new Archive(config, follower, disk, wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
+        archive = new ArchiveWriter(config, follower, disk, wiring.clocks(), wiring.randomOfOneThread(),
+                wiring.telemetry());
         archiving = new TaskMailbox("the archive", archive);
         uploader = bucket.map(this::uploader);
     }
@@ -121,7 +122,7 @@ public final class ArchiveService implements FollowerService {
                 wiring.get(NodeSettings.NODE_ID_KEY), wiring.get(ArchiveSettings.ARCHIVE_DAYS),
                 ArchiveUploadConfig.DEFAULT_PACK_BYTES);
         ArchiveUploader own = new ArchiveUploader(
-                config, store, new BadSectorDisk(disk),
+                config, store, new BadSectorTolerantDisk(disk),
                 new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect),
                 wiring.clocks(),
                 wiring.random(), wiring.telemetry());
@@ -138,12 +139,13 @@ public final class ArchiveService implements FollowerService {
     public List<FollowerDescription> descriptions() {
         boolean holdsWal = wiring.get(ArchiveSettings.ARCHIVE_ON_LAG) == ArchiveConfig.OnLag.BACKPRESSURE;
         List<Alarm> failures = List.of(Alarm.ARCHIVE_FULL, Alarm.ARCHIVE_FAILING);
-        return List.of(new FollowerDescription(Archive.NAME, "archive", "The archive", null, holdsWal, failures, ""));
+        return List.of(
+                new FollowerDescription(ArchiveWriter.NAME, "archive", "The archive", null, holdsWal, failures, ""));
     }
 
     @Override
-    public List<ReportedPosition> positions() {
-        return List.of(new ReportedPosition(ReportedPosition.ARCHIVED, archive::archivedBytes));
+    public List<ReportedFollowerPosition> positions() {
+        return List.of(new ReportedFollowerPosition(ReportedFollowerPosition.ARCHIVED, archive::archivedBytes));
     }
 
     @Override
@@ -173,7 +175,8 @@ public final class ArchiveService implements FollowerService {
 
     @Override
     public void takeOver() {
-        upkeep.start("archive-index", new ArchiveIndex(directory, disk, index, wiring.clocks(), wiring.telemetry()));
+        upkeep.start("archive-index",
+                new ArchivePostgresIndexer(directory, disk, index, wiring.clocks(), wiring.telemetry()));
     }
 
     /// A stalled archive needs an operator or the next day.

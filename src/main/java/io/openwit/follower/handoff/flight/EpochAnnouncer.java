@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.openwit.base.model.NodeId;
-import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.flight.FlightConnection.Response;
 import io.openwit.wire.flight.OtherEndpointsHeader;
-import io.openwit.wire.flight.SenderEpoch;
+import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -37,12 +37,12 @@ public final class EpochAnnouncer implements Runnable {
 
     /// @param epoch of this start of the node
     /// @param endpoints all that are configured
-    public EpochAnnouncer(HandoffConfig config, NodeId sender, long epoch, List<Destination> endpoints) {
+    public EpochAnnouncer(HandoffConfig config, NodeId sender, long epoch, List<NamedStorageEndpoint> endpoints) {
         this.config = config;
         this.sender = sender;
         this.epoch = epoch;
         others = endpoints.stream()
-                .map(Destination::endpoint)
+                .map(NamedStorageEndpoint::endpoint)
                 .filter(endpoint -> !endpoint.isAt(config.endpoint()))
                 .map(endpoint -> endpoint.host() + ":" + endpoint.port())
                 .distinct()
@@ -65,7 +65,8 @@ public final class EpochAnnouncer implements Runnable {
     private Status tellUntilAnswered() throws InterruptedException {
         try (FlightConnection connection = new FlightConnection(config)) {
             while (true) {
-                Status status = tell(connection, new SenderEpoch(sender, epoch), others, ANSWER_TIMEOUT).status();
+                Status status =
+                        tell(connection, new SenderEpochAnnouncement(sender, epoch), others, ANSWER_TIMEOUT).status();
                 if (!isTransient(status)) {
                     return status;
                 }
@@ -79,7 +80,7 @@ public final class EpochAnnouncer implements Runnable {
     /// @return empty if the endpoint does not answer in time, or does not know the action
     public static OptionalLong ask(HandoffConfig config, NodeId sender, Duration limit) throws InterruptedException {
         try (FlightConnection connection = new FlightConnection(config)) {
-            Response answer = tell(connection, new SenderEpoch(sender, 0), List.of(), limit);
+            Response answer = tell(connection, new SenderEpochAnnouncement(sender, 0), List.of(), limit);
             return answer.status().isOk()
                     ? OptionalLong.of(Long.parseLong(new String(answer.body(), US_ASCII)))
                     : OptionalLong.empty();
@@ -89,12 +90,13 @@ public final class EpochAnnouncer implements Runnable {
         }
     }
 
-    private static Response tell(FlightConnection connection, SenderEpoch notice, List<String> others, Duration limit)
+    private static Response tell(FlightConnection connection, SenderEpochAnnouncement notice, List<String> others,
+            Duration limit)
             throws InterruptedException {
         try {
             Metadata headers = connection.headers();
             OtherEndpointsHeader.put(headers, others);
-            return connection.ask(SenderEpoch.METHOD, headers, notice, limit).get();
+            return connection.ask(SenderEpochAnnouncement.METHOD, headers, notice, limit).get();
         } catch (IOException e) {
             return new Response(Status.UNAVAILABLE.withCause(e), new byte[0]);
         } catch (ExecutionException e) {

@@ -19,7 +19,7 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.net.ProxyChooser.Via;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.base.tls.TlsFailure;
+import io.openwit.base.tls.TlsFailureExplainer;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.wire.flight.FlightPut;
@@ -109,7 +109,7 @@ final class FlightConnection implements AutoCloseable {
         return headers;
     }
 
-    /// The call for a new [PutStream]. Over the network, the channel needs the credentials of
+    /// The call for a new [FlightPutStream]. Over the network, the channel needs the credentials of
     /// [GrpcMessageCoalescer#unwrapping].
     ClientCall<InputStream, byte[]> newPut() {
         return channel.newCall(FlightPut.JOINED, PUT);
@@ -173,7 +173,7 @@ final class FlightConnection implements AutoCloseable {
     static String words(Status status) {
         String description = status.getDescription() == null ? "" : " " + status.getDescription();
         Throwable cause = status.getCause();
-        Optional<String> certificate = TlsFailure.words(cause);
+        Optional<String> certificate = TlsFailureExplainer.words(cause);
         if (certificate.isPresent()) {
             return shortened(status.getCode() + " " + certificate.get());
         }

@@ -8,16 +8,16 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.DeadLetterMoveResult;
 import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffProtocol;
-import io.openwit.follower.handoff.Recipient;
-import io.openwit.follower.handoff.SetAsideResult;
+import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.flight.NextBatchChooser.Prepared;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
-import io.openwit.wire.flight.SenderEpoch;
+import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -81,19 +81,20 @@ public final class FlightHandoff implements HandoffProtocol {
             Clocks clocks,
             RandomGenerator random,
             Telemetry telemetry) {
-        Recipient storage = new Recipient.Storage(config.endpoint().toString(), share);
+        HandoffRecipient storage = new HandoffRecipient.Storage(config.endpoint().toString(), share);
         DeliveryBacklog<FlightDelivery> backlog = new DeliveryBacklog<>(
                 follower, storage, config.maxBatches(), deadLetters, deadLetterThreads, clocks, random, telemetry);
-        return new Handoff(backlog, new FlightHandoff(config, backlog, new SenderEpoch(sender, senderEpoch)));
+        return new Handoff(backlog,
+                new FlightHandoff(config, backlog, new SenderEpochAnnouncement(sender, senderEpoch)));
     }
 
     /// @param start the present start of this node
-    public FlightHandoff(HandoffConfig config, DeliveryBacklog<FlightDelivery> backlog, SenderEpoch start) {
+    public FlightHandoff(HandoffConfig config, DeliveryBacklog<FlightDelivery> backlog, SenderEpochAnnouncement start) {
         this(new FlightConnection(config), backlog, start);
     }
 
     /// @param connection to the endpoint; owned by this from now on
-    FlightHandoff(FlightConnection connection, DeliveryBacklog<FlightDelivery> backlog, SenderEpoch start) {
+    FlightHandoff(FlightConnection connection, DeliveryBacklog<FlightDelivery> backlog, SenderEpochAnnouncement start) {
         this.backlog = backlog;
         rejections = new RejectedBatchPolicy(backlog);
         sendQueues = new SignalSendQueues(connection, backlog, rejections, start.sender());
@@ -136,7 +137,7 @@ public final class FlightHandoff implements HandoffProtocol {
                 sendQueues.open(sendQueue, now);
             }
             boolean hasRoom = sendQueues.haveRoom(next.bytes());
-            FlightBatchStream stream = hasRoom ? sendQueue.taking() : null;
+            TimedFlightPutStream stream = hasRoom ? sendQueue.taking() : null;
             if (stream != null) {
                 chooser.sent();
                 sendQueues.send(stream, next.delivery(), next.messages(), next.bytes(), now);
@@ -213,13 +214,13 @@ public final class FlightHandoff implements HandoffProtocol {
     }
 
     @Override
-    public void setAside(Frame frame, CompletableFuture<SetAsideResult> result) throws IOException {
+    public void setAside(Frame frame, CompletableFuture<DeadLetterMoveResult> result) throws IOException {
         FlightDelivery delivery = recall(frame.id());
         if (!(delivery.state() instanceof FlightDelivery.Waiting waiting)) {
-            result.complete(SetAsideResult.LEAVING);
+            result.complete(DeadLetterMoveResult.LEAVING);
             return;
         }
-        String why = SetAsideResult.reason(delivery.history.finalRejection);
+        String why = DeadLetterMoveResult.reason(delivery.history.finalRejection);
         chooser.giveUp(waiting.sendQueue(), delivery, frame, BatchDeadLetter.SET_ASIDE, why, result);
     }
 

@@ -3,8 +3,8 @@ package io.openwit.follower.handoff.flight;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.LocalStorageConnection;
-import io.openwit.wire.columnar.read.SealedMessages;
-import io.openwit.wire.columnar.read.UncompressedRows;
+import io.openwit.wire.columnar.read.SealedArrowMessages;
+import io.openwit.wire.columnar.read.SealedBatchDecompressor;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.flight.LocalBatchMessage;
 import java.nio.ByteBuffer;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// Makes messages of sealed rows. Not thread-safe.
 final class FlightMessageEncoder {
     /// Null if the rows are sent as they were sealed.
-    private final @Nullable UncompressedRows plain;
+    private final @Nullable SealedBatchDecompressor plain;
 
     private final Optional<LocalStorageConnection> inside;
 
@@ -22,20 +22,20 @@ final class FlightMessageEncoder {
         inside = config.inside();
         plain = switch (config.compression()) {
             case LZ4 -> null;
-            case NONE -> new UncompressedRows();
+            case NONE -> new SealedBatchDecompressor();
         };
     }
 
     /// @param rows from position to limit; the result may share their bytes
     /// @throws MalformedBatchException the rows are not what was sealed
-    OutgoingBatch messages(ByteBuffer rows, FlightBatchMetadata metadata) throws MalformedBatchException {
+    OutgoingFlightBatch messages(ByteBuffer rows, FlightBatchMetadata metadata) throws MalformedBatchException {
         ByteBuffer sent = plain == null ? rows : plain.of(rows);
-        SealedMessages sealed = SealedMessages.of(sent);
+        SealedArrowMessages sealed = SealedArrowMessages.of(sent);
         if (inside.isPresent()) {
-            return new OutgoingBatch.Whole(
+            return new OutgoingFlightBatch.Whole(
                     new LocalBatchMessage(metadata, copyOf(sent), inside.get().isSealedHere(metadata)));
         }
-        return new OutgoingBatch.Messages(sealed, ByteBuffer.wrap(metadata.json()));
+        return new OutgoingFlightBatch.Messages(sealed, ByteBuffer.wrap(metadata.json()));
     }
 
     /// Outside of the heap, from where storage writes the rows to its disk without another copy.

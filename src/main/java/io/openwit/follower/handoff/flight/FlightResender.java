@@ -37,18 +37,18 @@ public final class FlightResender implements Resender {
     private final String endpoint;
     private final FlightConnection connection;
     private final Metadata headers;
-    private final ConcurrentLinkedQueue<PutStream.Event<Sent>> events = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<FlightPutStream.Event<Sent>> events = new ConcurrentLinkedQueue<>();
     private final Wakeup wakeup = new Wakeup();
 
     /// The open streams, one a signal.
-    private final Map<Signal, PutStream<Sent>> streams = new EnumMap<>(Signal.class);
+    private final Map<Signal, FlightPutStream<Sent>> streams = new EnumMap<>(Signal.class);
 
     private long takenRows;
     private long refusedRows;
     private long inFlightBytes;
     private long heardAtNanos;
 
-    private record Sent(BatchToResend kept, Listener listener, OutgoingBatch messages, int bytes) {}
+    private record Sent(BatchToResend kept, Listener listener, OutgoingFlightBatch messages, int bytes) {}
 
     /// @throws IOException the token file cannot be read
     public FlightResender(HandoffConfig config, Clocks clocks) throws IOException {
@@ -72,11 +72,11 @@ public final class FlightResender implements Resender {
         FlightBatchMetadata metadata = new FlightBatchMetadata(
                 kept.id(), kept.tenant(), kept.signal(), kept.rows(), Optional.of(kept.id().node()),
                 FlightBatchMetadata.REPLAY, Optional.empty(), kept.origin(), Optional.empty());
-        OutgoingBatch flight = sentRows.messages(kept.sealed().duplicate(), metadata);
+        OutgoingFlightBatch flight = sentRows.messages(kept.sealed().duplicate(), metadata);
         Sent batch = new Sent(kept, listener, flight, flight.bytes());
         if (config.acknowledge() == Acknowledge.PER_STREAM && !hasRoomFor(batch)) {
             // Only the end of a stream makes room.
-            streams.values().forEach(PutStream::finish);
+            streams.values().forEach(FlightPutStream::finish);
         }
         await(() -> !isFinishing(kept.signal()) && hasRoomFor(batch));
         put(batch);
@@ -87,13 +87,13 @@ public final class FlightResender implements Resender {
     }
 
     private boolean isFinishing(Signal signal) {
-        PutStream<Sent> stream = streams.get(signal);
+        FlightPutStream<Sent> stream = streams.get(signal);
         return stream != null && stream.isFinishing();
     }
 
     @Override
     public void awaitAnswers() throws IOException, InterruptedException {
-        streams.values().forEach(PutStream::finish);
+        streams.values().forEach(FlightPutStream::finish);
         await(() -> inFlight() == 0);
     }
 
@@ -113,8 +113,8 @@ public final class FlightResender implements Resender {
         connection.close();
     }
 
-    private PutStream<Sent> put(Sent batch) throws IOException, InterruptedException {
-        PutStream<Sent> stream = readyStream(batch.kept.signal());
+    private FlightPutStream<Sent> put(Sent batch) throws IOException, InterruptedException {
+        FlightPutStream<Sent> stream = readyStream(batch.kept.signal());
         if (inFlightBytes == 0) {
             heardAtNanos = clocks.monotonicNanos();
         }
@@ -127,10 +127,10 @@ public final class FlightResender implements Resender {
         return stream;
     }
 
-    private PutStream<Sent> readyStream(Signal signal) throws IOException, InterruptedException {
+    private FlightPutStream<Sent> readyStream(Signal signal) throws IOException, InterruptedException {
         while (true) {
-            PutStream<Sent> stream = streams.computeIfAbsent(
-                    signal, _ -> new PutStream<>(connection, headers, signal, events, wakeup::wake));
+            FlightPutStream<Sent> stream = streams.computeIfAbsent(
+                    signal, _ -> new FlightPutStream<>(connection, headers, signal, events, wakeup::wake));
             await(() -> stream.ready() || streams.get(signal) != stream);
             if (streams.get(signal) == stream) {
                 return stream;
@@ -168,22 +168,22 @@ public final class FlightResender implements Resender {
     }
 
     private void hear() throws IOException, InterruptedException {
-        for (PutStream.Event<Sent> event = events.poll(); event != null; event = events.poll()) {
+        for (FlightPutStream.Event<Sent> event = events.poll(); event != null; event = events.poll()) {
             heardAtNanos = clocks.monotonicNanos();
-            PutStream<Sent> stream = event.stream();
+            FlightPutStream<Sent> stream = event.stream();
             for (Sent taken : taken(event)) {
                 inFlightBytes -= taken.bytes;
                 takenRows += taken.kept.rows();
                 taken.listener.answered(new Answer.Taken(taken.kept));
             }
-            if (event instanceof PutStream.Event.Ended<Sent> ended) {
+            if (event instanceof FlightPutStream.Event.Ended<Sent> ended) {
                 streams.values().remove(stream);
                 hearEnd(List.copyOf(stream.inFlight()), ended.status());
             }
         }
     }
 
-    private List<Sent> taken(PutStream.Event<Sent> event) throws IOException {
+    private List<Sent> taken(FlightPutStream.Event<Sent> event) throws IOException {
         try {
             return event.stream().taken(event);
         } catch (IOException e) {

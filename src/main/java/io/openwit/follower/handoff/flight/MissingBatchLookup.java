@@ -3,9 +3,9 @@ package io.openwit.follower.handoff.flight;
 import io.grpc.Status;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.wire.flight.BatchLookup;
-import io.openwit.wire.flight.BatchLookup.Answer;
-import io.openwit.wire.flight.BatchLookup.Wanted;
+import io.openwit.wire.flight.FindMissingBatchesRpc;
+import io.openwit.wire.flight.FindMissingBatchesRpc.Answer;
+import io.openwit.wire.flight.FindMissingBatchesRpc.Wanted;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -23,12 +23,14 @@ public final class MissingBatchLookup implements AutoCloseable {
         connection = new FlightConnection(config);
     }
 
-    /// @param batches at most [BatchLookup#MAX_BATCHES]
+    /// @param batches at most [FindMissingBatchesRpc#MAX_BATCHES]
     /// @return empty if the endpoint does not support the lookup
     /// @throws IOException the endpoint does not answer at the moment
     public Optional<Answer> ask(List<Wanted> batches) throws IOException {
         FlightConnection.Response response = connection
-                .ask(BatchLookup.METHOD, connection.headers(), BatchLookup.encode(batches), ANSWER_TIMEOUT).join();
+                .ask(FindMissingBatchesRpc.METHOD, connection.headers(), FindMissingBatchesRpc.encode(batches),
+                        ANSWER_TIMEOUT)
+                .join();
         Status status = response.status();
         if (status.getCode() == Status.Code.UNIMPLEMENTED) {
             // A third-party server need not keep a connection for a lookup that it cannot answer.
@@ -40,7 +42,7 @@ public final class MissingBatchLookup implements AutoCloseable {
             throw new IOException("storage at " + endpoint + " does not answer: " + FlightConnection.words(status));
         }
         try {
-            return Optional.of(BatchLookup.parseAnswer(response.body()));
+            return Optional.of(FindMissingBatchesRpc.parseAnswer(response.body()));
         } catch (IllegalArgumentException e) {
             throw new IOException("the answer of storage at " + endpoint + " is malformed: " + e.getMessage(), e);
         }

@@ -1,21 +1,21 @@
 package io.openwit.follower.handoff.flight;
 
 import io.openwit.base.deadletter.BatchDeadLetter;
-import io.openwit.base.fairness.FairTurnCounter;
+import io.openwit.base.fairness.TenantTurnCounter;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.DeadLetterMoveResult;
 import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.HandoffBatchReader;
-import io.openwit.follower.handoff.Recipient;
-import io.openwit.follower.handoff.Recipient.Result;
+import io.openwit.follower.handoff.HandoffRecipient;
+import io.openwit.follower.handoff.HandoffRecipient.Result;
 import io.openwit.follower.handoff.SelectedRows;
-import io.openwit.follower.handoff.SetAsideResult;
 import io.openwit.wal.Frame;
 import io.openwit.wire.flight.FlightBatchMetadata;
-import io.openwit.wire.flight.SenderEpoch;
+import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -41,13 +41,13 @@ final class NextBatchChooser {
 
     private final DeliveryBacklog<FlightDelivery> backlog;
     private final HandoffBatchReader reader;
-    private final Recipient recipient;
+    private final HandoffRecipient recipient;
     private final FlightMessageEncoder sentRows;
-    private final SenderEpoch start;
+    private final SenderEpochAnnouncement start;
     private final SignalSendQueues sendQueues;
     private final RejectedBatchPolicy rejections;
 
-    private final FairTurnCounter turns = new FairTurnCounter();
+    private final TenantTurnCounter turns = new TenantTurnCounter();
     private @Nullable Prepared prepared;
     private boolean passedOver;
 
@@ -55,10 +55,11 @@ final class NextBatchChooser {
     private Optional<FlightDelivery> settled = Optional.empty();
 
     /// A batch that is read and ready to be sent.
-    record Prepared(FlightDelivery delivery, SignalSendQueue sendQueue, OutgoingBatch messages, int bytes,
+    record Prepared(FlightDelivery delivery, SignalSendQueue sendQueue, OutgoingFlightBatch messages, int bytes,
             long sinceNanos) {}
 
-    NextBatchChooser(DeliveryBacklog<FlightDelivery> backlog, FlightMessageEncoder sentRows, SenderEpoch start,
+    NextBatchChooser(DeliveryBacklog<FlightDelivery> backlog, FlightMessageEncoder sentRows,
+            SenderEpochAnnouncement start,
             SignalSendQueues sendQueues, RejectedBatchPolicy rejections) {
         this.backlog = backlog;
         reader = backlog.reader;
@@ -238,7 +239,7 @@ final class NextBatchChooser {
         try (Telemetry.Timing _ = backlog.telemetry
                 .begin(Stage.PLAN)
                 .in(backlog.telemetry.spans().batch(delivery.origin, delivery.id, sendQueue.signal))
-                .with(SpanAttribute.SIGNAL, sendQueue.signal.label())) {
+                .with(StageSpanAttribute.SIGNAL, sendQueue.signal.label())) {
             SelectedRows rows = reader.lend(frame, recipient.selection());
             if (delivery.rows == 0) {
                 delivery.rows = rows.count();
@@ -256,7 +257,7 @@ final class NextBatchChooser {
                     delivery.id, delivery.tenant, sendQueue.signal, rows.count(), Optional.of(start.sender()),
                     start.epoch(),
                     settled.map(batch -> batch.id), frame.origin(), settled.flatMap(batch -> batch.origin));
-            OutgoingBatch outgoing = sentRows.messages(rows.sealed(), metadata);
+            OutgoingFlightBatch outgoing = sentRows.messages(rows.sealed(), metadata);
             sendQueue.take(delivery, new FlightDelivery.Held());
             delivery.history.wasSentAlone |= sendQueue.isAlone;
             return new Prepared(delivery, sendQueue, outgoing, outgoing.bytes(), now);
@@ -279,7 +280,7 @@ final class NextBatchChooser {
             Frame frame,
             String stage,
             String why,
-            CompletableFuture<SetAsideResult> result)
+            CompletableFuture<DeadLetterMoveResult> result)
             throws IOException {
         SelectedRows rows = reader.forDeadLetter(frame, frame.keep(), recipient.selection());
         sendQueue.take(delivery, new FlightDelivery.Leaving());
@@ -295,16 +296,16 @@ final class NextBatchChooser {
             } else {
                 delivery.history.rejections = Math.max(delivery.history.rejections, RejectedBatchPolicy.MAX_REJECTIONS);
                 rejections.postpone(sendQueues.alone(sendQueue.signal), delivery, why, whyNot, now);
-                result.complete(new SetAsideResult.Refused(whyNot));
+                result.complete(new DeadLetterMoveResult.Refused(whyNot));
             }
         });
     }
 
-    private void leave(FlightDelivery delivery, CompletableFuture<SetAsideResult> result) {
+    private void leave(FlightDelivery delivery, CompletableFuture<DeadLetterMoveResult> result) {
         rejections.settle(delivery);
         delivery.moveTo(new FlightDelivery.Skipped());
         backlog.window.slide();
-        result.complete(new SetAsideResult.Done());
+        result.complete(new DeadLetterMoveResult.Done());
     }
 
     /// Passes over a batch that was damaged in the WAL after it was first read. The WAL has raised an alarm for it.

@@ -8,7 +8,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.follower.handoff.DeliveryBacklog;
-import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.HandoffRecipient;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -57,7 +57,7 @@ final class RejectedBatchPolicy {
     private static final Backoff AFTER_BREAKS = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(2));
 
     private final DeliveryBacklog<?> backlog;
-    private final Recipient recipient;
+    private final HandoffRecipient recipient;
 
     /// Batches that were not taken when they were sent alone, and that are sent again.
     private final Set<BatchId> stuck = new TreeSet<>();
@@ -119,7 +119,7 @@ final class RejectedBatchPolicy {
                     : new Suspicion(before.rejectedAtNanos, before.taken + 1, false));
         }
         settle(delivery);
-        recipient.count(signal, Recipient.Result.SENT, delivery.rows);
+        recipient.count(signal, HandoffRecipient.Result.SENT, delivery.rows);
         backlog.deadLetters.withdraw(delivery.id);
     }
 

@@ -44,7 +44,7 @@ final class SignalSendQueue {
     /// Batches that wait for their [Postponed#retryAtNanos], the earliest first.
     private final TreeSet<FlightDelivery> postponed = new TreeSet<>(SignalSendQueue::compareRetry);
 
-    private final List<FlightBatchStream> streams = new ArrayList<>();
+    private final List<TimedFlightPutStream> streams = new ArrayList<>();
     private int failures;
     private long retryAtNanos;
     private String trouble = "";
@@ -152,23 +152,23 @@ final class SignalSendQueue {
     // --- streams
 
     /// All open streams. A caller that closes some copies the list first.
-    List<FlightBatchStream> streams() {
+    List<TimedFlightPutStream> streams() {
         return streams;
     }
 
-    void opened(FlightBatchStream stream) {
+    void opened(TimedFlightPutStream stream) {
         streams.add(stream);
     }
 
     /// Forgets a stream. The caller decides where the batches go that were in flight on it.
-    void closed(FlightBatchStream stream) {
+    void closed(TimedFlightPutStream stream) {
         streams.remove(stream);
     }
 
     /// The stream that takes a batch at once; null if there is none.
     @Nullable
-    FlightBatchStream taking() {
-        for (FlightBatchStream stream : streams) {
+    TimedFlightPutStream taking() {
+        for (TimedFlightPutStream stream : streams) {
             if (stream.takes()) {
                 return stream;
             }
@@ -183,7 +183,7 @@ final class SignalSendQueue {
 
     private boolean hasRoomForStream() {
         return isAlone
-                ? streams.size() < MAX_ALONE_STREAMS && streams.stream().noneMatch(FlightBatchStream::isUnused)
+                ? streams.size() < MAX_ALONE_STREAMS && streams.stream().noneMatch(TimedFlightPutStream::isUnused)
                 : streams.isEmpty();
     }
 

@@ -8,8 +8,8 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.HandoffConfig;
@@ -53,14 +53,14 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     private final DeliveryBacklog<FlightDelivery> backlog;
     private final Telemetry telemetry;
 
-    private final ConcurrentLinkedQueue<PutStream.Event<FlightDelivery>> events = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<FlightPutStream.Event<FlightDelivery>> events = new ConcurrentLinkedQueue<>();
     private final Map<Signal, SignalSendQueue> usual = new EnumMap<>(Signal.class);
     private final Map<Signal, SignalSendQueue> alone = new EnumMap<>(Signal.class);
 
     /// The send queues for batches that are sent alone come first.
     private final List<SignalSendQueue> sendQueues = new ArrayList<>();
 
-    private final StreamFailures failures;
+    private final FlightStreamFailurePolicy failures;
 
     /// Idle streams that were ended, the oldest first. They are cancelled if the endpoint does not end them too.
     private final ArrayDeque<Retired> retired = new ArrayDeque<>();
@@ -77,7 +77,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     private boolean rested = true;
     private boolean slow;
 
-    private record Retired(PutStream<FlightDelivery> stream, long sinceNanos) {}
+    private record Retired(FlightPutStream<FlightDelivery> stream, long sinceNanos) {}
 
     /// @param connection to the endpoint; owned by this from now on
     /// @param sender this node
@@ -100,7 +100,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         }
         sendQueues.addAll(alone.values());
         sendQueues.addAll(usual.values());
-        failures = new StreamFailures(config, backlog, this, rejections, sender);
+        failures = new FlightStreamFailurePolicy(config, backlog, this, rejections, sender);
     }
 
     /// The send queues for batches that are sent alone come first.
@@ -149,9 +149,9 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     /// @return whether it has said anything
     boolean hear(long now) {
         boolean heard = false;
-        for (PutStream.Event<FlightDelivery> event = events.poll(); event != null; event = events.poll()) {
+        for (FlightPutStream.Event<FlightDelivery> event = events.poll(); event != null; event = events.poll()) {
             heard = true;
-            FlightBatchStream stream = (FlightBatchStream) event.stream();
+            TimedFlightPutStream stream = (TimedFlightPutStream) event.stream();
             if (stream.sendQueue.streams().contains(stream)) { // else this stream was given up before
                 usedAtNanos = now;
                 hear(stream, event, now);
@@ -160,7 +160,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         return heard;
     }
 
-    private void hear(FlightBatchStream stream, PutStream.Event<FlightDelivery> event, long now) {
+    private void hear(TimedFlightPutStream stream, FlightPutStream.Event<FlightDelivery> event, long now) {
         List<FlightDelivery> taken;
         try {
             taken = stream.taken(event);
@@ -170,14 +170,14 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
             return;
         }
         taken.forEach(delivery -> answered(stream, delivery, now));
-        if (event instanceof PutStream.Event.Ended<FlightDelivery> ended) {
+        if (event instanceof FlightPutStream.Event.Ended<FlightDelivery> ended) {
             hearEnd(stream, ended.status(), now);
         } else if (!taken.isEmpty() && stream.sendQueue.isAlone && stream.inFlight().isEmpty()) {
             stream.finish(now);
         }
     }
 
-    private void answered(FlightBatchStream stream, FlightDelivery delivery, long now) {
+    private void answered(TimedFlightPutStream stream, FlightDelivery delivery, long now) {
         stream.sendQueue.recovered();
         stream.answered(delivery, now);
         endTransfer(delivery, "");
@@ -189,7 +189,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         backlog.window.slide();
     }
 
-    private void hearEnd(FlightBatchStream stream, Status status, long now) {
+    private void hearEnd(TimedFlightPutStream stream, Status status, long now) {
         SignalSendQueue sendQueue = stream.sendQueue;
         sendQueue.closed(stream);
         List<FlightDelivery> unanswered = List.copyOf(stream.inFlight());
@@ -230,7 +230,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     }
 
     /// @return whether the endpoint takes very long to end the stream
-    private boolean checkSilence(FlightBatchStream stream, long now) {
+    private boolean checkSilence(TimedFlightPutStream stream, long now) {
         Duration limit = config.answerTimeout();
         long silent = stream.silentNanos(now);
         if (config.acknowledge() == Acknowledge.PER_STREAM && !stream.inFlight().isEmpty()) {
@@ -264,7 +264,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         return "; for servers without answers set " + keys + ".acknowledge: per_stream";
     }
 
-    private void breakOff(FlightBatchStream stream, long now, String why) {
+    private void breakOff(TimedFlightPutStream stream, long now, String why) {
         SignalSendQueue sendQueue = stream.sendQueue;
         stream.cancel(why);
         boolean connected = stream.sent() > 0;
@@ -291,7 +291,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         }
         rested = true;
         for (SignalSendQueue sendQueue : sendQueues) {
-            for (FlightBatchStream stream : List.copyOf(sendQueue.streams())) {
+            for (TimedFlightPutStream stream : List.copyOf(sendQueue.streams())) {
                 stream.finish(now);
                 sendQueue.closed(stream);
                 retired.add(new Retired(stream, now));
@@ -312,7 +312,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     /// Takes a batch back that is in flight. The others on its stream are sent again.
     void recall(FlightDelivery delivery) {
         for (SignalSendQueue sendQueue : sendQueues) {
-            for (FlightBatchStream stream : List.copyOf(sendQueue.streams())) {
+            for (TimedFlightPutStream stream : List.copyOf(sendQueue.streams())) {
                 if (stream.inFlight().contains(delivery)) {
                     String why = "batch " + delivery.id + " is set aside";
                     stream.cancel(why);
@@ -343,7 +343,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         }
         rested = false;
         usedAtNanos = now;
-        sendQueue.opened(new FlightBatchStream(connection, headers, sendQueue, events, backlog::news, now));
+        sendQueue.opened(new TimedFlightPutStream(connection, headers, sendQueue, events, backlog::news, now));
     }
 
     /// Whether nothing is in flight, and nothing may be sent at once.
@@ -369,7 +369,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     /// Sends a batch on a stream that takes it.
     ///
     /// @param bytes of the messages
-    void send(FlightBatchStream stream, FlightDelivery delivery, OutgoingBatch messages, int bytes, long now) {
+    void send(TimedFlightPutStream stream, FlightDelivery delivery, OutgoingFlightBatch messages, int bytes, long now) {
         SignalSendQueue sendQueue = stream.sendQueue;
         stream.send(delivery, messages, now);
         if (delivery.wasSent()) {
@@ -378,8 +378,8 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         Telemetry.Timing transfer = telemetry
                 .begin(Stage.TRANSFER)
                 .in(telemetry.spans().batch(delivery.origin, delivery.id, sendQueue.signal))
-                .with(SpanAttribute.SIGNAL, sendQueue.signal.label())
-                .with(SpanAttribute.BYTES, bytes);
+                .with(StageSpanAttribute.SIGNAL, sendQueue.signal.label())
+                .with(StageSpanAttribute.BYTES, bytes);
         delivery.moveTo(new InFlight(now, bytes, transfer));
         inFlightBytes += bytes;
         usedAtNanos = now;
@@ -392,7 +392,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     /// Passes the batches that were sent to the connection. Until then, those of a stream are gathered.
     void flush() {
         for (SignalSendQueue sendQueue : sendQueues) {
-            for (FlightBatchStream stream : sendQueue.streams()) {
+            for (TimedFlightPutStream stream : sendQueue.streams()) {
                 stream.flush();
             }
         }
@@ -403,7 +403,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         sendQueue.streams().forEach(stream -> askForAnswers(stream, now));
     }
 
-    private void askForAnswers(FlightBatchStream stream, long now) {
+    private void askForAnswers(TimedFlightPutStream stream, long now) {
         if (config.acknowledge() == Acknowledge.PER_STREAM && !stream.inFlight().isEmpty()) {
             stream.finish(now);
         }

@@ -12,7 +12,7 @@ public final class OtlpDelivery extends BatchDelivery {
     /// The batch waits to be given to the sender.
     record Postponed() implements State {}
 
-    record Sending(InFlightBatch inFlightBatch) implements State {}
+    record Sending(InFlightOtlpBatch inFlightBatch) implements State {}
 
     /// The rows that the backend has not taken wait for the dead letters, or are being written there.
     record Leaving() implements State {}
@@ -39,7 +39,7 @@ public final class OtlpDelivery extends BatchDelivery {
 
     /// Changes the state, and ends the sending if there is one.
     void leave(State next) {
-        if (state instanceof Sending(InFlightBatch inFlightBatch)) {
+        if (state instanceof Sending(InFlightOtlpBatch inFlightBatch)) {
             inFlightBatch.withdraw();
         }
         state = next;

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff.otlp;
 
 import io.openwit.base.model.Signal;
-import io.openwit.base.net.HostParser;
+import io.openwit.base.net.UrlHostParser;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -70,8 +70,8 @@ public record OtlpEndpoint(
     /// The address without credentials and query, for logs and alarms.
     @Override
     public String toString() {
-        return url.getScheme() + "://" + HostParser.of(url)
-                + (HostParser.portOf(url) < 0 ? "" : ":" + HostParser.portOf(url))
+        return url.getScheme() + "://" + UrlHostParser.of(url)
+                + (UrlHostParser.portOf(url) < 0 ? "" : ":" + UrlHostParser.portOf(url))
                 + url.getRawPath();
     }
 }

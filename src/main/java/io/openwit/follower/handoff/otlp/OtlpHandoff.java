@@ -7,15 +7,15 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.DeadLetterMoveResult;
 import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffProtocol;
-import io.openwit.follower.handoff.Recipient;
-import io.openwit.follower.handoff.Recipient.Result;
+import io.openwit.follower.handoff.HandoffRecipient;
+import io.openwit.follower.handoff.HandoffRecipient.Result;
 import io.openwit.follower.handoff.SelectedRows;
-import io.openwit.follower.handoff.SetAsideResult;
 import io.openwit.wal.Frame;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -45,7 +45,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     private static final long OLD_NANOS = 300_000_000_000L;
 
     private final DeliveryBacklog<OtlpDelivery> backlog;
-    private final Recipient recipient;
+    private final HandoffRecipient recipient;
     private final OutputProgressFile progress;
     private final Clocks clocks;
     private final Telemetry telemetry;
@@ -131,7 +131,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     }
 
     private void begin(OtlpDelivery delivery, long now) {
-        InFlightBatch inFlightBatch = new WalBatch(delivery);
+        InFlightOtlpBatch inFlightBatch = new WalBatch(delivery);
         sender.add(inFlightBatch, now);
         delivery.state = new OtlpDelivery.Sending(inFlightBatch);
         postponed.remove(delivery);
@@ -181,7 +181,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     }
 
     /// The dead letter has all selected rows that the backend has not taken.
-    private void writeDeadLetter(Rejection rejection, Frame frame, CompletableFuture<SetAsideResult> result)
+    private void writeDeadLetter(Rejection rejection, Frame frame, CompletableFuture<DeadLetterMoveResult> result)
             throws IOException {
         OtlpDelivery delivery = rejection.delivery;
         BitSet undelivered = frame.keep();
@@ -189,7 +189,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         SelectedRows rows = backlog.reader.forDeadLetter(frame, undelivered, recipient.selection());
         if (rows.count() == 0) {
             end(delivery);
-            result.complete(new SetAsideResult.Done());
+            result.complete(new DeadLetterMoveResult.Done());
             return;
         }
         delivery.leave(new OtlpDelivery.Leaving());
@@ -198,10 +198,10 @@ public final class OtlpHandoff implements HandoffProtocol {
             if (whyNot.isEmpty()) {
                 nextPostponedNanos = now;
                 end(delivery);
-                result.complete(new SetAsideResult.Done());
+                result.complete(new DeadLetterMoveResult.Done());
             } else {
                 postpone(rejection, whyNot, now);
-                result.complete(new SetAsideResult.Refused(whyNot));
+                result.complete(new DeadLetterMoveResult.Refused(whyNot));
             }
         });
     }
@@ -221,12 +221,13 @@ public final class OtlpHandoff implements HandoffProtocol {
     }
 
     @Override
-    public void setAside(Frame frame, CompletableFuture<SetAsideResult> result) throws IOException {
+    public void setAside(Frame frame, CompletableFuture<DeadLetterMoveResult> result) throws IOException {
         OtlpDelivery delivery = requireNonNull(backlog.window.find(frame.id()));
         if (delivery.state instanceof OtlpDelivery.Leaving) {
-            result.complete(SetAsideResult.LEAVING);
+            result.complete(DeadLetterMoveResult.LEAVING);
         } else {
-            writeDeadLetter(new Rejection(delivery, BatchDeadLetter.SET_ASIDE, SetAsideResult.reason(null)), frame,
+            writeDeadLetter(new Rejection(delivery, BatchDeadLetter.SET_ASIDE, DeadLetterMoveResult.reason(null)),
+                    frame,
                     result);
         }
     }
@@ -282,7 +283,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     }
 
     /// A batch of the WAL for the sender.
-    private final class WalBatch extends InFlightBatch {
+    private final class WalBatch extends InFlightOtlpBatch {
         private final OtlpDelivery delivery;
 
         /// The rows that are no duplicates; set from [#sealed] until [#wanted].
@@ -312,7 +313,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         }
 
         @Override
-        BitSet wanted(SealedRows rows) {
+        BitSet wanted(DecodedBatchRows rows) {
             BitSet wanted = requireNonNull(unique);
             unique = null;
             isChosen = true;

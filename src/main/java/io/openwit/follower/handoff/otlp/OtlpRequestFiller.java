@@ -1,8 +1,8 @@
 package io.openwit.follower.handoff.otlp;
 
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.follower.handoff.otlp.RequestRows.Piece;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.follower.handoff.otlp.OtlpRequestRowIndices.Piece;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -20,21 +20,21 @@ final class OtlpRequestFiller implements AutoCloseable {
     /// The batch that was opened last. The search for rejected rows sends the same batch many times.
     private @Nullable Opened opened;
 
-    private record Opened(InFlightBatch inFlightBatch, SealedRows rows) {}
+    private record Opened(InFlightOtlpBatch inFlightBatch, DecodedBatchRows rows) {}
 
     /// Takes rows out of the queue and writes them into [#request]. Rows that are sent again stay together as they
-    /// were, whatever `maxBytes` says, unless the queue's [RequestRowLimit] allows fewer.
+    /// were, whatever `maxBytes` says, unless the queue's [ThrottledRequestRowLimit] allows fewer.
     ///
     /// @return null if the batches that were looked at have no rows to send
     /// @throws IOException a batch cannot be read; the queue still has all rows
     @Nullable
-    RequestRows fill(OutputRowQueue queue, int maxBytes) throws IOException {
+    OtlpRequestRowIndices fill(OutputRowQueue queue, int maxBytes) throws IOException {
         writer.begin();
         queue.cutOldestRetry();
         if (!queue.retries.isEmpty()) {
             return fillAgain(queue);
         }
-        RequestRows rows = fillFresh(queue, maxBytes);
+        OtlpRequestRowIndices rows = fillFresh(queue, maxBytes);
         if (rows == null || rows.rows() <= queue.rowLimit.maxRows()) {
             return rows;
         }
@@ -47,10 +47,10 @@ final class OtlpRequestFiller implements AutoCloseable {
         return writer.request();
     }
 
-    private @Nullable RequestRows fillAgain(OutputRowQueue queue) throws IOException {
-        RequestRows group = queue.retries.getFirst();
+    private @Nullable OtlpRequestRowIndices fillAgain(OutputRowQueue queue) throws IOException {
+        OtlpRequestRowIndices group = queue.retries.getFirst();
         for (Piece piece : group.livePieces()) {
-            SealedRows rows = open(piece.inFlightBatch());
+            DecodedBatchRows rows = open(piece.inFlightBatch());
             if (rows != null) {
                 append(piece.inFlightBatch(), rows, piece.rows(), Integer.MAX_VALUE);
             }
@@ -61,10 +61,10 @@ final class OtlpRequestFiller implements AutoCloseable {
             queue.retries.addAll(group.represented());
             return null;
         }
-        return new RequestRows(written, group.represented());
+        return new OtlpRequestRowIndices(written, group.represented());
     }
 
-    private @Nullable RequestRows fillFresh(OutputRowQueue queue, int maxBytes) throws IOException {
+    private @Nullable OtlpRequestRowIndices fillFresh(OutputRowQueue queue, int maxBytes) throws IOException {
         List<Piece> pieces = new ArrayList<>();
         try {
             for (int i = 0; i < MAX_BATCHES && !queue.fresh.isEmpty(); i++) {
@@ -75,16 +75,16 @@ final class OtlpRequestFiller implements AutoCloseable {
             }
         } catch (IOException e) {
             if (!pieces.isEmpty()) {
-                queue.retries.add(new RequestRows(pieces));
+                queue.retries.add(new OtlpRequestRowIndices(pieces));
             }
             throw e;
         }
-        return pieces.isEmpty() ? null : new RequestRows(pieces);
+        return pieces.isEmpty() ? null : new OtlpRequestRowIndices(pieces);
     }
 
     /// @return whether the batch has no unsent rows left
-    private boolean appendUnsent(InFlightBatch inFlightBatch, int maxBytes, List<Piece> pieces) throws IOException {
-        SealedRows rows = inFlightBatch.isWithdrawn() ? null : open(inFlightBatch);
+    private boolean appendUnsent(InFlightOtlpBatch inFlightBatch, int maxBytes, List<Piece> pieces) throws IOException {
+        DecodedBatchRows rows = inFlightBatch.isWithdrawn() ? null : open(inFlightBatch);
         if (rows == null) {
             return true;
         }
@@ -106,7 +106,7 @@ final class OtlpRequestFiller implements AutoCloseable {
     }
 
     /// @return null if the rows are lost or damaged; the batch is withdrawn then
-    private @Nullable SealedRows open(InFlightBatch inFlightBatch) throws IOException {
+    private @Nullable DecodedBatchRows open(InFlightOtlpBatch inFlightBatch) throws IOException {
         Opened last = opened;
         if (last != null && last.inFlightBatch.equals(inFlightBatch)) {
             return last.rows;
@@ -118,7 +118,7 @@ final class OtlpRequestFiller implements AutoCloseable {
             return null;
         }
         try {
-            SealedRows rows = writer.open(inFlightBatch.signal, sealed);
+            DecodedBatchRows rows = writer.open(inFlightBatch.signal, sealed);
             opened = new Opened(inFlightBatch, rows);
             return rows;
         } catch (MalformedBatchException e) {
@@ -128,7 +128,7 @@ final class OtlpRequestFiller implements AutoCloseable {
     }
 
     /// @return as [OtlpRequestWriter#append]; 0 if the rows are damaged, and the batch is withdrawn then
-    private int append(InFlightBatch inFlightBatch, SealedRows rows, BitSet wanted, int maxBytes) {
+    private int append(InFlightOtlpBatch inFlightBatch, DecodedBatchRows rows, BitSet wanted, int maxBytes) {
         try {
             return writer.append(rows, wanted, maxBytes);
         } catch (MalformedBatchException e) {
@@ -137,7 +137,7 @@ final class OtlpRequestFiller implements AutoCloseable {
         }
     }
 
-    private static void giveUp(InFlightBatch inFlightBatch, MalformedBatchException cause) {
+    private static void giveUp(InFlightOtlpBatch inFlightBatch, MalformedBatchException cause) {
         inFlightBatch.withdraw();
         inFlightBatch.unreadable("its rows cannot be opened, and were not sent: " + cause.getMessage());
     }

@@ -2,8 +2,8 @@ package io.openwit.follower.handoff.otlp;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.read.RowOpener;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.write.OtlpWriter;
 import java.nio.ByteBuffer;
@@ -22,14 +22,14 @@ public final class OtlpRequestWriter implements AutoCloseable {
 
     private static final int MAX_KEPT_BYTES = 8 << 20;
 
-    private final RowOpener opener = new RowOpener(MAX_OPENED_BYTES);
+    private final SealedBatchDecoder opener = new SealedBatchDecoder(MAX_OPENED_BYTES);
     private final ByteSink request = new ByteSink(ByteSink.MAX_BYTES);
 
     /// Opens a batch of the WAL, the archive or the dead letters.
     ///
     /// @param sealed dictionaries and a record batch, from position to limit; borrowed until this returns
     /// @return valid until the next call
-    public SealedRows open(Signal signal, ByteBuffer sealed) throws MalformedBatchException {
+    public DecodedBatchRows open(Signal signal, ByteBuffer sealed) throws MalformedBatchException {
         return opener.open(signal, sealed);
     }
 
@@ -46,7 +46,7 @@ public final class OtlpRequestWriter implements AutoCloseable {
     /// @param maxBytes for the whole request
     /// @return the row before which all wanted rows were written; 0 if none was
     /// @throws MalformedBatchException the request is as it was before the call
-    public int append(SealedRows rows, BitSet wanted, int maxBytes) throws MalformedBatchException {
+    public int append(DecodedBatchRows rows, BitSet wanted, int maxBytes) throws MalformedBatchException {
         long fitting = Math.max(maxBytes, request.length());
         request.growUpTo((int) Math.min(fitting + MAX_ROW_BYTES, ByteSink.MAX_BYTES));
         return new OtlpWriter(rows).write(wanted, Math.min(maxBytes, ByteSink.MAX_BYTES - MAX_ROW_BYTES), request);

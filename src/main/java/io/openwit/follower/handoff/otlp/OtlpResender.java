@@ -5,9 +5,9 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.follower.handoff.BatchToResend;
-import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.Resender;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -43,7 +43,7 @@ public final class OtlpResender implements Resender {
     private final Queue<HeldBatch> finished = new ArrayDeque<>();
     private final SequencedSet<HeldBatch> held = new LinkedHashSet<>();
 
-    private Optional<Recipient.Output> counted = Optional.empty();
+    private Optional<HandoffRecipient.Output> counted = Optional.empty();
     private boolean countsRejectedAsRefused;
     private long heldBytes;
     private long takenRows;
@@ -86,31 +86,31 @@ public final class OtlpResender implements Resender {
         sender = new OtlpSender(endpoint, client, Integer.MAX_VALUE, observer, random, wakeup::wake, progressNanos);
     }
 
-    private void replied(Signal signal, int rows, BackendReply reply) {
+    private void replied(Signal signal, int rows, BackendRequestOutcome reply) {
         long now = clocks.monotonicNanos();
-        hasLastRejected = reply instanceof BackendReply.Taken taken && taken.rejectedRows() > 0;
-        hasLastRejectedAll = reply instanceof BackendReply.Taken taken && taken.rejectedRows() >= rows;
+        hasLastRejected = reply instanceof BackendRequestOutcome.Taken taken && taken.rejectedRows() > 0;
+        hasLastRejectedAll = reply instanceof BackendRequestOutcome.Taken taken && taken.rejectedRows() >= rows;
         switch (reply) {
-            case BackendReply.Taken(long claimed, String message) -> {
+            case BackendRequestOutcome.Taken(long claimed, String message) -> {
                 long rejected = Math.clamp(claimed, 0, rows);
                 takenRows += rows - rejected;
                 rejectedRows += rejected;
                 rejection = rejected > 0 ? message : rejection;
                 counted.ifPresent(output -> {
-                    output.count(signal, Recipient.Result.SENT, rows - rejected);
+                    output.count(signal, HandoffRecipient.Result.SENT, rows - rejected);
                     output.metrics().outputRejectedRows.labelValues(output.name()).inc(rejected);
-                    output.count(signal, Recipient.Result.REFUSED, countsRejectedAsRefused ? rejected : 0);
+                    output.count(signal, HandoffRecipient.Result.REFUSED, countsRejectedAsRefused ? rejected : 0);
                 });
                 progressed(now);
             }
-            case BackendReply.Failed(String why, Optional<Duration> delay, _, boolean isThrottled) -> {
+            case BackendRequestOutcome.Failed(String why, Optional<Duration> delay, _, boolean isThrottled) -> {
                 failure = why;
                 // The sender needs time to halve a throttled request down to one row.
                 if (delay.isPresent() || (isThrottled && rows > 1)) {
                     throttledNanos = now - progressNanos + delay.orElse(Duration.ZERO).toNanos();
                 }
             }
-            case BackendReply.Invalid _,BackendReply.TooLarge _ -> progressed(now);
+            case BackendRequestOutcome.Invalid _,BackendRequestOutcome.TooLarge _ -> progressed(now);
         }
     }
 
@@ -125,7 +125,7 @@ public final class OtlpResender implements Resender {
     }
 
     /// Counts the rows that are taken, rejected or repeated in the metrics of an output.
-    public OtlpResender countingFor(Recipient.Output output) {
+    public OtlpResender countingFor(HandoffRecipient.Output output) {
         counted = Optional.of(output);
         return this;
     }
@@ -236,7 +236,7 @@ public final class OtlpResender implements Resender {
         }
     }
 
-    private final class HeldBatch extends InFlightBatch {
+    private final class HeldBatch extends InFlightOtlpBatch {
         private final BatchToResend kept;
         private final Listener listener;
         private final BitSet taken = new BitSet();
@@ -278,7 +278,7 @@ public final class OtlpResender implements Resender {
         }
 
         @Override
-        BitSet wanted(SealedRows rows) {
+        BitSet wanted(DecodedBatchRows rows) {
             undelivered.set(0, rows.rows());
             return (BitSet) undelivered.clone();
         }

@@ -3,7 +3,7 @@ package io.openwit.follower.handoff.otlp;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.handoff.otlp.RequestRows.Piece;
+import io.openwit.follower.handoff.otlp.OtlpRequestRowIndices.Piece;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
 /// Sends the rows of batches to an OTLP backend until it has taken or rejected each. A request holds rows of any number
 /// of batches, and a batch may need several requests.
 ///
-/// | the [BackendReply] | then the rows of the request |
+/// | the [BackendRequestOutcome] | then the rows of the request |
 /// |---|---|
 /// | `Taken` | are done, also with a `partial_success` |
 /// | `Failed` | are sent again after a pause of their [OutputRowQueue], before any younger rows |
-/// | `Failed` and throttled | the same, in requests that the queue's [RequestRowLimit] may make smaller |
-/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is rejected, but see [MisconfigurationCheck] |
+/// | `Failed` and throttled | the same, in requests that the queue's [ThrottledRequestRowLimit] may make smaller |
+/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is rejected, but see [BackendMisconfigurationProbe] |
 ///
 /// Times are those of the monotonic clock. Owned by one thread.
 final class OtlpSender implements AutoCloseable {
@@ -67,7 +67,7 @@ final class OtlpSender implements AutoCloseable {
     private final Runnable news;
     private final boolean separatesTenants;
     private final OtlpRequestFiller builder = new OtlpRequestFiller();
-    private final RequestSizeLimit limit;
+    private final OutputRequestSizeLimit limit;
     private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
 
     /// The queues with rows, in the order of their turns.
@@ -90,7 +90,7 @@ final class OtlpSender implements AutoCloseable {
     /// Is told of each request, on the sender's thread.
     interface Observer {
         /// @return is told of the reply
-        Consumer<BackendReply> began(Signal signal, RequestRows rows, int bytes);
+        Consumer<BackendRequestOutcome> began(Signal signal, OtlpRequestRowIndices rows, int bytes);
     }
 
     /// Why a queue stands still.
@@ -99,11 +99,12 @@ final class OtlpSender implements AutoCloseable {
     record Trouble(OutputRowQueue.Key queue, BatchId batch, String why) {}
 
     private record Request(
-            OutputRowQueue queue, RequestRows rows, int bytes, boolean isProbe, long sentAtNanos,
-            Consumer<BackendReply> observer) {}
+            OutputRowQueue queue, OtlpRequestRowIndices rows, int bytes, boolean isProbe, long sentAtNanos,
+            Consumer<BackendRequestOutcome> observer) {}
 
-    /// @param toEmptyRequest the reply in the [MisconfigurationCheck] that `reply` has caused; null before that
-    private record Ended(Request request, BackendReply reply, @Nullable BackendReply toEmptyRequest) {}
+    /// @param toEmptyRequest the reply in the [BackendMisconfigurationProbe] that `reply` has caused; null before that
+    private record Ended(Request request, BackendRequestOutcome reply,
+            @Nullable BackendRequestOutcome toEmptyRequest) {}
 
     /// @param client owned by this from now on
     /// @param maxRejectedInARow as [#MAX_REJECTED_IN_A_ROW]
@@ -123,13 +124,13 @@ final class OtlpSender implements AutoCloseable {
         this.random = random;
         this.news = news;
         separatesTenants = endpoint.separatesTenants();
-        limit = new RequestSizeLimit(endpoint.maxRequestBytes(), now);
+        limit = new OutputRequestSizeLimit(endpoint.maxRequestBytes(), now);
         nextProbeNanos = now;
         lastNanos = now;
     }
 
     /// Adds a batch behind all others.
-    void add(InFlightBatch batch, long now) {
+    void add(InFlightOtlpBatch batch, long now) {
         OutputRowQueue.Key key =
                 new OutputRowQueue.Key(separatesTenants ? batch.tenant : TenantId.DEFAULT, batch.signal);
         OutputRowQueue queue = active.computeIfAbsent(
@@ -200,20 +201,21 @@ final class OtlpSender implements AutoCloseable {
 
     private void send(OutputRowQueue queue, long now) throws IOException {
         boolean isProbe = queue.isFailing();
-        RequestRows rows = builder.fill(queue,
-                Math.min(limit.bytes(now), isProbe ? RequestSizeLimit.FAILING_BYTES : Integer.MAX_VALUE));
+        OtlpRequestRowIndices rows = builder.fill(queue,
+                Math.min(limit.bytes(now), isProbe ? OutputRequestSizeLimit.FAILING_BYTES : Integer.MAX_VALUE));
         if (rows == null) {
             return;
         }
         ByteBuffer body = builder.request();
         int bytes = body.remaining();
-        Optional<BackendReply> known = rows.pieces().size() == 1 ? rows.first().knownReply(bytes) : Optional.empty();
+        Optional<BackendRequestOutcome> known =
+                rows.pieces().size() == 1 ? rows.first().knownReply(bytes) : Optional.empty();
         if (known.isPresent()) {
             act(new Request(queue, rows, bytes, isProbe, now, _ -> {}), known.get(), now);
             return;
         }
         rows.pieces().forEach(piece -> piece.inFlightBatch().sending(piece.rows()));
-        Consumer<BackendReply> told = observer.began(queue.key.signal(), rows, bytes);
+        Consumer<BackendRequestOutcome> told = observer.began(queue.key.signal(), rows, bytes);
         Request request = new Request(queue, rows, bytes, isProbe, now, told);
         queue.requestBegan(rows.pieces().stream().anyMatch(piece -> piece.inFlightBatch().isOld()));
         inFlight.add(request);
@@ -225,7 +227,7 @@ final class OtlpSender implements AutoCloseable {
         transmit(queue, body, reply -> new Ended(request, reply, null));
     }
 
-    private void transmit(OutputRowQueue queue, ByteBuffer body, Function<BackendReply, Ended> end) {
+    private void transmit(OutputRowQueue queue, ByteBuffer body, Function<BackendRequestOutcome, Ended> end) {
         client.send(queue.key.signal(), queue.key.tenant(), body, reply -> {
             ended.add(end.apply(reply));
             news.run();
@@ -266,45 +268,46 @@ final class OtlpSender implements AutoCloseable {
     /// A request whose only row is rejected stays in flight during the check of the set-up.
     private void hear(Ended end, long now) {
         OutputRowQueue queue = end.request.queue;
-        if (!(end.reply instanceof BackendReply.Invalid rejection) || end.request.rows.rows() > 1) {
+        if (!(end.reply instanceof BackendRequestOutcome.Invalid rejection) || end.request.rows.rows() > 1) {
             finish(end.request, end.reply, now);
         } else if (end.toEmptyRequest != null) {
             finish(end.request, queue.setUp.classify(rejection, end.toEmptyRequest, now), now);
         } else if (queue.setUp.isDue(rejection, now)) {
-            transmit(queue, MisconfigurationCheck.emptyRequest(), reply -> new Ended(end.request, rejection, reply));
+            transmit(queue, BackendMisconfigurationProbe.emptyRequest(),
+                    reply -> new Ended(end.request, rejection, reply));
         } else {
             finish(end.request, rejection, now);
         }
     }
 
-    private void finish(Request request, BackendReply reply, long now) {
+    private void finish(Request request, BackendRequestOutcome reply, long now) {
         request.queue.requestEnded();
         inFlight.removeIf(each -> each == request);
         inFlightBytes -= request.bytes;
         probes -= request.isProbe ? 1 : 0;
         request.observer.accept(reply);
-        boolean isUnanswered = reply instanceof BackendReply.Failed failed && failed.isUnanswered();
-        if (isUnanswered || (reply instanceof BackendReply.Invalid && request.rows.rows() > 1)) {
+        boolean isUnanswered = reply instanceof BackendRequestOutcome.Failed failed && failed.isUnanswered();
+        if (isUnanswered || (reply instanceof BackendRequestOutcome.Invalid && request.rows.rows() > 1)) {
             request.rows.pieces().forEach(piece -> piece.inFlightBatch().mayHaveArrived = true);
         }
         if (!isUnanswered) {
-            boolean isTaken = reply instanceof BackendReply.Taken;
+            boolean isTaken = reply instanceof BackendRequestOutcome.Taken;
             request.rows.livePieces().forEach(piece -> piece.inFlightBatch().answered(piece.rows(), isTaken));
         }
         act(request, reply, now);
     }
 
-    private void act(Request request, BackendReply reply, long now) {
+    private void act(Request request, BackendRequestOutcome reply, long now) {
         boolean isOneRow = request.rows.rows() == 1;
         switch (reply) {
-            case BackendReply.Taken _ -> taken(request, now);
-            case BackendReply.Failed failure -> failed(request, failure, now);
-            case BackendReply.Invalid(_, String why) -> refused(request, why, now);
-            case BackendReply.TooLarge large when isOneRow -> {
+            case BackendRequestOutcome.Taken _ -> taken(request, now);
+            case BackendRequestOutcome.Failed failure -> failed(request, failure, now);
+            case BackendRequestOutcome.Invalid(_, String why) -> refused(request, why, now);
+            case BackendRequestOutcome.TooLarge large when isOneRow -> {
                 request.rows.first().rowIsTooLarge(request.bytes, large);
                 refused(request, large.why(), now);
             }
-            case BackendReply.TooLarge _ -> {
+            case BackendRequestOutcome.TooLarge _ -> {
                 limit.refused(request.bytes, now);
                 request.queue.retries.addAll(request.rows.halves());
             }
@@ -328,11 +331,11 @@ final class OtlpSender implements AutoCloseable {
         }
     }
 
-    private void failed(Request request, BackendReply.Failed reply, long now) {
+    private void failed(Request request, BackendRequestOutcome.Failed reply, long now) {
         OutputRowQueue queue = request.queue;
-        RequestRows rows = request.rows;
+        OtlpRequestRowIndices rows = request.rows;
         queue.failed(request.sentAtNanos, rows.rows(), reply, now, random);
-        if (request.isProbe && !reply.isThrottled() && request.bytes > RequestSizeLimit.FAILING_BYTES
+        if (request.isProbe && !reply.isThrottled() && request.bytes > OutputRequestSizeLimit.FAILING_BYTES
                 && rows.rows() > 1) {
             queue.retries.addAll(rows.halves());
         } else {
@@ -346,7 +349,7 @@ final class OtlpSender implements AutoCloseable {
 
     private void refused(Request request, String why, long now) {
         OutputRowQueue queue = request.queue;
-        RequestRows rows = request.rows;
+        OtlpRequestRowIndices rows = request.rows;
         recovered(queue, now);
         if (rows.rows() == 1) {
             queue.rejectedInARow = Math.min(maxRejectedInARow, queue.rejectedInARow + 1);
@@ -361,7 +364,7 @@ final class OtlpSender implements AutoCloseable {
         }
     }
 
-    private static void refuse(RequestRows rows, String why) {
+    private static void refuse(OtlpRequestRowIndices rows, String why) {
         for (Piece piece : rows.livePieces()) {
             piece.inFlightBatch().refused(piece.rows(), why);
         }
@@ -384,7 +387,7 @@ final class OtlpSender implements AutoCloseable {
     }
 
     /// The oldest batch with rows that wait, of each queue.
-    Stream<InFlightBatch> waiting() {
+    Stream<InFlightOtlpBatch> waiting() {
         return active.values().stream().map(OutputRowQueue::oldest).filter(Objects::nonNull);
     }
 

@@ -2,7 +2,7 @@ package io.openwit.follower.handoff.otlp;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
@@ -107,7 +107,7 @@ public final class OutputProgressFile implements AutoCloseable {
     }
 
     private static String checksum(String text) {
-        return HexFormat.of().toHexDigits(Crc32cMath.of(ByteBuffer.wrap(text.getBytes(US_ASCII))));
+        return HexFormat.of().toHexDigits(Crc32cCombiner.of(ByteBuffer.wrap(text.getBytes(US_ASCII))));
     }
 
     // --- what is known

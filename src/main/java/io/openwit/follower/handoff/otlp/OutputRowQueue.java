@@ -22,21 +22,21 @@ final class OutputRowQueue {
 
     record Key(TenantId tenant, Signal signal) {}
 
-    private record Cut(RequestRows whole, RequestRows rest) {}
+    private record Cut(OtlpRequestRowIndices whole, OtlpRequestRowIndices rest) {}
 
     final Key key;
 
     /// Batches with rows that were in no request yet, the oldest first.
-    final ArrayDeque<InFlightBatch> fresh = new ArrayDeque<>();
+    final ArrayDeque<InFlightOtlpBatch> fresh = new ArrayDeque<>();
 
     /// Rows that have to be sent again. They are older than those of [#fresh].
-    final TreeSet<RequestRows> retries = new TreeSet<>(RequestRows.OLDEST_FIRST);
+    final TreeSet<OtlpRequestRowIndices> retries = new TreeSet<>(OtlpRequestRowIndices.OLDEST_FIRST);
 
     /// Single rows that the backend has rejected since it last took a request.
     int rejectedInARow;
 
-    final RequestRowLimit rowLimit = new RequestRowLimit();
-    final MisconfigurationCheck setUp = new MisconfigurationCheck();
+    final ThrottledRequestRowLimit rowLimit = new ThrottledRequestRowLimit();
+    final BackendMisconfigurationProbe setUp = new BackendMisconfigurationProbe();
 
     /// Null unless the [#rowLimit] has cut the last request out of a group. No other request is in flight beside it.
     private @Nullable Cut cut;
@@ -55,12 +55,12 @@ final class OutputRowQueue {
 
     /// The oldest batch with rows that wait; null if there is none.
     @Nullable
-    InFlightBatch oldest() {
+    InFlightOtlpBatch oldest() {
         while (!fresh.isEmpty() && fresh.getFirst().isWithdrawn()) {
             fresh.removeFirst();
         }
         while (!retries.isEmpty()) {
-            for (RequestRows.Piece piece : retries.getFirst().pieces()) {
+            for (OtlpRequestRowIndices.Piece piece : retries.getFirst().pieces()) {
                 if (!piece.inFlightBatch().isWithdrawn()) {
                     return piece.inFlightBatch();
                 }
@@ -89,15 +89,15 @@ final class OutputRowQueue {
     void cutOldestRetry() {
         cut = null;
         if (!retries.isEmpty() && retries.getFirst().rows() > rowLimit.maxRows()) {
-            RequestRows whole = retries.removeFirst();
-            List<RequestRows> parts = whole.cutAt(rowLimit.maxRows());
+            OtlpRequestRowIndices whole = retries.removeFirst();
+            List<OtlpRequestRowIndices> parts = whole.cutAt(rowLimit.maxRows());
             retries.addAll(parts);
             cut = new Cut(whole, parts.getLast());
         }
     }
 
     /// Takes the rows of a failed request back. They join the rest of their group, so that requests can grow again.
-    void putBack(RequestRows rows) {
+    void putBack(OtlpRequestRowIndices rows) {
         if (cut != null) {
             retries.remove(cut.rest);
         }
@@ -116,7 +116,7 @@ final class OutputRowQueue {
     /// Begins a pause, which is longer after each failure. Requests that were in flight together fail as one.
     ///
     /// @param reply its delay is the least pause
-    void failed(long sentAtNanos, int rows, BackendReply.Failed reply, long now, RandomGenerator random) {
+    void failed(long sentAtNanos, int rows, BackendRequestOutcome.Failed reply, long now, RandomGenerator random) {
         if (failures == 0 || sentAtNanos - failedAtNanos >= 0) {
             failures++;
             failedAtNanos = now;

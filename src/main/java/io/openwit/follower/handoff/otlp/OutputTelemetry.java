@@ -7,11 +7,11 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.BatchTrace;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.Recipient;
-import io.openwit.follower.handoff.Recipient.Result;
+import io.openwit.follower.handoff.HandoffRecipient;
+import io.openwit.follower.handoff.HandoffRecipient.Result;
 import java.util.List;
 import java.util.Objects;
 import java.util.SequencedCollection;
@@ -29,7 +29,7 @@ final class OutputTelemetry implements OtlpSender.Observer {
     /// A backend's warnings are logged once in this time.
     private static final long WARNING_NANOS = 60_000_000_000L;
 
-    private final Recipient recipient;
+    private final HandoffRecipient recipient;
     private final String name;
     private final boolean separatesTenants;
     private final Clocks clocks;
@@ -42,7 +42,7 @@ final class OutputTelemetry implements OtlpSender.Observer {
     private long rejectedAtNanos;
     private long nextWarningNanos;
 
-    OutputTelemetry(Recipient recipient, boolean separatesTenants, Clocks clocks, Telemetry telemetry) {
+    OutputTelemetry(HandoffRecipient recipient, boolean separatesTenants, Clocks clocks, Telemetry telemetry) {
         this.recipient = recipient;
         this.separatesTenants = separatesTenants;
         this.clocks = clocks;
@@ -55,21 +55,22 @@ final class OutputTelemetry implements OtlpSender.Observer {
     }
 
     @Override
-    public Consumer<BackendReply> began(Signal signal, RequestRows group, int bytes) {
+    public Consumer<BackendRequestOutcome> began(Signal signal, OtlpRequestRowIndices group, int bytes) {
         BatchId firstBatch = group.first().id;
         int rows = group.rows();
         Telemetry.Timing forward = telemetry.begin(Stage.FORWARD);
         List<Telemetry.Timing> spans = spansOf(forward, group);
-        spans.forEach(span -> span.with(SpanAttribute.SIGNAL, signal.label()).with(SpanAttribute.BYTES, bytes));
+        spans.forEach(
+                span -> span.with(StageSpanAttribute.SIGNAL, signal.label()).with(StageSpanAttribute.BYTES, bytes));
         return reply -> {
             String result = switch (reply) {
-                case BackendReply.Taken _ -> "taken";
-                case BackendReply.Invalid _ -> "invalid";
-                case BackendReply.TooLarge _ -> "too_large";
-                case BackendReply.Failed failed -> failed.isUnanswered() ? "unanswered" : "failed";
+                case BackendRequestOutcome.Taken _ -> "taken";
+                case BackendRequestOutcome.Invalid _ -> "invalid";
+                case BackendRequestOutcome.TooLarge _ -> "too_large";
+                case BackendRequestOutcome.Failed failed -> failed.isUnanswered() ? "unanswered" : "failed";
             };
             metrics.outputRequests.labelValues(name, result).inc();
-            if (reply instanceof BackendReply.Taken answer) {
+            if (reply instanceof BackendRequestOutcome.Taken answer) {
                 taken(signal, firstBatch, rows, answer);
             } else {
                 spans.forEach(span -> span.failed(result));
@@ -80,19 +81,19 @@ final class OutputTelemetry implements OtlpSender.Observer {
     }
 
     /// A span for each traced batch of a request.
-    private List<Telemetry.Timing> spansOf(Telemetry.Timing forward, RequestRows group) {
+    private List<Telemetry.Timing> spansOf(Telemetry.Timing forward, OtlpRequestRowIndices group) {
         if (!telemetry.spans().isOn()) {
             return List.of();
         }
         return group.pieces().stream()
-                .map(RequestRows.Piece::inFlightBatch)
+                .map(OtlpRequestRowIndices.Piece::inFlightBatch)
                 .map(batch -> telemetry.spans().batch(batch.origin, batch.id, batch.signal))
                 .filter(BatchTrace::isSampled)
                 .map(trace -> telemetry.share(forward, trace))
                 .toList();
     }
 
-    private void taken(Signal signal, BatchId firstBatch, int rows, BackendReply.Taken answer) {
+    private void taken(Signal signal, BatchId firstBatch, int rows, BackendRequestOutcome.Taken answer) {
         long rejected = Math.clamp(answer.rejectedRows(), 0, rows);
         recipient.count(signal, Result.SENT, rows - rejected);
         long now = clocks.monotonicNanos();

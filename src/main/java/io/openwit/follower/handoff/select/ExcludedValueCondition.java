@@ -2,8 +2,8 @@ package io.openwit.follower.handoff.select;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.wire.columnar.read.OpenedColumn;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.DecodedColumn;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -53,10 +53,10 @@ public final class ExcludedValueCondition implements RowCondition {
     }
 
     @Override
-    public IntPredicate isMetIn(SealedRows rows) {
-        OpenedColumn map = rows.column("attributes");
-        OpenedColumn types = rows.column("attributes_types");
-        OpenedColumn values = map.mapValues();
+    public IntPredicate isMetIn(DecodedBatchRows rows) {
+        DecodedColumn map = rows.column("attributes");
+        DecodedColumn types = rows.column("attributes_types");
+        DecodedColumn values = map.mapValues();
         TextMatchCache plainKeys = new TextMatchCache(map.keys(), this::indexOf);
         // A repeated key is stored as `key#2`, and its type letter is a capital.
         TextMatchCache repeatedKeys =
@@ -81,7 +81,7 @@ public final class ExcludedValueCondition implements RowCondition {
         return Math.max(NONE, Arrays.binarySearch(keys, key));
     }
 
-    private boolean isExcluded(int key, int letter, OpenedColumn values, int at) {
+    private boolean isExcluded(int key, int letter, DecodedColumn values, int at) {
         boolean isDouble = letter == 'd' || letter == 'D';
         return !values.isNull(at) && (texts[key].has(values, at) || (isDouble && doubles[key].has(values, at)));
     }
@@ -109,7 +109,7 @@ public final class ExcludedValueCondition implements RowCondition {
             sorted = texts.map(text -> text.getBytes(UTF_8)).sorted(Arrays::compare).toArray(byte[][]::new);
         }
 
-        boolean has(OpenedColumn column, int at) {
+        boolean has(DecodedColumn column, int at) {
             int from = column.from(at);
             int end = from + column.length(at);
             int low = 0;

@@ -1,8 +1,8 @@
 package io.openwit.follower.handoff.select;
 
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.read.OpenedColumn;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.loglines.LogSeverities;
 import java.util.function.IntPredicate;
 
@@ -37,8 +37,8 @@ public record MinSeverityCondition(int number) implements RowCondition {
     }
 
     @Override
-    public IntPredicate isMetIn(SealedRows rows) {
-        OpenedColumn numbers = rows.column("severity");
+    public IntPredicate isMetIn(DecodedBatchRows rows) {
+        DecodedColumn numbers = rows.column("severity");
         TextMatchCache texts = new TextMatchCache(rows.column("severity_text"), LogSeverities::ofName);
         return row -> {
             long given = numbers.isNull(row) ? 0 : numbers.number(row);

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff.select;
 
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.util.BitSet;
 import java.util.function.IntPredicate;
 
@@ -21,10 +21,10 @@ public sealed interface RowCondition
     /// Tells whether a row meets the condition. The result creates no object for a row, and belongs to one thread.
     ///
     /// @param rows of a signal to which the condition applies
-    IntPredicate isMetIn(SealedRows rows);
+    IntPredicate isMetIn(DecodedBatchRows rows);
 
     /// Clears the bits of the rows that fail the condition, if it applies to their signal.
-    default void narrow(SealedRows rows, BitSet wanted) {
+    default void narrow(DecodedBatchRows rows, BitSet wanted) {
         if (!appliesTo(rows.signal()) || wanted.isEmpty()) {
             return;
         }

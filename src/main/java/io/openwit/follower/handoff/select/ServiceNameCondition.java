@@ -1,6 +1,6 @@
 package io.openwit.follower.handoff.select;
 
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.util.List;
 import java.util.function.IntPredicate;
 
@@ -25,7 +25,7 @@ public record ServiceNameCondition(List<String> patterns) implements RowConditio
     }
 
     @Override
-    public IntPredicate isMetIn(SealedRows rows) {
+    public IntPredicate isMetIn(DecodedBatchRows rows) {
         TextMatchCache names = new TextMatchCache(rows.column("service_name"), this::firstMatch);
         return row -> names.of(row) >= 0;
     }

@@ -2,7 +2,7 @@ package io.openwit.follower.handoff.select;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.wire.columnar.read.OpenedColumn;
+import io.openwit.wire.columnar.read.DecodedColumn;
 import java.util.Arrays;
 import java.util.function.ToIntFunction;
 
@@ -11,14 +11,14 @@ import java.util.function.ToIntFunction;
 public final class TextMatchCache {
     private static final int OPEN = Integer.MIN_VALUE;
 
-    private final OpenedColumn column;
+    private final DecodedColumn column;
     private final ToIntFunction<String> matcher;
     private final int ofNull;
 
     /// By the index in the dictionary; empty if the column has none.
     private final int[] verdicts;
 
-    public TextMatchCache(OpenedColumn column, ToIntFunction<String> matcher) {
+    public TextMatchCache(DecodedColumn column, ToIntFunction<String> matcher) {
         this.column = column;
         this.matcher = matcher;
         ofNull = matcher.applyAsInt("");

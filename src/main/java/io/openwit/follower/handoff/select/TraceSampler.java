@@ -2,8 +2,8 @@ package io.openwit.follower.handoff.select;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.columnar.read.OpenedColumn;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.DecodedColumn;
 import java.util.function.IntPredicate;
 
 /// Keeps a share of the traces, each with all its spans and log records. Rows without a trace id are kept.
@@ -41,13 +41,13 @@ public record TraceSampler(double share) implements RowCondition {
     }
 
     @Override
-    public IntPredicate isMetIn(SealedRows rows) {
-        OpenedColumn ids = rows.column("trace_id");
+    public IntPredicate isMetIn(DecodedBatchRows rows) {
+        DecodedColumn ids = rows.column("trace_id");
         long threshold = RANDOM_VALUES - Math.round(share * RANDOM_VALUES);
         return row -> ids.isNull(row) || randomness(ids, row) >= threshold;
     }
 
-    private static long randomness(OpenedColumn ids, int row) {
+    private static long randomness(DecodedColumn ids, int row) {
         long lastBytes = LittleEndian.getLong(ids.bytes(), ids.from(row) + ids.length(row) - Long.BYTES);
         return Long.reverseBytes(lastBytes) & (RANDOM_VALUES - 1);
     }

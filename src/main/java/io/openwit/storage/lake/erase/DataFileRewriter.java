@@ -5,25 +5,25 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
-import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.LakeMetrics;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.StorageState;
-import io.openwit.storage.lake.CommitMarker;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeCommitMarker;
 import io.openwit.storage.lake.LakeCommitter;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
 import io.openwit.storage.lake.scan.LakeFileDownload;
-import io.openwit.storage.parquet.ParquetFilter;
+import io.openwit.storage.parquet.LakeFileRowRemover;
+import io.openwit.storage.parquet.LakeFileRowRemover.Choice;
 import io.openwit.storage.parquet.ParquetFooter;
-import io.openwit.storage.parquet.RowRemoval;
-import io.openwit.storage.parquet.RowRemoval.Choice;
-import io.openwit.storage.sql.SqlRowRemoval;
+import io.openwit.storage.parquet.ParquetRowRemover;
+import io.openwit.storage.sql.ForeignFileRowRemover;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -55,7 +55,7 @@ public final class DataFileRewriter {
     final Lake lake;
     final Clocks clocks;
     final Alarms alarms;
-    private final StorageState store;
+    private final StorageOnDisk store;
 
     private final LakeCommitter committer;
     private final RandomGenerator random;
@@ -87,7 +87,7 @@ public final class DataFileRewriter {
         record Blocked(String advice) implements Result {}
     }
 
-    public DataFileRewriter(Lake lake, LakeCommitter committer, StorageState store, RandomGenerator random) {
+    public DataFileRewriter(Lake lake, LakeCommitter committer, StorageOnDisk store, RandomGenerator random) {
         this.lake = lake;
         this.committer = committer;
         this.store = store;
@@ -146,7 +146,7 @@ public final class DataFileRewriter {
 
     /// Commits under a name, so that a retry after a lost answer cannot undo later commits.
     void commit(SnapshotUpdate<?> update) {
-        CommitMarker.draw(random).commit(update, () -> true);
+        LakeCommitMarker.draw(random).commit(update, () -> true);
     }
 
     private synchronized Result rewrite(LakeTable table, Live live, Choice choice, String deletion) throws IOException {
@@ -157,7 +157,7 @@ public final class DataFileRewriter {
             return new Result.Blocked(live.url() + " is no Parquet file" + delete);
         }
         try (Scratch source = new Scratch(); Scratch target = new Scratch()) {
-            RowRemoval removal = download(table, live.url(), source.path);
+            LakeFileRowRemover removal = download(table, live.url(), source.path);
             if (removal.find(source.path, choice).isEmpty()) {
                 return new Result.Unaffected();
             }
@@ -190,8 +190,8 @@ public final class DataFileRewriter {
     private DataFile upload(LakeTable table, Live old, Path file, ParquetFooter footer) throws IOException {
         String key = old.url().key();
         ObjectUrl url = new ObjectUrl(
-                old.url().bucket(), key.substring(0, key.lastIndexOf('/') + 1) + newName() + ParquetFile.SUFFIX);
-        lake.objects().put(url, ObjectContent.of(store.layout.disk(), file));
+                old.url().bucket(), key.substring(0, key.lastIndexOf('/') + 1) + newName() + ParquetFileSummary.SUFFIX);
+        lake.objects().put(url, ObjectUploadBody.of(store.layout.disk(), file));
         LakePartition any = new LakePartition(table.signal(), LocalDate.EPOCH, 0);
         return table.entryOf(LakeFile.of(any, url, footer), old.file.specId(), old.file.partition());
     }
@@ -207,7 +207,7 @@ public final class DataFileRewriter {
     }
 
     /// @return what can read the file
-    private RowRemoval download(LakeTable table, ObjectUrl url, Path to) throws IOException {
+    private LakeFileRowRemover download(LakeTable table, ObjectUrl url, Path to) throws IOException {
         Disk disk = store.layout.disk();
         try (InputStream in = lake.objects().read(url, 0); DiskFile out = disk.create(to)) {
             LakeFileDownload.copy(in, out, Long.MAX_VALUE, () -> {});
@@ -215,8 +215,8 @@ public final class DataFileRewriter {
         metrics.filesSearched.inc();
         try {
             return ParquetFooter.read(disk, to).isMergeable(table.columns())
-                    ? new ParquetFilter(disk, table.columns(), store::isStopping)
-                    : new SqlRowRemoval(disk, store.layout.temporary());
+                    ? new ParquetRowRemover(disk, table.columns(), store::isStopping)
+                    : new ForeignFileRowRemover(disk, store.layout.temporary());
         } catch (DamagedFileException e) {
             throw new DamagedFileException(url + " cannot be read: " + e.getMessage(), e);
         }
@@ -228,7 +228,7 @@ public final class DataFileRewriter {
 
     /// A local file that is deleted after its use, or by the next start.
     private final class Scratch implements Closeable {
-        final Path path = store.layout.temporary().resolve("rewrite-" + newName() + ParquetFile.SUFFIX);
+        final Path path = store.layout.temporary().resolve("rewrite-" + newName() + ParquetFileSummary.SUFFIX);
 
         @Override
         public void close() throws IOException {

@@ -1,6 +1,6 @@
 package io.openwit.storage.lake.erase;
 
-import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
@@ -138,7 +138,7 @@ final class DiskUrlSet implements Closeable {
     }
 
     private static int checksumOf(byte[] bytes, int length) {
-        return Crc32cMath.of(ByteBuffer.wrap(bytes, 0, length));
+        return Crc32cCombiner.of(ByteBuffer.wrap(bytes, 0, length));
     }
 
     private byte[] read(long at, int length) throws IOException {

@@ -4,7 +4,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.LakeTables;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,15 +25,15 @@ public final class LakeErasure {
     static final int MAX_QUEUED = 2_000;
 
     private final Parts parts;
-    private final List<TableErasure> tables;
+    private final List<LakeTableErasure> tables;
 
     /// What all erasures of a node share. Thread-safe.
     ///
     /// @param copiers all steppers of this node that upload rows of the tables again
     /// @param maxQueued see [#MAX_QUEUED]
-    public record Parts(DataFileRewriter rewriter, StorageState store, List<ErasureAwareStepper> copiers,
+    public record Parts(DataFileRewriter rewriter, StorageOnDisk store, List<ErasureAwareStepper> copiers,
             int maxQueued) {
-        public Parts(DataFileRewriter rewriter, StorageState store, List<ErasureAwareStepper> copiers) {
+        public Parts(DataFileRewriter rewriter, StorageOnDisk store, List<ErasureAwareStepper> copiers) {
             this(rewriter, store, copiers, MAX_QUEUED);
         }
 
@@ -58,16 +58,16 @@ public final class LakeErasure {
     }
 
     /// Fixes which rows go. Call this when the staging writer takes no more batches of the tenant, and without delay.
-    public LakeErasure(Parts parts, ErasedRows.Cuts order, ErasedTenants erased) throws IOException {
+    public LakeErasure(Parts parts, LakeErasureRowSelector.Cuts order, ErasedTenants erased) throws IOException {
         // The WAL of this process has no later batch while the tenant is paused, but a lost one may have had higher
         // epochs than the cut.
-        this(parts, ErasedRows.open(
+        this(parts, LakeErasureRowSelector.open(
                 order.without(parts.rewriter.lake.node()), erased, parts.store, parts.rewriter.lake.postgres()));
     }
 
-    public LakeErasure(Parts parts, ErasedRows rows) {
+    public LakeErasure(Parts parts, LakeErasureRowSelector rows) {
         this.parts = parts;
-        tables = Stream.of(Signal.values()).map(signal -> new TableErasure(parts, signal, rows)).toList();
+        tables = Stream.of(Signal.values()).map(signal -> new LakeTableErasure(parts, signal, rows)).toList();
     }
 
     /// Does what can be done at the moment. Call this when this node has published its staged rows of the tenant.
@@ -77,7 +77,7 @@ public final class LakeErasure {
     public Optional<String> advance() throws IOException {
         Clocks clocks = parts.rewriter.clocks;
         List<IOException> failures = new ArrayList<>();
-        for (TableErasure table : tables) {
+        for (LakeTableErasure table : tables) {
             long end = clocks.monotonicNanos() + MAX_TURN.toNanos();
             try {
                 boolean goesOn = true;
@@ -91,6 +91,6 @@ public final class LakeErasure {
         if (!failures.isEmpty()) {
             throw failures.getFirst();
         }
-        return tables.stream().filter(table -> !table.isDone()).findFirst().map(TableErasure::progress);
+        return tables.stream().filter(table -> !table.isDone()).findFirst().map(LakeTableErasure::progress);
     }
 }

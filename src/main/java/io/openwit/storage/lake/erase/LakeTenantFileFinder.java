@@ -2,8 +2,8 @@ package io.openwit.storage.lake.erase;
 
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.lake.LakeTable;
-import io.openwit.storage.lake.TableSchema;
-import io.openwit.storage.parquet.LakeTableColumn;
+import io.openwit.storage.lake.LakeTableSchema;
+import io.openwit.storage.parquet.LakeTableColumns;
 import java.io.IOException;
 import java.util.List;
 import org.apache.iceberg.FileScanTask;
@@ -24,12 +24,12 @@ final class LakeTenantFileFinder {
     /// Visits the files of the current snapshot.
     static void visit(LakeTable table, TenantId tenant, Visitor visitor) throws IOException {
         InclusiveMetricsEvaluator bounds = new InclusiveMetricsEvaluator(
-                table.iceberg().schema(), Expressions.equal(LakeTableColumn.TENANT, tenant.value()));
+                table.iceberg().schema(), Expressions.equal(LakeTableColumns.TENANT, tenant.value()));
         TableScan scan = table.iceberg().newScan()
                 .filter(Expressions.equal(
-                        Expressions.<Integer>bucket(LakeTableColumn.TENANT, TableSchema.BUCKETS),
-                        TableSchema.bucketOf(tenant)))
-                .includeColumnStats(List.of(LakeTableColumn.TENANT));
+                        Expressions.<Integer>bucket(LakeTableColumns.TENANT, LakeTableSchema.BUCKETS),
+                        LakeTableSchema.bucketOf(tenant)))
+                .includeColumnStats(List.of(LakeTableColumns.TENANT));
         try (CloseableIterable<FileScanTask> tasks = scan.planFiles()) {
             for (FileScanTask task : tasks) {
                 visitor.visit(task, bounds.eval(task.file()));

@@ -9,12 +9,12 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.lake.LakeTable;
+import io.openwit.storage.lake.LakeTableSchema;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.lake.erase.DataFileRewriter.Live;
 import io.openwit.storage.lake.erase.DataFileRewriter.Result;
-import io.openwit.storage.parquet.LakeTableColumn;
-import io.openwit.storage.parquet.RowRemoval.Choice;
+import io.openwit.storage.parquet.LakeFileRowRemover.Choice;
+import io.openwit.storage.parquet.LakeTableColumns;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalDate;
@@ -219,11 +219,11 @@ public final class LakeTenantRetention implements Stepper {
         Stream.concat(wanted.days().ofTenants().keySet().stream(), last.dropped.days().ofTenants().keySet().stream())
                 .forEach(tenant -> bounds.put(tenant,
                         new InclusiveMetricsEvaluator(schema,
-                                Expressions.equal(LakeTableColumn.TENANT, tenant.value()))));
+                                Expressions.equal(LakeTableColumns.TENANT, tenant.value()))));
         try (DiskUrlSet seen = pass.seen; CloseableIterable<FileScanTask> tasks =
-                table.iceberg().newScan().includeColumnStats(List.of(LakeTableColumn.TENANT)).planFiles()) {
+                table.iceberg().newScan().includeColumnStats(List.of(LakeTableColumns.TENANT)).planFiles()) {
             for (FileScanTask task : tasks) {
-                Optional<LocalDate> day = partitionValue(task, LakeTableColumn.BATCH_DAY, "identity")
+                Optional<LocalDate> day = partitionValue(task, LakeTableColumns.BATCH_DAY, "identity")
                         .map(LocalDate::ofEpochDay)
                         // Rows without a time are kept, and a day that all tenants have dropped goes as a whole.
                         .filter(its -> !its.equals(LocalDate.EPOCH) && !its.isBefore(wanted.firstKeptOfAny()));
@@ -247,10 +247,11 @@ public final class LakeTenantRetention implements Stepper {
         if (day.isBefore(firstKeptOfOthers(wanted)) && !day.isBefore(firstKeptOfOthers(before))) {
             return true;
         }
-        Optional<Integer> bucket = partitionValue(task, LakeTableColumn.TENANT, "bucket[" + TableSchema.BUCKETS + "]");
+        Optional<Integer> bucket =
+                partitionValue(task, LakeTableColumns.TENANT, "bucket[" + LakeTableSchema.BUCKETS + "]");
         return bounds.entrySet().stream().anyMatch(tenant -> day.isBefore(wanted.firstKept(tenant.getKey()))
                 && !day.isBefore(before.firstKept(tenant.getKey()))
-                && bucket.map(its -> its == TableSchema.bucketOf(tenant.getKey())).orElse(true)
+                && bucket.map(its -> its == LakeTableSchema.bucketOf(tenant.getKey())).orElse(true)
                 && tenant.getValue().eval(task.file()));
     }
 

@@ -3,7 +3,7 @@ package io.openwit.storage.lake.erase;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.LakeTable;
-import io.openwit.storage.lake.SoleWriterCheck;
+import io.openwit.storage.lake.OtherInstallationCheck;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -21,12 +21,12 @@ import org.apache.iceberg.Table;
 import org.apache.iceberg.io.CloseableIterable;
 
 /// Deletes objects that the current snapshot of a table does not have, after all that names them: the ledger's files,
-/// and the earlier snapshots. The objects go last, so that a [TableErasure] finds them again after a crash.
+/// and the earlier snapshots. The objects go last, so that a [LakeTableErasure] finds them again after a crash.
 ///
 /// @param affected none of them can join the table any more
 record ObjectPurge(DataFileRewriter rewriter, Signal signal, DiskUrlSet affected) {
     void run() throws IOException {
-        SoleWriterCheck.check(rewriter.lake);
+        OtherInstallationCheck.check(rewriter.lake);
         LakeTable table = rewriter.current(signal);
         Table iceberg = table.iceberg();
         checkNotHeld(table);

@@ -2,7 +2,7 @@ package io.openwit.storage.lake.ledger;
 
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.parquet.ColumnBounds;
-import io.openwit.storage.parquet.LakeTableColumn;
+import io.openwit.storage.parquet.LakeTableColumns;
 import io.openwit.storage.parquet.ParquetFooter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
 public record LakeFile(
         LakePartition partition, ObjectUrl url, long bytes, long rows, Map<String, ColumnBounds> bounds) {
     private static final Set<String> BOUNDED =
-            Set.of(LakeTableColumn.TENANT, LakeTableColumn.SERVICE_NAME, LakeTableColumn.EVENT_TIME,
-                    LakeTableColumn.BATCH_DAY);
+            Set.of(LakeTableColumns.TENANT, LakeTableColumns.SERVICE_NAME, LakeTableColumns.EVENT_TIME,
+                    LakeTableColumns.BATCH_DAY);
     private static final String NO_BOUND = "-";
 
     public LakeFile {
@@ -30,9 +30,9 @@ public record LakeFile(
 
     public static LakeFile of(LakePartition partition, ObjectUrl url, ParquetFooter footer) {
         Map<String, ColumnBounds> bounds = new HashMap<>();
-        LakeTableColumn.fieldsOf(partition.signal()).stream()
-                .map(LakeTableColumn::nameOf)
-                .filter(name -> BOUNDED.contains(name) || name.endsWith(LakeTableColumn.NANOS_SUFFIX))
+        LakeTableColumns.fieldsOf(partition.signal()).stream()
+                .map(LakeTableColumns::nameOf)
+                .filter(name -> BOUNDED.contains(name) || name.endsWith(LakeTableColumns.NANOS_SUFFIX))
                 .forEach(name -> ColumnBounds.of(footer, name).ifPresent(found -> bounds.put(name, found)));
         return new LakeFile(partition, url, footer.fileBytes(), footer.rows(), bounds);
     }

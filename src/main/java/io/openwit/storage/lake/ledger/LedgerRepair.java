@@ -78,7 +78,7 @@ public final class LedgerRepair {
 
     public void claim(Map<BatchId, LocalDate> names) throws IOException {
         var _ = locked(connection -> {
-            new LedgerClaimTable(connection).claim(names);
+            new LedgerBatchClaimTable(connection).claim(names);
             return true;
         });
     }
@@ -99,7 +99,7 @@ public final class LedgerRepair {
     public boolean decide(ListedFile file, Set<BatchId> names) throws IOException {
         String itsRow = " where signal = ? and number = ? and url = ?";
         return locked(connection -> {
-            LedgerClaimTable claims = new LedgerClaimTable(connection);
+            LedgerBatchClaimTable claims = new LedgerBatchClaimTable(connection);
             if (names.isEmpty() || !claims.claimed(names).isEmpty()) {
                 SqlWithParameters.of(connection, "delete from openwit_lake_files" + itsRow, file.signal, file.number,
                         file.url.toString()).update();

@@ -5,7 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.storage.lake.ledger.LakeLedger.Above;
 import io.openwit.storage.lake.ledger.LakeLedger.Moment;
-import io.openwit.storage.lake.ledger.LedgerClaimTable.Page;
+import io.openwit.storage.lake.ledger.LedgerBatchClaimTable.Page;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ final class LedgerSnapshotQuery {
             } else if (kind.equals("claims")) {
                 BitSet bits = BitSet.valueOf(row.getBytes("bits"));
                 pages.getOrDefault(new Page(row.getString("run"), row.getLong("page")), List.of()).stream()
-                        .filter(name -> bits.get(LedgerClaimTable.bitOf(name)))
+                        .filter(name -> bits.get(LedgerBatchClaimTable.bitOf(name)))
                         .forEach(claimed::add);
             }
         });

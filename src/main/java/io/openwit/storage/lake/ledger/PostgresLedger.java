@@ -90,13 +90,13 @@ public final class PostgresLedger implements LakeLedger {
     @Override
     public Set<BatchId> claimed(Collection<BatchId> names) throws IOException {
         return unlessOutdated(PostgresLedger::whyOutdated,
-                connection -> new LedgerClaimTable(connection).claimed(names));
+                connection -> new LedgerBatchClaimTable(connection).claimed(names));
     }
 
     @Override
     public OptionalLong publish(Publication publication) throws IOException {
         return unlessOutdated(connection -> lockAndCheck(connection, publication), connection -> {
-            LedgerClaimTable claims = new LedgerClaimTable(connection);
+            LedgerBatchClaimTable claims = new LedgerBatchClaimTable(connection);
             // Another node may have published one of the batches since the caller has asked.
             if (!claims.claimed(publication.unclaimed()).isEmpty()) {
                 return OptionalLong.empty();
@@ -180,7 +180,7 @@ public final class PostgresLedger implements LakeLedger {
 
     /// The last claimed name of each run.
     public List<BatchId> lastClaims() throws IOException {
-        return transaction(connection -> new LedgerClaimTable(connection).lastOfEachRun());
+        return transaction(connection -> new LedgerBatchClaimTable(connection).lastOfEachRun());
     }
 
     /// Claims a batch without storing it, unless it has a claim. No file with this batch can be published afterwards.
@@ -188,7 +188,7 @@ public final class PostgresLedger implements LakeLedger {
     /// @throws OutdatedLedgerException the ledger is known to have been restored from an older copy
     public void bar(BatchId batch, LocalDate day) throws IOException {
         var _ = unlessOutdated(PostgresLedger::lockedWhyOutdated, connection -> {
-            LedgerClaimTable claims = new LedgerClaimTable(connection);
+            LedgerBatchClaimTable claims = new LedgerBatchClaimTable(connection);
             if (claims.claimed(List.of(batch)).isEmpty()) {
                 claims.claim(Map.of(batch, day));
             }
@@ -205,7 +205,7 @@ public final class PostgresLedger implements LakeLedger {
     public int deleteClaimsBefore(LocalDate firstKept, Map<Signal, Long> marks) throws IOException {
         return unlessOutdated(
                 PostgresLedger::lockedWhyOutdated,
-                connection -> new LedgerClaimTable(connection).deleteBefore(firstKept, marks));
+                connection -> new LedgerBatchClaimTable(connection).deleteBefore(firstKept, marks));
     }
 
     /// Takes the lock under which each publish checks and adds its claims.

@@ -12,7 +12,7 @@ import org.apache.iceberg.DataFile;
 /// What downloads have shown about the files of a table, and its manifests do not say. Not thread-safe.
 final class DataFileFindings {
     /// Beyond this number, the file that was asked for least recently is forgotten, and may be downloaded again.
-    private static final int MAX_FILES = 2 * MergeCandidates.MAX_FILES;
+    private static final int MAX_FILES = 2 * LakeMergeCandidateFinder.MAX_FILES;
 
     /// Further damaged files are left alone too, but only the log names them.
     private static final int MAX_DAMAGED = 100;
@@ -51,7 +51,7 @@ final class DataFileFindings {
     }
 
     /// Forgets the damage of the files that have left the table.
-    void keepDamageIn(MergeCandidates.Found found) {
+    void keepDamageIn(LakeMergeCandidateFinder.Found found) {
         if (!damaged.isEmpty() && !found.isCut() && !found.isBehind()) {
             Set<String> live = found.files().values().stream().flatMap(List::stream).map(DataFile::location)
                     .collect(Collectors.toSet());

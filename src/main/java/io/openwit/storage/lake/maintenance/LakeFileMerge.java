@@ -3,11 +3,11 @@ package io.openwit.storage.lake.maintenance;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.files.BatchIdRanges;
 import io.openwit.storage.files.OneLineText;
-import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.ParquetFileSummary;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
@@ -33,7 +33,7 @@ import org.apache.iceberg.DataFile;
 final class LakeFileMerge implements Closeable {
     private static final Logger LOG = Logger.getLogger(LakeFileMerge.class.getName());
 
-    private final MaintenanceContext context;
+    private final LakeMaintenanceContext context;
     private final LakeTable table;
     private final LakePartition partition;
     private final DataFileFindings findings;
@@ -45,7 +45,7 @@ final class LakeFileMerge implements Closeable {
 
     private record Source(BatchIdRanges batches, long weight) {}
 
-    LakeFileMerge(MaintenanceContext context, LakeTable table, LakePartition partition, DataFileFindings findings) {
+    LakeFileMerge(LakeMaintenanceContext context, LakeTable table, LakePartition partition, DataFileFindings findings) {
         this.context = context;
         this.table = table;
         this.partition = partition;
@@ -66,7 +66,7 @@ final class LakeFileMerge implements Closeable {
         BatchIdRanges batches = new BatchIdRanges();
         long weight = 0;
         for (DataFile file : chosen) {
-            Path copy = directory.resolve(copies.size() + ParquetFile.SUFFIX);
+            Path copy = directory.resolve(copies.size() + ParquetFileSummary.SUFFIX);
             Optional<Source> source = fetch(file, copy);
             if (source.isPresent()) {
                 weight += source.get().weight;
@@ -92,7 +92,7 @@ final class LakeFileMerge implements Closeable {
 
     /// @return empty if the file is not merged
     private Optional<Source> fetch(DataFile file, Path copy) throws IOException {
-        Optional<ObjectUrl> url = ReferencedObjects.urlOf(file.location()).filter(table.directory()::contains);
+        Optional<ObjectUrl> url = ReferencedObjectFinder.urlOf(file.location()).filter(table.directory()::contains);
         try {
             Optional<Source> source = Optional.empty();
             if (url.isPresent()) {
@@ -144,7 +144,7 @@ final class LakeFileMerge implements Closeable {
         if (footer.rows() != file.recordCount()) {
             throw new DamagedFileException(copy + " has " + footer.rows() + " rows, expected " + file.recordCount());
         }
-        BatchIdRanges batches = ParquetFile.batches(copy, footer);
+        BatchIdRanges batches = ParquetFileSummary.batches(copy, footer);
         return Optional.of(new Source(batches, weightOf(footer, batches)));
     }
 
@@ -153,11 +153,12 @@ final class LakeFileMerge implements Closeable {
     }
 
     private Merged merge(List<DataFile> sources, List<Path> copies, BatchIdRanges batches) throws IOException {
-        Path draft = directory.resolve("merged" + ParquetFile.SUFFIX);
+        Path draft = directory.resolve("merged" + ParquetFileSummary.SUFFIX);
         ParquetFooter footer = ParquetMerge.merge(
-                disk, draft, table.columns(), copies, ParquetFile.metadata(table.signal(), batches), context.mustEnd());
+                disk, draft, table.columns(), copies, ParquetFileSummary.metadata(table.signal(), batches),
+                context.mustEnd());
         ObjectUrl url = table.newFile(partition, context.random());
-        context.lake().objects().put(url, ObjectContent.of(disk, draft));
+        context.lake().objects().put(url, ObjectUploadBody.of(disk, draft));
         findings.weigh(url.toString(), weightOf(footer, batches));
         return new Merged(LakeFile.of(partition, url, footer), sources);
     }

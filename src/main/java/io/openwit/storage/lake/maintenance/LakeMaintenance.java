@@ -9,7 +9,7 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.storage.files.OneLineText;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
@@ -43,7 +43,7 @@ public final class LakeMaintenance implements Stepper {
     /// A single failure raises no alarm, because another engine may have deleted a file that the task was reading.
     private static final int ALARM_AT_FAILURES = 2;
 
-    private final MaintenanceContext context;
+    private final LakeMaintenanceContext context;
     private final boolean isExternal;
     private final Alarms alarms;
     private final Job notice;
@@ -80,10 +80,10 @@ public final class LakeMaintenance implements Stepper {
     /// @param isExternal whether another program merges, expires and deletes orphans
     /// @param holdsLease thread-safe
     /// @param random for the names of files; no other process draws the same numbers
-    public LakeMaintenance(Lake lake, StorageState store, boolean isExternal, BooleanSupplier holdsLease,
+    public LakeMaintenance(Lake lake, StorageOnDisk store, boolean isExternal, BooleanSupplier holdsLease,
             RandomGenerator random) {
         this.isExternal = isExternal;
-        context = new MaintenanceContext(lake, store, random, () -> isStopping || !holdsLease.getAsBoolean());
+        context = new LakeMaintenanceContext(lake, store, random, () -> isStopping || !holdsLease.getAsBoolean());
         alarms = store.telemetry.alarms();
         notice = Job.every(RETRY, store.clocks, new RetentionWarning(context, () -> isStopping)::giveOnce);
     }
@@ -114,7 +114,7 @@ public final class LakeMaintenance implements Stepper {
     }
 
     private void takeOver() {
-        add(Task.RETENTION, "the tables", new DayExpiry(context)::drop);
+        add(Task.RETENTION, "the tables", new LakeDayExpiry(context)::drop);
         for (Signal signal : Signal.values()) {
             String table = "the table " + signal.label();
             if (!isExternal) {

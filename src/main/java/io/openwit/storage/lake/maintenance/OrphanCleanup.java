@@ -5,7 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.LakeTable;
-import io.openwit.storage.lake.SoleWriterCheck;
+import io.openwit.storage.lake.OtherInstallationCheck;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.logging.Logger;
 
 /// Deletes old objects of a table that nothing names, such as the uploads of a node that died before its publish.
-record OrphanCleanup(MaintenanceContext context, Signal signal) {
+record OrphanCleanup(LakeMaintenanceContext context, Signal signal) {
     /// Far longer than a publish or a merge may take from its upload to its commit.
     static final Duration MIN_AGE = Duration.ofDays(3);
 
@@ -29,11 +29,12 @@ record OrphanCleanup(MaintenanceContext context, Signal signal) {
             return false;
         }
         // The ledger of another installation may list objects that look like orphans.
-        SoleWriterCheck.check(context.lake());
+        OtherInstallationCheck.check(context.lake());
         Instant limit = Collections.min(List.of(context.now(), timeOfStore(table))).minus(MIN_AGE);
         // The filter only keeps the offers few. The sweep decides, by references that it reads after the listing.
         BloomFilter<ObjectUrl> named = context.newFilter();
-        ReferencedObjects.visit(context, signal, location -> ReferencedObjects.urlOf(location).ifPresent(named::put),
+        ReferencedObjectFinder.visit(context, signal,
+                location -> ReferencedObjectFinder.urlOf(location).ifPresent(named::put),
                 (_, _) -> {});
         UnreferencedObjectSweep sweep = new UnreferencedObjectSweep(context, table, "orphans");
         for (ObjectUrl root : sweep.roots()) {

@@ -5,8 +5,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.maintenance.TenantByteTotals;
-import io.openwit.storage.parquet.LakeTableColumn;
+import io.openwit.storage.maintenance.TenantSizeFormatter;
+import io.openwit.storage.parquet.LakeTableColumns;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.LocalDate;
@@ -36,7 +36,7 @@ import org.apache.iceberg.types.Types;
 final class RetentionWarning {
     private static final Logger LOG = Logger.getLogger(RetentionWarning.class.getName());
 
-    private final MaintenanceContext context;
+    private final LakeMaintenanceContext context;
     private final BooleanSupplier isStopping;
     private boolean isDone;
 
@@ -45,7 +45,7 @@ final class RetentionWarning {
     /// @param end the first day that stays
     private record Span(String key, int days, LocalDate first, LocalDate end) {}
 
-    RetentionWarning(MaintenanceContext context, BooleanSupplier isStopping) {
+    RetentionWarning(LakeMaintenanceContext context, BooleanSupplier isStopping) {
         this.context = context;
         this.isStopping = isStopping;
     }
@@ -80,7 +80,8 @@ final class RetentionWarning {
         }
         if (!drops.isEmpty()) {
             LOG.warning(
-                    "retention may drop days of the lake ten minutes after the start: " + TenantByteTotals.first(drops)
+                    "retention may drop days of the lake ten minutes after the start: "
+                            + TenantSizeFormatter.first(drops)
                             + "; if that is a mistake, correct storage_node.retention and restart now");
         }
         return true;
@@ -111,11 +112,11 @@ final class RetentionWarning {
 
     private void addDays(Table table, LocalDate first, LocalDate end, NavigableSet<LocalDate> days) throws IOException {
         Expression within = Expressions.and(
-                Expressions.greaterThanOrEqual(LakeTableColumn.BATCH_DAY, Math.toIntExact(first.toEpochDay())),
-                Expressions.lessThan(LakeTableColumn.BATCH_DAY, Math.toIntExact(end.toEpochDay())));
-        int field = table.schema().findField(LakeTableColumn.BATCH_DAY).fieldId();
+                Expressions.greaterThanOrEqual(LakeTableColumns.BATCH_DAY, Math.toIntExact(first.toEpochDay())),
+                Expressions.lessThan(LakeTableColumns.BATCH_DAY, Math.toIntExact(end.toEpochDay())));
+        int field = table.schema().findField(LakeTableColumns.BATCH_DAY).fieldId();
         try (CloseableIterable<FileScanTask> tasks =
-                table.newScan().filter(within).includeColumnStats(List.of(LakeTableColumn.BATCH_DAY)).planFiles()) {
+                table.newScan().filter(within).includeColumnStats(List.of(LakeTableColumns.BATCH_DAY)).planFiles()) {
             for (FileScanTask task : tasks) {
                 if (isStopping.getAsBoolean()) {
                     throw new IOException("the node stops");

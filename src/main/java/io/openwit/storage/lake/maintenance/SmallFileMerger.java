@@ -4,7 +4,7 @@ import io.openwit.base.disk.CrashCounter.Advice;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.CrashLoopGuard;
-import io.openwit.storage.lake.CommitMarker;
+import io.openwit.storage.lake.LakeCommitMarker;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.ledger.LakePartition;
 import io.openwit.storage.lake.maintenance.LakeFileMerge.Merged;
@@ -45,17 +45,17 @@ final class SmallFileMerger {
 
     private static final int MAX_FAILURES = 3;
 
-    private final MaintenanceContext context;
+    private final LakeMaintenanceContext context;
     private final Signal signal;
     private final String subject;
-    private final MergeCandidates candidates;
+    private final LakeMergeCandidateFinder candidates;
     private final DataFileFindings findings = new DataFileFindings();
 
-    SmallFileMerger(MaintenanceContext context, Signal signal) {
+    SmallFileMerger(LakeMaintenanceContext context, Signal signal) {
         this.context = context;
         this.signal = signal;
         subject = "merge of the table " + signal.label();
-        candidates = new MergeCandidates(context);
+        candidates = new LakeMergeCandidateFinder(context);
     }
 
     /// Plans, merges and commits.
@@ -67,7 +67,7 @@ final class SmallFileMerger {
         if (table.iceberg().currentSnapshot() == null) {
             return false;
         }
-        MergeCandidates.Found found = candidates.find(table);
+        LakeMergeCandidateFinder.Found found = candidates.find(table);
         // The alarm follows a round after the finding, because an erasure may have just removed a missing file.
         findings.keepDamageIn(found);
         int damaged = findings.damage().size();
@@ -140,7 +140,7 @@ final class SmallFileMerger {
             if (left.size() < 2) {
                 return;
             }
-            boolean isQuiet = MergeCandidates.sequenceOf(left.getLast()) < firstRecent;
+            boolean isQuiet = LakeMergeCandidateFinder.sequenceOf(left.getLast()) < firstRecent;
             CrashLoopGuard risky = context.store().crashLoopGuard;
             String work = "a merge of " + partition + " in the lake";
             Advice advice = risky.advice(work);
@@ -173,7 +173,7 @@ final class SmallFileMerger {
         /// After any failure but a rejected validation, the commit may have had its effect, so the uploads stay.
         void commit() throws IOException {
             LakeTable newest = context.load(signal);
-            CommitMarker name = CommitMarker.draw(context.random());
+            LakeCommitMarker name = LakeCommitMarker.draw(context.random());
             RewriteFiles rewrite = newest.iceberg().newRewrite().validateFromSnapshot(snapshotId);
             for (Merged each : merged) {
                 each.sources().forEach(rewrite::deleteFile);
@@ -198,7 +198,7 @@ final class SmallFileMerger {
 
         /// The uploads may have rows that an erasure has just removed, so they do not wait for [OrphanCleanup]. But
         /// Iceberg repeats a commit whose answer was lost, and that then conflicts with itself.
-        private void discardUnlessCommitted(CommitMarker name) throws IOException {
+        private void discardUnlessCommitted(LakeCommitMarker name) throws IOException {
             Table newest = context.load(signal).iceberg();
             // Without all snapshots since the round began, that of the commit may have expired already.
             boolean hasAllSnapshots = SnapshotUtil.currentAncestorIds(newest).stream()

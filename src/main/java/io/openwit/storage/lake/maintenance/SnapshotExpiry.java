@@ -31,13 +31,13 @@ final class SnapshotExpiry {
 
     private static final Logger LOG = Logger.getLogger(SnapshotExpiry.class.getName());
 
-    private final MaintenanceContext context;
+    private final LakeMaintenanceContext context;
     private final Signal signal;
 
     /// Whether the last sweep has failed.
     private boolean isInDoubt;
 
-    SnapshotExpiry(MaintenanceContext context, Signal signal) {
+    SnapshotExpiry(LakeMaintenanceContext context, Signal signal) {
         this.context = context;
         this.signal = signal;
     }
@@ -72,7 +72,7 @@ final class SnapshotExpiry {
         isInDoubt = true;
         offerFiles(after, expired, sweep);
         List<String> rest = new ArrayList<>(expired.stream().map(Snapshot::manifestListLocation).toList());
-        ReferencedObjects.visitStatistics(before, rest::add);
+        ReferencedObjectFinder.visitStatistics(before, rest::add);
         offer(rest, sweep);
         long deleted = sweep.finish();
         isInDoubt = false;
@@ -102,7 +102,7 @@ final class SnapshotExpiry {
                 if (passed.add(manifest.path())) {
                     context.checkGoingOn();
                     List<String> locations = new ArrayList<>();
-                    unlessDeleted(() -> ReferencedObjects.visitFiles(table, manifest, locations::add));
+                    unlessDeleted(() -> ReferencedObjectFinder.visitFiles(table, manifest, locations::add));
                     locations.add(manifest.path());
                     offer(locations, sweep);
                 }
@@ -119,7 +119,7 @@ final class SnapshotExpiry {
     }
 
     private static void offer(List<String> locations, UnreferencedObjectSweep sweep) throws IOException {
-        for (ObjectUrl url : locations.stream().map(ReferencedObjects::urlOf).flatMap(Optional::stream).toList()) {
+        for (ObjectUrl url : locations.stream().map(ReferencedObjectFinder::urlOf).flatMap(Optional::stream).toList()) {
             sweep.offer(url);
         }
     }

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Deletes those of the offered objects that nothing names. Used by one thread.
 ///
-/// It reads the [ReferencedObjects] after the offers, so an object that was named at any time since its offer stays. It
-/// deletes only below the table's own `data/` and `metadata/`, and never the version hint. It deletes nothing
+/// It reads the [ReferencedObjectFinder] after the offers, so an object that was named at any time since its offer
+/// stays. It deletes only below the table's own `data/` and `metadata/`, and never the version hint. It deletes nothing
 /// if the table names a file that the [MissingFileCheck] lacks.
 final class UnreferencedObjectSweep {
     /// Offers that wait in memory. At this number, the sweep reads the references and deletes.
@@ -28,7 +28,7 @@ final class UnreferencedObjectSweep {
     /// While it deletes, the sweep checks this often that the lake was not restored from an older copy.
     private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
 
-    private final MaintenanceContext context;
+    private final LakeMaintenanceContext context;
     private final Signal signal;
     private final String task;
     private final ObjectUrl directory;
@@ -45,7 +45,7 @@ final class UnreferencedObjectSweep {
     private long deleted;
 
     /// @param task the label of the metric
-    UnreferencedObjectSweep(MaintenanceContext context, LakeTable table, String task) {
+    UnreferencedObjectSweep(LakeMaintenanceContext context, LakeTable table, String task) {
         this.context = context;
         this.task = task;
         signal = table.signal();
@@ -104,7 +104,7 @@ final class UnreferencedObjectSweep {
         if (missingFiles == null) {
             missingFiles = new MissingFileCheck(context, directory, roots);
         }
-        ReferencedObjects.visit(context, signal, this::keep, missingFiles::check);
+        ReferencedObjectFinder.visit(context, signal, this::keep, missingFiles::check);
     }
 
     private void flush() throws IOException {
@@ -131,7 +131,7 @@ final class UnreferencedObjectSweep {
     private void keep(String location) {
         List<ObjectUrl> namesakes = offers.get(location.substring(location.lastIndexOf('/') + 1));
         if (namesakes != null && !namesakes.isEmpty()) {
-            ReferencedObjects.urlOf(location).filter(directory::contains).ifPresentOrElse(namesakes::remove,
+            ReferencedObjectFinder.urlOf(location).filter(directory::contains).ifPresentOrElse(namesakes::remove,
                     namesakes::clear);
         }
     }
@@ -141,14 +141,15 @@ final class UnreferencedObjectSweep {
     /// A missing file may be one whose name is damaged in a manifest without a checksum. Its object then looks like an
     /// orphan, and it may be any object, so a [UnreferencedObjectSweep] deletes none.
     private static final class MissingFileCheck {
-        private final MaintenanceContext context;
+        private final LakeMaintenanceContext context;
         private final ObjectUrl directory;
         private final BloomFilter<ObjectUrl> existing;
 
         /// Lists the directories, which saves a request for each file in them.
         ///
         /// @param directory of the table
-        MissingFileCheck(MaintenanceContext context, ObjectUrl directory, List<ObjectUrl> roots) throws IOException {
+        MissingFileCheck(LakeMaintenanceContext context, ObjectUrl directory, List<ObjectUrl> roots)
+                throws IOException {
             this.context = context;
             this.directory = directory;
             existing = context.newFilter();
@@ -164,9 +165,10 @@ final class UnreferencedObjectSweep {
         /// @throws IOException the file is missing, or is not in the table's bucket
         void check(String source, String location) throws IOException {
             // A damaged name may lead to the bucket of a stranger, which gets no request.
-            ObjectUrl url = ReferencedObjects.urlOf(location).filter(named -> named.bucket().equals(directory.bucket()))
-                    .orElseThrow(() -> refusal(source + " names " + OneLineText.of(location)
-                            + ", which is not in the bucket of the table"));
+            ObjectUrl url =
+                    ReferencedObjectFinder.urlOf(location).filter(named -> named.bucket().equals(directory.bucket()))
+                            .orElseThrow(() -> refusal(source + " names " + OneLineText.of(location)
+                                    + ", which is not in the bucket of the table"));
             if (existing.mightContain(url)) {
                 return;
             }

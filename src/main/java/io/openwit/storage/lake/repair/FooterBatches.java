@@ -3,9 +3,9 @@ package io.openwit.storage.lake.repair;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.files.BatchIdRanges;
-import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.ParquetFileSummary;
 import io.openwit.storage.parquet.ColumnBounds;
-import io.openwit.storage.parquet.LakeTableColumn;
+import io.openwit.storage.parquet.LakeTableColumns;
 import io.openwit.storage.parquet.ParquetFooter;
 import java.io.IOException;
 import java.nio.ByteOrder;
@@ -25,17 +25,17 @@ record FooterBatches(BatchIdRanges names, LocalDate day, Optional<Instant> oldes
     ///
     /// @throws DamagedFileException the footer is damaged
     static Optional<FooterBatches> read(ObjectStore objects, ObjectUrl url, long size) throws IOException {
-        ParquetFooter footer = ObjectFooterFile.footerOf(objects, url, size);
-        if (!footer.metadata().containsKey(ParquetFile.BATCHES_KEY)) {
+        ParquetFooter footer = ReadOnlyObjectFile.footerOf(objects, url, size);
+        if (!footer.metadata().containsKey(ParquetFileSummary.BATCHES_KEY)) {
             return Optional.empty();
         }
-        BatchIdRanges names = ParquetFile.batches(Path.of(url.key()), footer);
-        Optional<Instant> oldest = ColumnBounds.of(footer, LakeTableColumn.EVENT_TIME)
+        BatchIdRanges names = ParquetFileSummary.batches(Path.of(url.key()), footer);
+        Optional<Instant> oldest = ColumnBounds.of(footer, LakeTableColumns.EVENT_TIME)
                 .flatMap(ColumnBounds::least)
                 .map(micros -> micros.order(ByteOrder.LITTLE_ENDIAN).getLong(0))
                 .filter(micros -> micros > 0)
                 .map(micros -> Instant.EPOCH.plus(micros, ChronoUnit.MICROS));
-        return ColumnBounds.of(footer, LakeTableColumn.BATCH_DAY)
+        return ColumnBounds.of(footer, LakeTableColumns.BATCH_DAY)
                 .flatMap(ColumnBounds::most)
                 .map(days -> LocalDate.ofEpochDay(days.order(ByteOrder.LITTLE_ENDIAN).getInt(0)))
                 .map(day -> new FooterBatches(names, day, oldest));

@@ -6,9 +6,9 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeTableRepair;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.SoleWriterCheck;
-import io.openwit.storage.lake.TableRepair;
+import io.openwit.storage.lake.OtherInstallationCheck;
 import io.openwit.storage.lake.VersionHint;
 import io.openwit.storage.lake.ledger.LedgerRepair;
 import io.openwit.storage.lake.ledger.LedgerRepair.ListedFile;
@@ -84,14 +84,15 @@ public final class LakeRepair {
             Optional<String> finding = findWhyOutdated();
             Optional<Changes> changes = Optional.empty();
             if (finding.isPresent()) {
-                SoleWriterCheck.await(lake, clocks);
+                OtherInstallationCheck.await(lake, clocks);
                 changes = Optional.of(repair(finding.get(), new ArrayList<>()));
             }
             Optional<Instant> repaired = LedgerRepair.last(ledger);
             if (repaired.isEmpty()) {
                 return new Result(changes, 0, Optional.empty());
             }
-            UncommittedUploads lost = new UncommittedUploads(lake, repaired.get(), UncommittedUploads.MAX_KNOWN);
+            UncommittedUploadFinder lost =
+                    new UncommittedUploadFinder(lake, repaired.get(), UncommittedUploadFinder.MAX_KNOWN);
             for (Signal signal : Signal.values()) {
                 lost.search(signal);
             }
@@ -106,7 +107,7 @@ public final class LakeRepair {
     private Optional<String> findWhyOutdated() throws IOException {
         try {
             for (Signal signal : Signal.values()) {
-                new TableRepair(lake, signal).check();
+                new LakeTableRepair(lake, signal).check();
             }
             return Optional.empty();
         } catch (OutdatedLedgerException e) {
@@ -120,7 +121,7 @@ public final class LakeRepair {
         LOG.info("lake repair begun: number=" + repair.number() + " finding=" + finding);
         long tableFiles = 0;
         for (Signal signal : Signal.values()) {
-            TableRepair table = new TableRepair(lake, signal);
+            LakeTableRepair table = new LakeTableRepair(lake, signal);
             Optional<VersionHint> hint = table.hintAhead();
             repair.checkIsLatest();
             if (hint.isPresent()) {

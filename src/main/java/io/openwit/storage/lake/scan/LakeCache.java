@@ -10,7 +10,7 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.files.TaskWaiter;
-import io.openwit.storage.parquet.FileTimes;
+import io.openwit.storage.parquet.ParquetTimeRanges;
 import io.openwit.storage.parquet.RowGroupPlanner.Guard;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryFailedException.Reason;
@@ -51,7 +51,7 @@ public final class LakeCache implements Stepper {
     public static final Duration MAX_IDLE = Duration.ofMinutes(9);
 
     /// Limits the heap, if the files are small.
-    private static final int MAX_FILES = 2 * LakeScan.MAX_FILES;
+    private static final int MAX_FILES = 2 * LakeScanPlanner.MAX_FILES;
 
     /// The downloads of one query that run at the same time.
     private static final int MAX_DOWNLOADS = 8;
@@ -111,8 +111,8 @@ public final class LakeCache implements Stepper {
         }
 
         /// The copies of a signal's files, and the times of each.
-        public Map<Path, FileTimes> files(Signal signal) {
-            Map<Path, FileTimes> files = new LinkedHashMap<>();
+        public Map<Path, ParquetTimeRanges> files(Signal signal) {
+            Map<Path, ParquetTimeRanges> files = new LinkedHashMap<>();
             held.stream()
                     .filter(entry -> entry.file.signal() == signal)
                     .forEach(entry -> files.put(entry.copy, entry.file.times()));
@@ -201,7 +201,7 @@ public final class LakeCache implements Stepper {
             throws IOException, QueryFailedException {
         if (files.stream().mapToLong(LakeScanFile::bytes).sum() > maxBytes) {
             throw new QueryFailedException(Reason.TOO_LARGE, "the query needs more files of the lake than fit into"
-                    + " lake.query_cache_bytes (" + maxBytes + " bytes); " + LakeScan.ADVICE);
+                    + " lake.query_cache_bytes (" + maxBytes + " bytes); " + LakeScanPlanner.ADVICE);
         }
         while (!makeRoom(files)) {
             awaitRelease(deadlineNanos);
@@ -237,7 +237,7 @@ public final class LakeCache implements Stepper {
         deleteUnused(entry -> !fits.getAsBoolean() && !wanted.contains(entry.file.url()));
         if (!fits.getAsBoolean() && wanted.containsAll(entries.keySet())) {
             throw new QueryFailedException(Reason.TOO_LARGE, "the disk of this node has no room for the files of the"
-                    + " lake that the query needs; " + LakeScan.ADVICE);
+                    + " lake that the query needs; " + LakeScanPlanner.ADVICE);
         }
         return fits.getAsBoolean();
     }
@@ -269,7 +269,7 @@ public final class LakeCache implements Stepper {
             TaskWaiter.await(done, deadlineNanos - clocks.monotonicNanos(), IOException.class);
         } catch (TimeoutException _) {
             throw new QueryFailedException(Reason.TOO_LARGE, "the query has used up its time while it downloaded files"
-                    + " of the lake, which stay in the cache; try again, " + LakeScan.ADVICE);
+                    + " of the lake, which stay in the cache; try again, " + LakeScanPlanner.ADVICE);
         }
     }
 

@@ -4,7 +4,7 @@ import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.objects.ObjectStore;
-import io.openwit.storage.parquet.FileChecksums;
+import io.openwit.storage.parquet.ParquetFileChecksums;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.RowGroupPlanner.Guard;
 import java.io.IOException;
@@ -71,7 +71,7 @@ public final class LakeFileDownload {
     /// @param whole false to skip the large pages, which the SQL engine verifies when it reads them
     public static void verify(Disk disk, Path copy, boolean whole) throws IOException {
         try (DiskFile in = disk.openForReading(copy)) {
-            FileChecksums end = FileChecksums.read(in, copy);
+            ParquetFileChecksums end = ParquetFileChecksums.read(in, copy);
             if (end.areThere() && whole) {
                 end.verifyBody(in, ByteBuffer.allocate(BUFFER_BYTES));
             } else if (end.areThere()) {

@@ -3,24 +3,25 @@ package io.openwit.storage.lake.scan;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.parquet.ColumnBounds;
-import io.openwit.storage.parquet.FileTimes;
-import io.openwit.storage.parquet.FileTimes.Range;
-import io.openwit.storage.parquet.LakeTableColumn;
+import io.openwit.storage.parquet.LakeTableColumns;
+import io.openwit.storage.parquet.ParquetTimeRanges;
+import io.openwit.storage.parquet.ParquetTimeRanges.Range;
 import java.util.HashMap;
 import java.util.Map;
 
 /// A file of the lake that a query reads.
 ///
 /// @param times under the names that the views have, such as `start_time`
-public record LakeScanFile(Signal signal, ObjectUrl url, long bytes, long rows, FileTimes times) {
+public record LakeScanFile(Signal signal, ObjectUrl url, long bytes, long rows, ParquetTimeRanges times) {
     /// @param bounds by name of the column in the table
     static LakeScanFile of(Signal signal, ObjectUrl url, long bytes, long rows, Map<String, ColumnBounds> bounds) {
         Map<String, Range> ranges = new HashMap<>();
         bounds.forEach((column, its) -> {
-            if (column.endsWith(LakeTableColumn.NANOS_SUFFIX)) {
-                ranges.put(column.substring(0, column.length() - LakeTableColumn.NANOS_SUFFIX.length()), Range.of(its));
+            if (column.endsWith(LakeTableColumns.NANOS_SUFFIX)) {
+                ranges.put(column.substring(0, column.length() - LakeTableColumns.NANOS_SUFFIX.length()),
+                        Range.of(its));
             }
         });
-        return new LakeScanFile(signal, url, bytes, rows, new FileTimes(false, ranges));
+        return new LakeScanFile(signal, url, bytes, rows, new ParquetTimeRanges(false, ranges));
     }
 }

@@ -5,8 +5,8 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.OneLineText;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TenantDiskUsage;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.publish.StagedBatchPublisher;
@@ -40,14 +40,14 @@ public final class LakeImport implements Stepper {
     /// The import gives up when this many files cannot be copied.
     private static final int MAX_REJECTED = 100;
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final Lake lake;
     private final StagedBatchPublisher publisher;
-    private final ImportLimits limits;
+    private final LakeImportRoundLimits limits;
     private final RandomGenerator random;
     private final Stepper housekeeper;
     /// Any thread may begin an import. While one runs, only the housekeeper's thread changes this.
-    private final AtomicReference<ImportProgress> progress = new AtomicReference<>(ImportProgress.NONE);
+    private final AtomicReference<LakeImportProgress> progress = new AtomicReference<>(LakeImportProgress.NONE);
     private final Map<Path, String> rejected = new LinkedHashMap<>();
     /// The partitions of the last round. The housekeeper deletes their files before the next one.
     private final List<DayPartition> visited = new ArrayList<>();
@@ -60,7 +60,8 @@ public final class LakeImport implements Stepper {
     /// @param publisher shares the number of this node's last publish
     /// @param housekeeper gets a step before each step of the import
     public LakeImport(
-            StorageState store, Lake lake, StagedBatchPublisher publisher, ImportLimits limits, RandomGenerator random,
+            StorageOnDisk store, Lake lake, StagedBatchPublisher publisher, LakeImportRoundLimits limits,
+            RandomGenerator random,
             Stepper housekeeper) {
         this.store = store;
         this.lake = lake;
@@ -77,11 +78,11 @@ public final class LakeImport implements Stepper {
 
     /// Begins an import, unless one runs. May be called by any thread.
     public void order() {
-        progress.updateAndGet(last -> last.isRunning() ? last : ImportProgress.BEGUN);
+        progress.updateAndGet(last -> last.isRunning() ? last : LakeImportProgress.BEGUN);
     }
 
     /// May be called by any thread.
-    public ImportProgress progress() {
+    public LakeImportProgress progress() {
         return Objects.requireNonNull(progress.get());
     }
 
@@ -177,7 +178,7 @@ public final class LakeImport implements Stepper {
         if (rows.isEmpty()) {
             return false;
         }
-        List<ParquetFile> moved = round.finished();
+        List<ParquetFileSummary> moved = round.finished();
         moved.forEach(file -> store.catalogue.remove(file.partition(), List.of(file.path())));
         visited.addAll(taken);
         if (!hasRoom) {
@@ -185,7 +186,8 @@ public final class LakeImport implements Stepper {
         }
         store.telemetry.metrics().lake.filesImported.inc(moved.size());
         progress.set(
-                progress().plus(moved.size(), moved.stream().mapToLong(ParquetFile::bytes).sum(), rows.getAsLong()));
+                progress().plus(moved.size(), moved.stream().mapToLong(ParquetFileSummary::bytes).sum(),
+                        rows.getAsLong()));
         return true;
     }
 
@@ -195,7 +197,7 @@ public final class LakeImport implements Stepper {
     }
 
     private void end() {
-        ImportProgress result = progress().ended();
+        LakeImportProgress result = progress().ended();
         LOG.log(Level.INFO, "import into the lake ended: files={0} rows={1} refused={2}", new Object[] {
             Long.toString(result.files()), Long.toString(result.rows()), rejected.size()
         });

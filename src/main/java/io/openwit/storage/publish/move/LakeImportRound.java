@@ -5,13 +5,13 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.files.BatchIdRanges;
 import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.FileVisibilityTracker;
 import io.openwit.storage.files.OneLineText;
-import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.StorageCatalogue;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.ParquetFileSummary;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
-import io.openwit.storage.lake.TableSchema;
+import io.openwit.storage.lake.LakeTableSchema;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
 import io.openwit.storage.parquet.LakeFileWriter;
@@ -40,21 +40,21 @@ final class LakeImportRound {
     /// A file of the lake takes no further local file at this number of row groups, whose metadata is in memory.
     private static final int MAX_GROUPS = 128;
 
-    private final StorageState store;
+    private final StorageOnDisk store;
     private final Lake lake;
     private final StagedBatchPublisher publisher;
-    private final ImportLimits limits;
+    private final LakeImportRoundLimits limits;
     private final Map<Path, String> rejected;
     private final long beganWallNanos;
     private final Map<LakePartition, Deque<Source>> sources = new LinkedHashMap<>();
     private final Map<BatchId, LocalDate> claims = new HashMap<>();
-    private final List<ParquetFile> finished = new ArrayList<>();
+    private final List<ParquetFileSummary> finished = new ArrayList<>();
     private int files;
     private long bytes;
 
     /// @param listed the names in the file's footer
     /// @param fresh those of them that this round claims
-    private record Source(ParquetFile file, BatchIdRanges listed, BatchIdRanges fresh) {
+    private record Source(ParquetFileSummary file, BatchIdRanges listed, BatchIdRanges fresh) {
         boolean takes(BatchId batch) throws IOException {
             // Such rows would be in no publish, and the file would be deleted all the same.
             if (!listed.contains(batch)) {
@@ -65,7 +65,7 @@ final class LakeImportRound {
     }
 
     /// @param rejected the files to leave out, with the reasons; gets each further file that cannot be copied
-    LakeImportRound(StorageState store, Lake lake, StagedBatchPublisher publisher, ImportLimits limits,
+    LakeImportRound(StorageOnDisk store, Lake lake, StagedBatchPublisher publisher, LakeImportRoundLimits limits,
             Map<Path, String> rejected) {
         this.store = store;
         this.lake = lake;
@@ -79,8 +79,8 @@ final class LakeImportRound {
     ///
     /// @return whether the round has all that can be imported of the partition
     boolean add(DayPartition partition) throws IOException {
-        try (StorageCatalogue.View view = store.catalogue.view(partition::equals)) {
-            for (ParquetFile file : store.parquet.list(partition, view)) {
+        try (FileVisibilityTracker.View view = store.catalogue.view(partition::equals)) {
+            for (ParquetFileSummary file : store.parquet.list(partition, view)) {
                 if (!rejected.containsKey(file.path()) && (isFull() || !add(file))) {
                     return false;
                 }
@@ -94,7 +94,7 @@ final class LakeImportRound {
     }
 
     /// @return false if batches of the file are left for a later round
-    private boolean add(ParquetFile file) throws IOException {
+    private boolean add(ParquetFileSummary file) throws IOException {
         Optional<BatchIdRanges> listed = verifiedNames(file);
         if (listed.isEmpty()) {
             return true;
@@ -107,7 +107,7 @@ final class LakeImportRound {
         if (claims.size() > claimsBefore) {
             DayPartition local = file.partition();
             sources.computeIfAbsent(
-                    new LakePartition(local.signal(), local.day(), TableSchema.bucketOf(local.tenant())),
+                    new LakePartition(local.signal(), local.day(), LakeTableSchema.bucketOf(local.tenant())),
                     _ -> new ArrayDeque<>())
                     .add(new Source(file, listed.get(), fresh));
         }
@@ -120,7 +120,7 @@ final class LakeImportRound {
     /// The copy gets new checksums, which must not cover old damage.
     ///
     /// @return empty if the file has become a gap, or is rejected
-    private Optional<BatchIdRanges> verifiedNames(ParquetFile file) {
+    private Optional<BatchIdRanges> verifiedNames(ParquetFileSummary file) {
         try {
             return store.parquet.verifiedBatches(file);
         } catch (IOException e) {
@@ -129,7 +129,7 @@ final class LakeImportRound {
         }
     }
 
-    private void reject(ParquetFile file, IOException cause) {
+    private void reject(ParquetFileSummary file, IOException cause) {
         String reason = OneLineText.of(cause);
         rejected.put(file.path(), reason.contains(file.path().toString()) ? reason : file.path() + ": " + reason);
     }
@@ -153,7 +153,7 @@ final class LakeImportRound {
     }
 
     /// The files whose rows are all in the lake after [#publish].
-    List<ParquetFile> finished() {
+    List<ParquetFileSummary> finished() {
         return finished;
     }
 
@@ -211,7 +211,8 @@ final class LakeImportRound {
             if (copy.rows() == 0) {
                 return true;
             }
-            copies.add(LakeFile.of(partition, url, copy.finish(ParquetFile.metadata(partition.signal(), names))));
+            copies.add(
+                    LakeFile.of(partition, url, copy.finish(ParquetFileSummary.metadata(partition.signal(), names))));
         }
         uploads.move(draft, url);
         return true;

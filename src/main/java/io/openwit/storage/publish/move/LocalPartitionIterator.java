@@ -4,7 +4,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.StorageLayout;
-import io.openwit.storage.lake.TableSchema;
+import io.openwit.storage.lake.LakeTableSchema;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ final class LocalPartitionIterator {
     LocalPartitionIterator(StorageLayout layout) throws IOException {
         this.layout = layout;
         Map<Integer, List<TenantId>> buckets =
-                layout.tenants().stream().collect(Collectors.groupingBy(TableSchema::bucketOf));
+                layout.tenants().stream().collect(Collectors.groupingBy(LakeTableSchema::bucketOf));
         for (Signal signal : Signal.values()) {
             buckets.values().stream()
                     .flatMap(bucket -> bucket.stream().gather(Gatherers.windowFixed(TENANTS_AT_ONCE)))

@@ -199,7 +199,7 @@ public final class Lz4Frame implements AutoCloseable {
             return length;
         }
         if ((flags & INDEPENDENT) == 0 && written > 0) {
-            return new Lz4LinkedBlock(in, from, length, out, written).decompress();
+            return new Lz4LinkedBlockDecoder(in, from, length, out, written).decompress();
         }
         try {
             return DECOMPRESSOR.decompress(in, from, length, out, written, out.limit() - written);

@@ -1,7 +1,7 @@
 /// Compresses and decompresses the buffers of Arrow messages.
 ///
-/// 1. [Lz4Frame] writes and reads LZ4 frames. [Lz4LinkedBlock] reads the blocks that only other programs write.
-/// 2. [CompressionCodecs] decompresses LZ4 and zstd, and offers both to Arrow's own readers and writers.
+/// 1. [Lz4Frame] writes and reads LZ4 frames. [Lz4LinkedBlockDecoder] reads the blocks that only other programs write.
+/// 2. [ArrowCodecFactory] decompresses LZ4 and zstd, and offers both to Arrow's own readers and writers.
 @NullMarked
 package io.openwit.wire.columnar.codec;
 

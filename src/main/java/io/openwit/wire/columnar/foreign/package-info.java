@@ -1,8 +1,9 @@
 /// Opens the Arrow streams that other programs have written, whatever their layout is.
 ///
-/// 1. [ForeignRows] reads the messages of a stream, and [ForeignBuffers] the buffers of each record batch.
-/// 2. [ForeignColumns] opens the columns, with [ForeignDictionary] and [ForeignNumbers].
-/// 3. [ForeignSchemaAdapter] fits them to OpenWit's schemas.
+/// 1. [ForeignArrowStreamReader] reads the messages of a stream, and [ForeignArrowBuffers] the buffers of each record
+///    batch.
+/// 2. [ForeignArrowColumnReader] opens the columns, with [ForeignArrowDictionary] and [ForeignArrowNumberConverter].
+/// 3. [ForeignArrowSchemaAdapter] fits them to OpenWit's schemas.
 @NullMarked
 package io.openwit.wire.columnar.foreign;
 

@@ -7,7 +7,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.columnar.read.SealedMessages.Message;
+import io.openwit.wire.columnar.read.SealedArrowMessages.Message;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -51,15 +51,15 @@ public final class SealedColumnReader {
     ///
     /// @param sealed dictionaries and a record batch, from position to limit; borrowed
     public static SealedColumnReader of(Signal signal, ByteBuffer sealed) throws MalformedBatchException {
-        return new SealedColumnReader(signal, SealedMessages.of(sealed));
+        return new SealedColumnReader(signal, SealedArrowMessages.of(sealed));
     }
 
-    public SealedColumnReader(Signal signal, SealedMessages messages) {
+    public SealedColumnReader(Signal signal, SealedArrowMessages messages) {
         this.signal = signal;
         places = requireNonNull(PLACES.get(signal));
         rows = messages.record();
         for (Message message : messages) {
-            if (message.kind() == SealedMessages.Kind.DICTIONARY) {
+            if (message.kind() == SealedArrowMessages.Kind.DICTIONARY) {
                 dictionaries.put(message.dictionaryId(), message);
             }
         }

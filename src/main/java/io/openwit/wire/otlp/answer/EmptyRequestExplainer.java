@@ -12,7 +12,7 @@ import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.OtlpTags.SpanTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.encoding.ProtobufValidator;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ public final class EmptyRequestExplainer {
     private static final int SPAN_ID_BYTES = 8;
 
     private final ProtobufReader protobuf = new ProtobufReader();
-    private final ProtobufValidator check = new ProtobufValidator(protobuf, ReaderLimits.DEPTH);
+    private final ProtobufValidator check = new ProtobufValidator(protobuf, RowContentLimits.DEPTH);
 
     /// Explains a request without rows, or with no row that has a time.
     ///

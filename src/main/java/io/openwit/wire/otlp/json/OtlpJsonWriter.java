@@ -16,7 +16,7 @@ import java.util.HexFormat;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Converts OTLP protobuf to OTLP JSON: the reverse of [JsonTranscoder]. Reused; not thread-safe.
+/// Converts OTLP protobuf to OTLP JSON: the reverse of [OtlpJsonTranscoder]. Reused; not thread-safe.
 ///
 /// The members of a message are in the order of their field numbers. Absent and unknown fields are left out. Names are
 /// lowerCamelCase, enums are numbers, 64-bit integers are strings, ids are hex, and other bytes are base64. Invalid
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Source: OTLP specification, "JSON Protobuf Encoding"; protobuf's JSON mapping.
 public final class OtlpJsonWriter {
-    /// Deepest nesting of AnyValues.
+    /// Deepest nesting of AnyValueReader.
     private static final int MAX_DEPTH = 256;
 
     private final ProtobufReader protobuf = new ProtobufReader();
@@ -50,7 +50,7 @@ public final class OtlpJsonWriter {
         }
     }
 
-    /// @param depth number of AnyValues around the message
+    /// @param depth number of AnyValueReader around the message
     private void message(MessageType type, int from, int end, int depth) throws MalformedRequestException {
         int inside = type == OtlpMessageSchemas.ANY_VALUE ? depth + 1 : depth;
         if (inside > MAX_DEPTH) {

@@ -1,7 +1,7 @@
 /// Converts between OTLP/JSON and protobuf, so that one decoder reads both.
 ///
 /// 1. [TextFormatDetector] finds out how a text is encoded, and whether it is OTLP/JSON or log lines.
-/// 2. [JsonTranscoder] converts JSON to protobuf, and [OtlpJsonWriter] protobuf to JSON.
+/// 2. [OtlpJsonTranscoder] converts JSON to protobuf, and [OtlpJsonWriter] protobuf to JSON.
 @NullMarked
 package io.openwit.wire.otlp.json;
 

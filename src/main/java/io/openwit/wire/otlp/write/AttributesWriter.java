@@ -3,29 +3,29 @@ package io.openwit.wire.otlp.write;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.columnar.read.OpenedColumn;
-import io.openwit.wire.columnar.read.OpenedColumn.Kind;
+import io.openwit.wire.columnar.read.DecodedColumn;
+import io.openwit.wire.columnar.read.DecodedColumn.Kind;
 import io.openwit.wire.encoding.MalformedRequestException;
 
-/// Writes maps with their types as lists of GeneratedAttributes: the reverse of `AttributeColumnWriter`.
+/// Writes maps with their types as lists of GeneratedAttributeWriter: the reverse of `AttributeColumnWriter`.
 ///
 /// An upper-case type letter marks a repeated key: `k#2` is written as `k` again.
 ///
 /// Rows of other writers have no types. Their values are written as what they are, and a struct like a map with the
 /// names of its members as keys.
 final class AttributesWriter {
-    final FieldWriter out;
-    final ValueWriter values;
-    final ColumnValueWriter plain;
+    final ProtobufFieldWriter out;
+    final AnyValueWriter values;
+    final ColumnAnyValueWriter plain;
 
-    AttributesWriter(FieldWriter out) {
+    AttributesWriter(ProtobufFieldWriter out) {
         this.out = out;
-        values = new ValueWriter(out);
-        plain = new ColumnValueWriter(out);
+        values = new AnyValueWriter(out);
+        plain = new ColumnAnyValueWriter(out);
     }
 
     /// @param number number of the repeated field
-    void write(int number, OpenedColumn map, OpenedColumn types, int at) throws MalformedRequestException {
+    void write(int number, DecodedColumn map, DecodedColumn types, int at) throws MalformedRequestException {
         if (map.kind() == Kind.STRUCT) {
             plain.members(number, map, at);
             return;
@@ -51,10 +51,10 @@ final class AttributesWriter {
     }
 
     /// @param letters a [Slice] of `types`, with a letter for each entry from `first` on
-    private void typedEntries(int number, OpenedColumn map, int first, byte[] types, long letters)
+    private void typedEntries(int number, DecodedColumn map, int first, byte[] types, long letters)
             throws MalformedRequestException {
-        OpenedColumn keys = map.keys();
-        OpenedColumn texts = map.mapValues();
+        DecodedColumn keys = map.keys();
+        DecodedColumn texts = map.mapValues();
         byte[] keyBytes = keys.bytes();
         byte[] textBytes = texts.bytes();
         for (int i = 0; i < Slice.length(letters); i++) {
@@ -67,7 +67,7 @@ final class AttributesWriter {
         }
     }
 
-    /// @return whether the entry was written, as in [FieldWriter#shortText]
+    /// @return whether the entry was written, as in [ProtobufFieldWriter#shortText]
     private boolean shortEntry(int number, byte type, byte[] keys, long key, byte[] texts, long text)
             throws MalformedRequestException {
         if (type == 's') {
@@ -76,14 +76,15 @@ final class AttributesWriter {
         int from = Slice.at(text);
         int length = Slice.length(text);
         if (type == 'i') {
-            return out.shortNumber(number, keys, key, ValueWriter.INT, ValueWriter.whole(texts, from, length));
+            return out.shortNumber(number, keys, key, AnyValueWriter.INT, AnyValueWriter.whole(texts, from, length));
         }
         return type == 'd'
-                && out.shortNumber(number, keys, key, ValueWriter.DOUBLE, ValueWriter.doubleBits(texts, from, length));
+                && out.shortNumber(number, keys, key, AnyValueWriter.DOUBLE,
+                        AnyValueWriter.doubleBits(texts, from, length));
     }
 
     /// Whether a row has an attribute with this key.
-    static boolean has(OpenedColumn map, int at, byte[] key) {
+    static boolean has(DecodedColumn map, int at, byte[] key) {
         if (map.kind() == Kind.STRUCT) {
             String name = new String(key, UTF_8);
             return map.members().stream().anyMatch(member -> member.name().equals(name) && !member.isNull(at));
@@ -97,14 +98,14 @@ final class AttributesWriter {
     }
 
     /// Whether a row has no attributes.
-    static boolean isEmpty(OpenedColumn map, int at) {
+    static boolean isEmpty(DecodedColumn map, int at) {
         return map.isNull(at) || map.kind() != Kind.STRUCT && map.first(at) == map.end(at);
     }
 
-    private void entry(int number, OpenedColumn map, int at, byte letter, boolean repeated)
+    private void entry(int number, DecodedColumn map, int at, byte letter, boolean repeated)
             throws MalformedRequestException {
-        OpenedColumn keys = map.keys();
-        OpenedColumn texts = map.mapValues();
+        DecodedColumn keys = map.keys();
+        DecodedColumn texts = map.mapValues();
         int entry = out.openMessage(number);
         int keyLength = repeated ? repeatedKeyLength(keys, at) : keys.length(at);
         out.bytes(1, keys.bytes(), keys.from(at), keyLength);
@@ -119,7 +120,7 @@ final class AttributesWriter {
     }
 
     /// Length of the key without its last `#` and the number after it.
-    private static int repeatedKeyLength(OpenedColumn keys, int at) throws MalformedRequestException {
+    private static int repeatedKeyLength(DecodedColumn keys, int at) throws MalformedRequestException {
         byte[] bytes = keys.bytes();
         for (int length = keys.length(at) - 1; length > 0; length--) {
             if (bytes[keys.from(at) + length] == '#') {

@@ -1,6 +1,6 @@
 package io.openwit.wire.otlp.write;
 
-import io.openwit.wire.columnar.read.OpenedColumn;
+import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.Arrays;
@@ -9,7 +9,7 @@ import java.util.List;
 /// The messages that enclose the row which is being written, from the resource inwards. It knows how large the request
 /// will be when they are closed. Not thread-safe.
 final class EnclosingMessageStack {
-    private final FieldWriter out;
+    private final ProtobufFieldWriter out;
     private final EnclosingMessage[] messages;
     private final ValueRuns[] runs;
 
@@ -30,7 +30,7 @@ final class EnclosingMessageStack {
 
     private int sharedLength;
 
-    EnclosingMessageStack(FieldWriter out, EnclosingMessage... messages) {
+    EnclosingMessageStack(ProtobufFieldWriter out, EnclosingMessage... messages) {
         this.out = out;
         this.messages = messages;
         runs = Arrays.stream(messages).map(message -> new ValueRuns(message.shared)).toArray(ValueRuns[]::new);
@@ -109,7 +109,7 @@ final class EnclosingMessageStack {
         /// Limits the work that is lost when one part of a map stays the same and another part changes with each row.
         private static final int LOOK_AHEAD_ROWS = 64;
 
-        private final OpenedColumn[] columns;
+        private final DecodedColumn[] columns;
 
         /// For each column: the rows from the last call up to before this one are equal.
         private final int[] ends;
@@ -117,8 +117,8 @@ final class EnclosingMessageStack {
         /// The smallest of [#ends].
         private int end;
 
-        ValueRuns(List<OpenedColumn> shared) {
-            columns = shared.toArray(OpenedColumn[]::new);
+        ValueRuns(List<DecodedColumn> shared) {
+            columns = shared.toArray(DecodedColumn[]::new);
             ends = new int[columns.length];
         }
 
@@ -133,7 +133,7 @@ final class EnclosingMessageStack {
             end = Integer.MAX_VALUE;
             for (int i = 0; i < columns.length; i++) {
                 if (before < 0 || row >= ends[i]) {
-                    OpenedColumn column = columns[i];
+                    DecodedColumn column = columns[i];
                     changes = changes || !column.same(before, row);
                     ends[i] = column.endOfRun(row, Math.min(row + LOOK_AHEAD_ROWS, column.count()));
                 }

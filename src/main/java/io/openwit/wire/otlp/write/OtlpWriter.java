@@ -1,8 +1,8 @@
 package io.openwit.wire.otlp.write;
 
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.wire.columnar.read.OpenedColumn;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.BitSet;
@@ -18,21 +18,21 @@ import java.util.function.IntUnaryOperator;
 /// without a value had an empty one.
 public final class OtlpWriter {
     private final int rowCount;
-    private final FieldWriter out = new FieldWriter();
-    private final RowWriter rows;
+    private final ProtobufFieldWriter out = new ProtobufFieldWriter();
+    private final OtlpRowWriter rows;
     private final EnclosingMessageStack around;
 
-    public OtlpWriter(SealedRows opened) {
+    public OtlpWriter(DecodedBatchRows opened) {
         rowCount = opened.rows();
         AttributesWriter attributes = new AttributesWriter(out);
-        EnclosingMessage resource = new ResourceWriter(opened, attributes);
+        EnclosingMessage resource = new OtlpResourceWriter(opened, attributes);
         EnclosingMessage scope = new ScopeWriter(opened, attributes);
         rows = switch (opened.signal()) {
-            case LOGS -> new LogWriter(opened, attributes);
-            case TRACES -> new SpanWriter(opened, attributes);
-            case METRICS -> new PointWriter(opened, attributes);
+            case LOGS -> new OtlpLogRecordWriter(opened, attributes);
+            case TRACES -> new OtlpSpanWriter(opened, attributes);
+            case METRICS -> new OtlpDataPointWriter(opened, attributes);
         };
-        around = rows instanceof PointWriter data
+        around = rows instanceof OtlpDataPointWriter data
                 ? new EnclosingMessageStack(out, resource, scope, new MetricWriter(opened, attributes), data)
                 : new EnclosingMessageStack(out, resource, scope);
     }
@@ -95,14 +95,14 @@ public final class OtlpWriter {
 
     /// Writes a ScopeLogs, ScopeSpans or ScopeMetrics, without its rows.
     private static final class ScopeWriter extends EnclosingMessage {
-        private final OpenedColumn name = share("scope_name");
-        private final OpenedColumn version = share("scope_version");
-        private final OpenedColumn map = share("scope");
-        private final OpenedColumn types = share("scope_types");
-        private final OpenedColumn dropped = share("scope_dropped");
-        private final OpenedColumn schemaUrl = share("scope_schema_url");
+        private final DecodedColumn name = share("scope_name");
+        private final DecodedColumn version = share("scope_version");
+        private final DecodedColumn map = share("scope");
+        private final DecodedColumn types = share("scope_types");
+        private final DecodedColumn dropped = share("scope_dropped");
+        private final DecodedColumn schemaUrl = share("scope_schema_url");
 
-        ScopeWriter(SealedRows rows, AttributesWriter attributes) {
+        ScopeWriter(DecodedBatchRows rows, AttributesWriter attributes) {
             super(rows, attributes);
         }
 
@@ -137,13 +137,13 @@ public final class OtlpWriter {
     ///
     /// Source: opentelemetry-proto 1.11, `Metric`.
     private static final class MetricWriter extends EnclosingMessage {
-        private final OpenedColumn name = share("name");
-        private final OpenedColumn unit = share("unit");
-        private final OpenedColumn description = share("description");
-        private final OpenedColumn metadata = share("metadata");
-        private final OpenedColumn metadataTypes = share("metadata_types");
+        private final DecodedColumn name = share("name");
+        private final DecodedColumn unit = share("unit");
+        private final DecodedColumn description = share("description");
+        private final DecodedColumn metadata = share("metadata");
+        private final DecodedColumn metadataTypes = share("metadata_types");
 
-        MetricWriter(SealedRows rows, AttributesWriter attributes) {
+        MetricWriter(DecodedBatchRows rows, AttributesWriter attributes) {
             super(rows, attributes);
             // A metric has one message with data, so it also ends where the fields of that message change.
             List.of("type", "temporality", "monotonic").forEach(this::share);

@@ -13,7 +13,7 @@ import io.openwit.admin.console.flow.FlowVerdict.Grade;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.base.telemetry.RowBalance;
+import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.follower.FollowerDescription;
 import io.openwit.follower.metastore.MetastoreService;
 import io.openwit.follower.output.OutputService;
@@ -85,7 +85,7 @@ class BottleneckFinderTest {
 
         Node tenant(String name, RowRates rates, Map<String, Double> rejections, Map<String, Double> refused,
                 Map<String, Double> quotas) {
-            RowBalance balance = new RowBalance(rows, rows, 0, 0, 0, 0);
+            RowOutcomeCounts balance = new RowOutcomeCounts(rows, rows, 0, 0, 0, 0);
             tenants.put(name, new TenantFlow(name, balance, rates, 0, Map.of(), Map.of(), rejections, refused, quotas));
             refused.forEach((reason, rate) -> refusals.merge(reason, rate, Double::sum));
             return this;
@@ -118,7 +118,7 @@ class BottleneckFinderTest {
             double rate = sum(RowRates::accepted);
             RowRates rates = new RowRates(
                     sum(RowRates::received), rate, 0, sum(RowRates::rejected), sum(RowRates::refused));
-            RowBalance balance = new RowBalance(rows, rows, 0, 0, 0, 0);
+            RowOutcomeCounts balance = new RowOutcomeCounts(rows, rows, 0, 0, 0, 0);
             return new FlowFigures(
                     state,
                     Optional.of(new GatewayFlow(gateway, 0.1, balance, 0, rates, Map.of(), refusals, tenants))
@@ -253,7 +253,7 @@ class BottleneckFinderTest {
             for (MemberState state : MemberState.values()) {
                 FlowFigures figures = node().alarm(alarm).with(node -> node.state = state).figures();
 
-                FlowVerdict ofUnknown = TenantVerdicts.of(Optional.empty(), figures);
+                FlowVerdict ofUnknown = TenantBottleneckFinder.of(Optional.empty(), figures);
                 assertThat(List.of(BottleneckFinder.of(figures), ofAcme(figures), ofUnknown))
                         .as("%s, %s", alarm, state)
                         .allMatch(verdict -> verdict.level().compareTo(Grade.WARN) >= 0);
@@ -269,7 +269,7 @@ class BottleneckFinderTest {
     }
 
     private static FlowVerdict ofAcme(FlowFigures figures) {
-        return TenantVerdicts.of(Optional.ofNullable(figures.tenants().get("acme")), figures);
+        return TenantBottleneckFinder.of(Optional.ofNullable(figures.tenants().get("acme")), figures);
     }
 
     @Test

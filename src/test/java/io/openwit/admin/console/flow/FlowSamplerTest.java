@@ -7,7 +7,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.AdminCaller;
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.NodeStatus;
+import io.openwit.admin.NodeReadiness;
 import io.openwit.admin.PageFields;
 import io.openwit.admin.console.flow.FlowHistory.Excerpt;
 import io.openwit.admin.console.flow.FlowHistory.SeriesId;
@@ -55,7 +55,7 @@ class FlowSamplerTest {
     FlowSamplerTest() throws ConfigException {
         ConfigOverrides overrides = new ConfigOverrides(List.of(), Optional.empty(), Optional.empty());
         Config config = ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
-        flow = new FlowPage(watch, config, Instant.EPOCH, false, () -> new NodeStatus(
+        flow = new FlowPage(watch, config, Instant.EPOCH, false, () -> new NodeReadiness(
                 true, "ready", Optional.empty(), "n1", "gateway", Map.of("http", "0.0.0.0:4318"), true, List.of()));
     }
 
@@ -99,8 +99,9 @@ class FlowSamplerTest {
             metrics.requestRefused("http", OTHER, "overload");
         });
 
-        String own = List.of(ask(flow, ACME), ask(new FlowHistoryPage(watch), ACME), ask(new TenantsPage(watch), ACME))
-                .toString();
+        String own =
+                List.of(ask(flow, ACME), ask(new FlowHistoryPage(watch), ACME), ask(new TenantTrafficPage(watch), ACME))
+                        .toString();
 
         assertThat(own)
                 .contains("balance={received=700,", "rates={received=100.0,", "http_url=http://[::1]:4318")
@@ -116,7 +117,7 @@ class FlowSamplerTest {
     void rowsThatGetNoAnswerAreNamedAlthoughOthersFlow() throws Exception {
         metrics.balances.account(ACME).received(Signal.LOGS, "http", 280);
 
-        seconds(FlowMeter.WINDOW, () -> accept(ACME, 10));
+        seconds(FlowFiguresReader.WINDOW, () -> accept(ACME, 10));
         assertThat(sentence(null)).contains("keep");
 
         seconds(1, () -> accept(ACME, 10));
@@ -145,7 +146,7 @@ class FlowSamplerTest {
         metrics.sample(refreshes::incrementAndGet);
         seconds(1, () -> accept(ACME, 1));
 
-        for (AdminRoute page : List.of(flow, new FlowHistoryPage(watch), new TenantsPage(watch))) {
+        for (AdminRoute page : List.of(flow, new FlowHistoryPage(watch), new TenantTrafficPage(watch))) {
             ask(page, null);
             sampling.step();
         }
@@ -178,7 +179,7 @@ class FlowSamplerTest {
 
     @Test
     void theTrendOfABacklogBeginsWhenTheFollowerFallsBehind() {
-        BacklogTrend trend = new BacklogTrend();
+        BacklogGrowthMeter trend = new BacklogGrowthMeter();
         double growth = 0;
 
         for (int second = 0; second < 30; second++) {

@@ -264,11 +264,11 @@ class TailPageTest {
     @Test
     void aForeignCursorBeginsAnewAndMalformedParametersAreRefused() throws Exception {
         accept(ACME, "latest");
-        cursor = new TailCursors(KEY, new NodeId("n2")).write(TailCursors.Place.at(wal.durable().bytes()));
+        cursor = new TailCursorCodec(KEY, new NodeId("n2")).write(TailCursorCodec.Place.at(wal.durable().bytes()));
         assertThat(look()).containsExactly("latest");
         assertThat(answer).containsEntry("skipped_uncounted", true);
 
-        cursor = new TailCursors(KEY, wal.node()).write(TailCursors.Place.at(Long.MAX_VALUE));
+        cursor = new TailCursorCodec(KEY, wal.node()).write(TailCursorCodec.Place.at(Long.MAX_VALUE));
         assertThat(look()).containsExactly("latest");
 
         for (String wrong : List.of("after=17", "limit=-1", "limit=1001", "signal=x", "tenant=a b", "every=1")) {

@@ -6,24 +6,24 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.BucketConfig;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
-import io.openwit.follower.archive.ArchivedTenant;
+import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.archive.TenantArchiveFiles;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader.Damage;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
@@ -62,7 +62,7 @@ class ArchiveUploaderTest {
 
     private final TestClocks clocks =
             new TestClocks(Instant.parse("2020-11-24T10:00:00Z").getEpochSecond() * 1_000_000_000L);
-    private final Disk disk = new FileDisk();
+    private final Disk disk = new FileSystemDisk();
     private final Random random = new Random(1);
     private final FailingStore store = new FailingStore();
     private final List<BatchId> appended = new ArrayList<>();
@@ -72,7 +72,7 @@ class ArchiveUploaderTest {
     private Path data;
     private Path bucket;
     private FollowedWal wal;
-    private Archive archive;
+    private ArchiveWriter archive;
     private ArchiveUploader uploader;
     private NodeId node = FollowedWal.NODE;
     private long packBytes = ArchiveUploadConfig.DEFAULT_PACK_BYTES;
@@ -101,7 +101,7 @@ class ArchiveUploaderTest {
         }
 
         @Override
-        public void put(ObjectUrl url, ObjectContent content) throws IOException {
+        public void put(ObjectUrl url, ObjectUploadBody content) throws IOException {
             reach().put(url, content);
             if (++puts == killAfter) {
                 throw new Killed();
@@ -381,9 +381,9 @@ class ArchiveUploaderTest {
         append(ACME, "not shipped yet");
         kept.add(append(BETA, "later"));
         round();
-        archive.erase(new ArchivedTenant(disk, data.resolve("archive"), ACME), "day=2020-11-24");
+        archive.erase(new TenantArchiveFiles(disk, data.resolve("archive"), ACME), "day=2020-11-24");
 
-        ArchiveBucketErasure erasure = uploader.erase(new ArchiveBucketErasure.Order(
+        ArchiveBucketEraser erasure = uploader.erase(new ArchiveBucketEraser.Order(
                 ACME, Instant.ofEpochSecond(0, clocks.wallNanos()), Set.of(node, new NodeId("n2")), Map.of()));
         round();
         assertThat(erasure.waitsFor()).contains("the bucket is away");
@@ -411,7 +411,7 @@ class ArchiveUploaderTest {
         assertThat(shipped()).isEqualTo(appended);
         assertThat(Files.readString(packs().getLast(), ISO_8859_1)).contains("secretlaterlast");
 
-        uploader.erase(new ArchiveBucketErasure.Order(ACME, ordered, Set.of(node), Map.of(node, cut)));
+        uploader.erase(new ArchiveBucketEraser.Order(ACME, ordered, Set.of(node), Map.of(node, cut)));
         round();
 
         assertThat(shipped()).isEqualTo(later);
@@ -424,8 +424,8 @@ class ArchiveUploaderTest {
         round();
         Path pack = Files.writeString(packs().getFirst(), "neither an index nor empty");
 
-        ArchiveBucketErasure erasure =
-                uploader.erase(new ArchiveBucketErasure.Order(ACME, Instant.EPOCH, Set.of(node), Map.of()));
+        ArchiveBucketEraser erasure =
+                uploader.erase(new ArchiveBucketEraser.Order(ACME, Instant.EPOCH, Set.of(node), Map.of()));
         round();
         assertThat(erasure.waitsFor().orElseThrow()).contains(pack.toString(), "delete this object");
         Files.delete(pack);
@@ -450,7 +450,7 @@ class ArchiveUploaderTest {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         FollowerCursor follower = wal.follower("archive", true);
         Path dir = data.resolve("archive");
-        archive = new Archive(
+        archive = new ArchiveWriter(
                 ArchiveConfig.at(dir, localBytes).withFiles(fileBytes, 128, 1_000), follower, disk, clocks, random,
                 telemetry);
         uploader = new ArchiveUploader(
@@ -497,7 +497,7 @@ class ArchiveUploaderTest {
 
     private List<Damage> verified() throws Exception {
         List<Damage> found = new ArrayList<>();
-        new ArchiveBucketListing(new PrintWriter(new StringWriter()), found::add)
+        new ArchiveBucketReport(new PrintWriter(new StringWriter()), found::add)
                 .print(new ArchiveBucketReader(store.real, ObjectUrl.of(bucket)), ArchiveSelection.ALL, true, _ -> {});
         return found;
     }

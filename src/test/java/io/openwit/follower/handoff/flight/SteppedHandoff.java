@@ -5,16 +5,16 @@ import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.BatchDestinations;
+import io.openwit.follower.handoff.BatchEndpointRouter;
 import io.openwit.follower.handoff.DeliveryBacklog;
-import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffProtocol;
-import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.HandoffRecipient;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Wal;
-import io.openwit.wire.flight.SenderEpoch;
+import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -33,8 +33,8 @@ public final class SteppedHandoff implements AutoCloseable {
             ManagedChannel channel,
             Duration answerTimeout,
             Wal wal,
-            BatchDestinations destinations,
-            Destination to,
+            BatchEndpointRouter destinations,
+            NamedStorageEndpoint to,
             NodeId node,
             BatchDeadLetterStore letters,
             Clocks clocks,
@@ -50,11 +50,13 @@ public final class SteppedHandoff implements AutoCloseable {
                 answerTimeout,
                 Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
         FollowerCursor follower = wal.follower(to.follower(), true);
-        Recipient storage = new Recipient.Storage(to.endpoint().toString(), frame -> destinations.goesTo(to, frame));
+        HandoffRecipient storage =
+                new HandoffRecipient.Storage(to.endpoint().toString(), frame -> destinations.goesTo(to, frame));
         DeliveryBacklog<FlightDelivery> backlog = new DeliveryBacklog<>(
                 follower, storage, config.maxBatches(), letters, Runnable::run, clocks, random, telemetry);
         HandoffProtocol wire =
-                new FlightHandoff(new FlightConnection(config, channel), backlog, new SenderEpoch(node, wal.epoch()));
+                new FlightHandoff(new FlightConnection(config, channel), backlog,
+                        new SenderEpochAnnouncement(node, wal.epoch()));
         Handoff handoff = new Handoff(backlog, wire);
         return new SteppedHandoff(follower, handoff);
     }

@@ -9,12 +9,12 @@ import static io.openwit.follower.handoff.otlp.SteppedOutput.marked;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.deadletter.BatchDeadLetter;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarms;
-import io.openwit.follower.handoff.SetAsideResult;
+import io.openwit.follower.handoff.DeadLetterMoveResult;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.SteppedOutput.Call;
@@ -164,7 +164,7 @@ class OtlpHandoffTest {
         output.pass(20);
 
         output.reply(output.open.getFirst(),
-                new BackendReply.Failed("429", Optional.of(Duration.ofSeconds(30)), false));
+                new BackendRequestOutcome.Failed("429", Optional.of(Duration.ofSeconds(30)), false));
         output.reply(output.open.getFirst(), TAKEN);
         output.pass(1);
         output.append("c");
@@ -258,15 +258,15 @@ class OtlpHandoffTest {
     void alarmSaysHowLongTheBackendLetsAQueuePause() throws IOException {
         output.start().append("a");
 
-        output.answerAll(_ -> new BackendReply.Failed("429", Optional.of(Duration.ofHours(1)), false, true));
+        output.answerAll(_ -> new BackendRequestOutcome.Failed("429", Optional.of(Duration.ofHours(1)), false, true));
 
         assertThat(output.alarms().get("output-failing")).contains("the queue pauses for 3600 s");
     }
 
     @Test
     void refusalThatAnEmptyRequestGetsTooKeepsTheRows() throws Exception {
-        Supplier<BackendReply> wrongKey =
-                () -> new BackendReply.Invalid("HTTP 400", "HTTP 400: bad key, request a" + output.requests);
+        Supplier<BackendRequestOutcome> wrongKey =
+                () -> new BackendRequestOutcome.Invalid("HTTP 400", "HTTP 400: bad key, request a" + output.requests);
         output.toEmptyRequest = () -> output.requests % 5 == 0 ? UNAVAILABLE : wrongKey.get();
         output.start().append(rows("r", 50));
         for (int i = 0; i < 20; i++) {
@@ -285,10 +285,10 @@ class OtlpHandoffTest {
 
     @Test
     void refusalOfTheSetUpMayHaveOtherWordsForAnEmptyRequest() throws Exception {
-        output.toEmptyRequest = () -> new BackendReply.Invalid("HTTP 400", "HTTP 400: invalid endpoint");
+        output.toEmptyRequest = () -> new BackendRequestOutcome.Invalid("HTTP 400", "HTTP 400: invalid endpoint");
         output.start().append(rows("r", 5));
         for (int i = 0; i < 10; i++) {
-            output.answerAll(_ -> new BackendReply.Invalid("HTTP 400", "HTTP 400: cannot route these logs"));
+            output.answerAll(_ -> new BackendRequestOutcome.Invalid("HTTP 400", "HTTP 400: cannot route these logs"));
             output.pass(5_000);
         }
 
@@ -297,23 +297,23 @@ class OtlpHandoffTest {
         assertThat(output.taken).containsExactly(rows("r", 5));
     }
 
-    static Stream<BackendReply> repliesOfHealthyBackendsToAnEmptyRequest() {
+    static Stream<BackendRequestOutcome> repliesOfHealthyBackendsToAnEmptyRequest() {
         return Stream.of(
                 TAKEN,
-                new BackendReply.Invalid("HTTP 422",
+                new BackendRequestOutcome.Invalid("HTTP 422",
                         "HTTP 422: error at least one valid stream is required for ingestion"),
-                new BackendReply.Invalid("HTTP 400", "HTTP 400: the request is empty"),
-                new BackendReply.Failed("HTTP 500: error when ingesting payload", Optional.empty(), false));
+                new BackendRequestOutcome.Invalid("HTTP 400", "HTTP 400: the request is empty"),
+                new BackendRequestOutcome.Failed("HTTP 500: error when ingesting payload", Optional.empty(), false));
     }
 
     @ParameterizedTest
     @MethodSource("repliesOfHealthyBackendsToAnEmptyRequest")
-    void badRowHoldsUpNoQueueOfAHealthyBackend(BackendReply toEmptyRequest) throws Exception {
+    void badRowHoldsUpNoQueueOfAHealthyBackend(BackendRequestOutcome toEmptyRequest) throws Exception {
         output.toEmptyRequest = () -> toEmptyRequest;
         output.start().append("bad", "good");
 
         output.drain(call -> call.rows().contains("bad")
-                ? new BackendReply.Invalid("HTTP 400", "HTTP 400: entry too old") : TAKEN);
+                ? new BackendRequestOutcome.Invalid("HTTP 400", "HTTP 400: entry too old") : TAKEN);
 
         assertThat(output.refused()).containsExactly("bad");
         assertThat(output.taken).containsExactly("good");
@@ -384,7 +384,8 @@ class OtlpHandoffTest {
 
     @Test
     void tooLargeRequestIsHalvedAndTheLimitIsRemembered() throws Exception {
-        Function<Call, BackendReply> backend = call -> call.bytes() > 2_000 ? new BackendReply.TooLarge("413") : TAKEN;
+        Function<Call, BackendRequestOutcome> backend =
+                call -> call.bytes() > 2_000 ? new BackendRequestOutcome.TooLarge("413") : TAKEN;
         output.start().append(rows("r", 500));
         output.append("huge " + "x".repeat(3_000), "last");
         output.drain(backend);
@@ -472,7 +473,7 @@ class OtlpHandoffTest {
         output.start().wal.append(TestBatches.ofService("s".repeat(30_000), marked(rows("r", 300))));
         output.append("small");
 
-        output.drain(call -> call.bytes() > 20_000 ? new BackendReply.TooLarge("413") : TAKEN);
+        output.drain(call -> call.bytes() > 20_000 ? new BackendRequestOutcome.TooLarge("413") : TAKEN);
 
         assertThat(output.taken).containsExactly("small");
         assertThat(output.refused()).hasSize(300);
@@ -518,7 +519,7 @@ class OtlpHandoffTest {
     void partialSuccessIsCountedAndShownAndNotSentAgain() throws IOException {
         output.start().append("a", "b", "c");
 
-        output.drain(_ -> new BackendReply.Taken(2, "too old"));
+        output.drain(_ -> new BackendRequestOutcome.Taken(2, "too old"));
 
         assertThat(output.requests).isOne();
         assertThat(List.of(output.counted("sent"), output.counted("refused"))).containsExactly(1L, 2L);
@@ -574,10 +575,10 @@ class OtlpHandoffTest {
         output.answerAll(call -> call.rows().contains("crash") ? UNAVAILABLE : TAKEN);
         output.append("b");
 
-        CompletableFuture<SetAsideResult> result = output.handoff.setAside(stuck, _ -> true);
+        CompletableFuture<DeadLetterMoveResult> result = output.handoff.setAside(stuck, _ -> true);
         output.drain(_ -> TAKEN);
 
-        assertThat(result).isCompletedWithValue(new SetAsideResult.Done());
+        assertThat(result).isCompletedWithValue(new DeadLetterMoveResult.Done());
         assertThat(output.refused()).containsExactly("crash");
         assertThat(output.taken).containsExactly("a", "b");
     }
@@ -658,7 +659,7 @@ class OtlpHandoffTest {
         output.answerAll(call -> call.signal() == Signal.LOGS ? TAKEN : UNAVAILABLE);
         List<Long> positions = output.wal.frames().stream().map(frame -> frame.position().bytes()).toList();
 
-        try (OutputProgressFile progress = new OutputProgressFile(new FileDisk(), output.progress)) {
+        try (OutputProgressFile progress = new OutputProgressFile(new FileSystemDisk(), output.progress)) {
             output.gaps.add(progress.withoutDone(new WalRange(positions.getFirst(), output.wal.endBytes())));
         }
 
@@ -693,9 +694,9 @@ class OtlpHandoffTest {
         output.start();
         List<String> all = new ArrayList<>();
         List<String> unanswered = new ArrayList<>();
-        Function<Call, BackendReply> honest = call -> call.rows().stream().anyMatch(row -> row.endsWith("13"))
+        Function<Call, BackendRequestOutcome> honest = call -> call.rows().stream().anyMatch(row -> row.endsWith("13"))
                 ? INVALID
-                : call.bytes() > 1_500 ? new BackendReply.TooLarge("413") : TAKEN;
+                : call.bytes() > 1_500 ? new BackendRequestOutcome.TooLarge("413") : TAKEN;
 
         for (int step = 0; step < 400; step++) {
             int choice = random.nextInt(100);
@@ -709,7 +710,7 @@ class OtlpHandoffTest {
                 output.start();
             } else if (!output.open.isEmpty()) {
                 Call call = output.open.get(random.nextInt(output.open.size()));
-                BackendReply reply = choice < 20
+                BackendRequestOutcome reply = choice < 20
                         ? UNANSWERED
                         : choice < 30 ? UNAVAILABLE : choice < 50 ? THROTTLED : honest.apply(call);
                 unanswered.addAll(reply.equals(UNANSWERED) ? call.rows() : List.of());

@@ -10,18 +10,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.admin.AdminCaller;
 import io.openwit.admin.PageFields;
-import io.openwit.admin.api.DeadLetterPrinter;
-import io.openwit.admin.api.RejectedBatchService;
+import io.openwit.admin.api.BatchDeadLetterService;
+import io.openwit.admin.api.RejectedBatchPrinter;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.deadletter.DeadLetterResender;
-import io.openwit.follower.deadletter.DeadLetterRoute;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
-import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.deadletter.RedriveTarget;
+import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.UsualWays;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -87,7 +87,8 @@ class OtlpRedriveTest {
 
     @Test
     void aBackendThatAlwaysAsksForAPauseEndsTheRedrive() throws Exception {
-        BackendReply throttled = new BackendReply.Failed("429 slow down", Optional.of(Duration.ofSeconds(10)), false);
+        BackendRequestOutcome throttled =
+                new BackendRequestOutcome.Failed("429 slow down", Optional.of(Duration.ofSeconds(10)), false);
 
         assertThatThrownBy(() -> redrive(output.letters.all(), _ -> throttled)).hasMessageContaining("429");
 
@@ -97,7 +98,7 @@ class OtlpRedriveTest {
     @Test
     void aRefusalOfTheSetUpEndsTheRedriveWithTheBackendsWords() throws Exception {
         assertThatThrownBy(
-                () -> redrive(output.letters.all(), _ -> new BackendReply.Invalid("HTTP 400", "400 bad key")))
+                () -> redrive(output.letters.all(), _ -> new BackendRequestOutcome.Invalid("HTTP 400", "400 bad key")))
                 .hasMessageContaining("takes nothing: 400 bad key; a request without rows");
 
         assertThat(output.refused()).hasSize(4);
@@ -122,7 +123,8 @@ class OtlpRedriveTest {
 
     @Test
     void aPartialSuccessThatRejectsEveryRowLeavesTheDeadLetter() throws Exception {
-        assertThat(redrive(output.letters.all(), rows -> new BackendReply.Taken(rows.size(), "too old")).refused())
+        assertThat(redrive(output.letters.all(), rows -> new BackendRequestOutcome.Taken(rows.size(), "too old"))
+                .refused())
                 .singleElement().asString().contains("too old");
 
         assertThat(output.refused()).hasSize(4);
@@ -130,7 +132,7 @@ class OtlpRedriveTest {
 
     @Test
     void rowsThatGotNoAnswerCountAsResent() throws Exception {
-        Iterator<BackendReply> replies = List.of(UNANSWERED, UNAVAILABLE, TAKEN).iterator();
+        Iterator<BackendRequestOutcome> replies = List.of(UNANSWERED, UNAVAILABLE, TAKEN).iterator();
 
         redrive(output.letters.all(), _ -> replies.next());
 
@@ -139,10 +141,10 @@ class OtlpRedriveTest {
 
     @Test
     void aTenantReachesOnlyItsOwnDeadLettersOfAnOutput() throws Exception {
-        RejectedBatchService kind = new RejectedBatchService(
-                new RecipientDeadLetters(Optional.of("out"), output.letters, new DeadLetterRoute.Closed("closed"),
+        BatchDeadLetterService kind = new BatchDeadLetterService(
+                new RecipientDeadLetters(Optional.of("out"), output.letters, new RedriveTarget.Closed("closed"),
                         output.clocks),
-                new DeadLetterPrinter());
+                new RejectedBatchPrinter());
         AdminCaller owner = new AdminCaller(Optional.of(TenantId.DEFAULT));
         AdminCaller other = new AdminCaller(Optional.of(new TenantId("other")));
         String id = output.letters.all().getFirst().batch().toString();
@@ -156,13 +158,14 @@ class OtlpRedriveTest {
     }
 
     private DeadLetterResender.Result redrive(List<BatchDeadLetter> chosen,
-            Function<List<String>, BackendReply> backend)
+            Function<List<String>, BackendRequestOutcome> backend)
             throws Exception {
         OtlpClient client = new OtlpClient() {
             @Override
-            public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendReply> onReply) {
+            public void send(Signal signal, TenantId tenant, ByteBuffer request,
+                    Consumer<BackendRequestOutcome> onReply) {
                 List<String> rows = SteppedOutput.rowsOf(request.duplicate());
-                BackendReply reply = backend.apply(rows);
+                BackendRequestOutcome reply = backend.apply(rows);
                 if (reply.equals(TAKEN)) {
                     taken.addAll(rows);
                 }
@@ -190,7 +193,8 @@ class OtlpRedriveTest {
         OtlpEndpoint endpoint = UsualWays.otlp(URI.create("http://127.0.0.1:1"));
         try (OtlpResender resender =
                 new OtlpResender(endpoint, client, PATIENCE, hurried, new SplittableRandom(1))) {
-            resender.countingFor(new Recipient.Output("out", "", OutputSelection.ALL, output.telemetry.metrics()));
+            resender.countingFor(
+                    new HandoffRecipient.Output("out", "", OutputRowSelection.ALL, output.telemetry.metrics()));
             return DeadLetterResender.of(resender, output.letters, chosen);
         }
     }

@@ -17,7 +17,7 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.otlp.CanonicalOtlp;
 import io.openwit.wire.otlp.DrawnOtlp;
 import io.openwit.wire.otlp.OtlpRequests;
@@ -93,7 +93,7 @@ class OtlpRequestWriterTest {
         for (long seed = Effort.SEED; seed < Effort.SEED + Effort.of(10, 150); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             Drawn drawn = draw(signal, random);
-            SealedRows rows = writer.open(signal, drawn.sealed);
+            DecodedBatchRows rows = writer.open(signal, drawn.sealed);
             BitSet wanted = mask(rows.rows(), random);
             int endBefore = 0;
             for (int row : wanted.stream().toArray()) {
@@ -118,7 +118,7 @@ class OtlpRequestWriterTest {
             row.addAttributesBuilder().setKey(key + "d").getValueBuilder().setDoubleValue(size / 7.0);
             row.addAttributesBuilder().setKey(key + "i").getValueBuilder().setIntValue(1L << size % Long.SIZE);
             ExportLogsServiceRequest request = ExportLogsServiceRequest.newBuilder().addResourceLogs(logs).build();
-            SealedRows rows = open(Signal.LOGS, request);
+            DecodedBatchRows rows = open(Signal.LOGS, request);
 
             writer.begin();
             writer.append(rows, all(rows), NO_LIMIT);
@@ -135,7 +135,7 @@ class OtlpRequestWriterTest {
                     .addResourceLogs(resourceLogs("b", 1))
                     .addResourceLogs(resourceLogs("a", 70))
                     .build();
-            SealedRows rows = open(Signal.LOGS, request);
+            DecodedBatchRows rows = open(Signal.LOGS, request);
             BitSet wanted = all(rows);
 
             writer.begin();
@@ -158,7 +158,7 @@ class OtlpRequestWriterTest {
                 .setTimeUnixNano(OtlpRequests.TIME)
                 .setAsDouble(Double.longBitsToDouble(stale));
         Metric metric = Metric.newBuilder().setName("up").setGauge(Gauge.newBuilder().addDataPoints(point)).build();
-        SealedRows rows = open(Signal.METRICS, OtlpRequests.metrics(metric));
+        DecodedBatchRows rows = open(Signal.METRICS, OtlpRequests.metrics(metric));
 
         writer.append(rows, all(rows), NO_LIMIT);
 
@@ -172,7 +172,7 @@ class OtlpRequestWriterTest {
         ExportLogsServiceRequest request = ExportLogsServiceRequest.newBuilder()
                 .addResourceLogs(resourceLogs("x".repeat(500_000), 10_000))
                 .build();
-        SealedRows rows = open(Signal.LOGS, request);
+        DecodedBatchRows rows = open(Signal.LOGS, request);
 
         assertThat(writer.append(rows, all(rows), 1 << 20)).isEqualTo(10_000);
         assertThat(length()).isEqualTo(request.getSerializedSize());
@@ -185,7 +185,7 @@ class OtlpRequestWriterTest {
         for (int row = 0; row < 200; row++) {
             reading.read(OtlpRequests.logs(record));
         }
-        SealedRows rows = writer.open(Signal.LOGS, reading.seal().rows());
+        DecodedBatchRows rows = writer.open(Signal.LOGS, reading.seal().rows());
 
         assertThat(writer.append(rows, all(rows), 1 << 20)).isEqualTo(10);
         assertThat(writer.request().capacity()).isLessThan(3 << 20);
@@ -197,7 +197,7 @@ class OtlpRequestWriterTest {
 
     @Test
     void aWantedRowThatTheBatchLacksIsDamage() throws Exception {
-        SealedRows rows = open(Signal.LOGS, OtlpRequests.logs(record()));
+        DecodedBatchRows rows = open(Signal.LOGS, OtlpRequests.logs(record()));
         BitSet wanted = new BitSet();
         wanted.set(0, 2);
 
@@ -224,7 +224,7 @@ class OtlpRequestWriterTest {
             ByteString before = ByteString.copyFrom(writer.request());
 
             try {
-                SealedRows rows = writer.open(signal, damaged);
+                DecodedBatchRows rows = writer.open(signal, damaged);
                 writer.append(rows, all(rows), 1 << 20);
             } catch (MalformedBatchException expected) {
                 assertThat(ByteString.copyFrom(writer.request())).isEqualTo(before);
@@ -260,7 +260,7 @@ class OtlpRequestWriterTest {
         return wanted;
     }
 
-    private static BitSet all(SealedRows rows) {
+    private static BitSet all(DecodedBatchRows rows) {
         BitSet wanted = new BitSet();
         wanted.set(0, rows.rows());
         return wanted;
@@ -315,12 +315,12 @@ class OtlpRequestWriterTest {
         return logs.build();
     }
 
-    private SealedRows open(Signal signal, Message request) throws Exception {
+    private DecodedBatchRows open(Signal signal, Message request) throws Exception {
         return writer.open(signal, new Reading(signal).read(request).seal().rows());
     }
 
     /// Appends to a request that already has the first row, so that the limit applies to each wanted row.
-    private int appendToOneRow(SealedRows rows, BitSet wanted, int maxBytes) throws Exception {
+    private int appendToOneRow(DecodedBatchRows rows, BitSet wanted, int maxBytes) throws Exception {
         writer.begin();
         assertThat(writer.append(rows, all(rows), 1)).isEqualTo(1);
         return writer.append(rows, wanted, maxBytes);

@@ -4,7 +4,7 @@ import static io.openwit.follower.handoff.otlp.SteppedOutput.TAKEN;
 import static io.openwit.follower.handoff.otlp.SteppedOutput.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FakeStorage;
@@ -131,7 +131,7 @@ class OutputReplayTest {
         output.start().append("a");
         output.drain(_ -> TAKEN);
         copy();
-        OutputDirectory files = OutputDirectory.of(new FileDisk(), copy, "out");
+        OutputDirectory files = OutputDirectory.of(new FileSystemDisk(), copy, "out");
         OutputGap.leave(files, output.wal.wal().start(), List.of(new WalRange(0, output.wal.endBytes())));
         Files.createFile(Files.createDirectories(files.letters()).resolve("letter.arrows"));
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
@@ -16,11 +16,11 @@ import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffProtocol;
-import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.WalRange;
-import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
 import java.net.URI;
@@ -44,11 +44,14 @@ import java.util.stream.Stream;
 ///
 /// A row is a text in angle brackets, so that it can be found in the bytes of a request of any signal.
 final class SteppedOutput implements AutoCloseable {
-    static final BackendReply TAKEN = new BackendReply.Taken(0, "");
-    static final BackendReply INVALID = new BackendReply.Invalid("HTTP 400", "400 bad row");
-    static final BackendReply UNAVAILABLE = new BackendReply.Failed("503 busy", Optional.empty(), false);
-    static final BackendReply UNANSWERED = new BackendReply.Failed("no answer", Optional.empty(), true);
-    static final BackendReply THROTTLED = new BackendReply.Failed("429 slow down", Optional.empty(), false, true);
+    static final BackendRequestOutcome TAKEN = new BackendRequestOutcome.Taken(0, "");
+    static final BackendRequestOutcome INVALID = new BackendRequestOutcome.Invalid("HTTP 400", "400 bad row");
+    static final BackendRequestOutcome UNAVAILABLE =
+            new BackendRequestOutcome.Failed("503 busy", Optional.empty(), false);
+    static final BackendRequestOutcome UNANSWERED =
+            new BackendRequestOutcome.Failed("no answer", Optional.empty(), true);
+    static final BackendRequestOutcome THROTTLED =
+            new BackendRequestOutcome.Failed("429 slow down", Optional.empty(), false, true);
 
     private static final String NAME = "out";
     private static final Pattern ROW = Pattern.compile("<(\\w+)>");
@@ -61,20 +64,20 @@ final class SteppedOutput implements AutoCloseable {
     /// The requests without a reply, the oldest first.
     final List<Call> open = new ArrayList<>();
 
-    /// The rows of the requests that were answered with [BackendReply.Taken].
+    /// The rows of the requests that were answered with [BackendRequestOutcome.Taken].
     final List<String> taken = new ArrayList<>();
 
     final List<List<WalRange>> gaps = new ArrayList<>();
 
     /// A request without rows gets this reply at once.
-    Supplier<BackendReply> toEmptyRequest = () -> TAKEN;
+    Supplier<BackendRequestOutcome> toEmptyRequest = () -> TAKEN;
 
     Map<String, String> headers = Map.of();
     int maxRequestBytes = OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES;
     long maxInFlightBytes = OtlpEndpoint.DEFAULT_MAX_IN_FLIGHT_BYTES;
     int maxBatches = Handoff.MAX_WINDOW;
     long maxLetterBytes = 1 << 30;
-    OutputSelection selection = OutputSelection.ALL;
+    OutputRowSelection selection = OutputRowSelection.ALL;
     OptionalLong maxLagBytes = OptionalLong.empty();
 
     int requests;
@@ -84,7 +87,8 @@ final class SteppedOutput implements AutoCloseable {
 
     private final Path data;
 
-    record Call(Signal signal, TenantId tenant, List<String> rows, int bytes, Consumer<BackendReply> onReply) {}
+    record Call(Signal signal, TenantId tenant, List<String> rows, int bytes,
+            Consumer<BackendRequestOutcome> onReply) {}
 
     SteppedOutput(Path data) throws IOException {
         this.data = data;
@@ -99,13 +103,16 @@ final class SteppedOutput implements AutoCloseable {
                 URI.create("http://127.0.0.1:1"), OtlpEndpoint.Protocol.HTTP, OtlpEndpoint.Encoding.NONE, headers,
                 Optional.empty(), maxRequestBytes, maxInFlightBytes, OtlpEndpoint.DEFAULT_TIMEOUT, Map.of());
         follower = wal.follower("output:" + NAME, true);
-        letters = new BatchDeadLetterStore(new FileDisk(), data.resolve("letters"), maxLetterBytes, follower.name(),
-                telemetry);
-        Recipient recipient = new Recipient.Output(NAME, endpoint.toString(), selection, telemetry.metrics());
+        letters =
+                new BatchDeadLetterStore(new FileSystemDisk(), data.resolve("letters"), maxLetterBytes, follower.name(),
+                        telemetry);
+        HandoffRecipient recipient =
+                new HandoffRecipient.Output(NAME, endpoint.toString(), selection, telemetry.metrics());
         DeliveryBacklog<OtlpDelivery> backlog = new DeliveryBacklog<>(
                 follower, recipient, maxBatches, letters, Runnable::run, clocks, new SplittableRandom(1), telemetry);
         HandoffProtocol wire =
-                new OtlpHandoff(endpoint, new Client(), backlog, new OutputProgressFile(new FileDisk(), progress));
+                new OtlpHandoff(endpoint, new Client(), backlog,
+                        new OutputProgressFile(new FileSystemDisk(), progress));
         handoff = new Handoff(backlog, wire);
         handoff.keepDamageIn(gaps::add);
         maxLagBytes.ifPresent(max -> handoff.skipBeyond(max, gaps::add));
@@ -134,23 +141,23 @@ final class SteppedOutput implements AutoCloseable {
         }
     }
 
-    void reply(Call call, BackendReply reply) {
+    void reply(Call call, BackendRequestOutcome reply) {
         open.remove(call);
-        if (reply instanceof BackendReply.Taken) {
+        if (reply instanceof BackendRequestOutcome.Taken) {
             taken.addAll(call.rows);
         }
         call.onReply.accept(reply);
     }
 
     /// Answers each request at once, until the output sends nothing more without a pause.
-    void answerAll(Function<Call, BackendReply> backend) {
+    void answerAll(Function<Call, BackendRequestOutcome> backend) {
         for (pass(1); !open.isEmpty(); pass(1)) {
             reply(open.getFirst(), backend.apply(open.getFirst()));
         }
     }
 
     /// Answers each request, and lets the pauses pass, until the output has passed the whole WAL.
-    void drain(Function<Call, BackendReply> backend) {
+    void drain(Function<Call, BackendRequestOutcome> backend) {
         for (int i = 0; i < 1_000 && handoff.storedBytes() < wal.endBytes(); i++) {
             answerAll(backend);
             pass(1_000);
@@ -201,9 +208,9 @@ final class SteppedOutput implements AutoCloseable {
 
     private final class Client implements OtlpClient {
         @Override
-        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendReply> onReply) {
+        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendRequestOutcome> onReply) {
             requests++;
-            if (request.equals(MisconfigurationCheck.emptyRequest())) {
+            if (request.equals(BackendMisconfigurationProbe.emptyRequest())) {
                 onReply.accept(toEmptyRequest.get());
                 return;
             }

@@ -7,14 +7,14 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.RowLines;
 import io.openwit.storage.StorageNodeTest;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.SteppedPublisher;
 import io.openwit.wire.columnar.ArrowSchemas;
-import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.GivenRows;
-import io.openwit.wire.columnar.read.BatchOpener;
+import io.openwit.wire.columnar.OpenBatchColumns;
+import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.time.Instant;
@@ -48,7 +48,7 @@ final class SentRows {
 
     /// Publishes one row for each time, and a row without any time for an empty text.
     Arrival publish(Signal signal, String tenant, String service, String... times) throws Exception {
-        BatchColumns columns = BatchColumns.of(signal);
+        OpenBatchColumns columns = OpenBatchColumns.of(signal);
         columns.reset(new TenantId(tenant));
         columns.beginPart();
         for (String time : times) {
@@ -67,7 +67,7 @@ final class SentRows {
     Arrival publish(Signal signal, String tenant, Batch batch) throws Exception {
         List<Map<String, Object>> rows = new ArrayList<>();
         try (BufferAllocator allocator = new RootAllocator();
-                ArrowReader reader = BatchOpener.open(signal, batch.rows(), allocator)) {
+                ArrowReader reader = SealedBatchArrowOpener.open(signal, batch.rows(), allocator)) {
             rows.addAll(RowLines.read(reader));
         }
         String id = StorageNodeTest.id(batches++);

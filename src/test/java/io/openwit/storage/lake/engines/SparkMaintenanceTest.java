@@ -7,7 +7,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.lake.SteppedPublisher;
 import io.openwit.storage.lake.TestLake;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.openwit.storage.lake.erase;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.guards.Effort;
 import java.io.IOException;
@@ -28,7 +28,7 @@ class DiskUrlSetTest {
 
     @Test
     void hasEachAddedObjectOnceAndNoOther() throws IOException {
-        try (DiskUrlSet set = new DiskUrlSet(new FileDisk(), dir.resolve("set"))) {
+        try (DiskUrlSet set = new DiskUrlSet(new FileSystemDisk(), dir.resolve("set"))) {
             for (int number = 0; number < OBJECTS; number++) {
                 set.add(urlOf(number));
                 set.add(urlOf(number / 2));
@@ -47,7 +47,7 @@ class DiskUrlSetTest {
     @Test
     void flippedBitInANameIsFound() throws IOException {
         Path file = dir.resolve("set");
-        try (DiskUrlSet set = new DiskUrlSet(new FileDisk(), file)) {
+        try (DiskUrlSet set = new DiskUrlSet(new FileSystemDisk(), file)) {
             set.add(urlOf(1));
             byte[] content = Files.readAllBytes(file);
             content[content.length - 10] ^= 1;

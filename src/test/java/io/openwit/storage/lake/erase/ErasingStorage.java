@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.erase.LakeEraser;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.model.BatchId;
@@ -17,13 +17,13 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.StagingFile.Arrival;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeCommitter;
+import io.openwit.storage.lake.LakeTableSchema;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.sql.QueryFailedException;
 import java.io.IOException;
@@ -54,7 +54,7 @@ final class ErasingStorage implements AutoCloseable {
 
     /// Shares all files with [#ERASED].
     static final String NEIGHBOUR = IntStream.range(0, 1_000).mapToObj(number -> "tenant" + number)
-            .filter(name -> TableSchema.bucketOf(new TenantId(name)) == TableSchema.bucketOf(ERASED))
+            .filter(name -> LakeTableSchema.bucketOf(new TenantId(name)) == LakeTableSchema.bucketOf(ERASED))
             .findFirst()
             .orElseThrow();
 
@@ -83,15 +83,16 @@ final class ErasingStorage implements AutoCloseable {
         Lake real = test.open(name, new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop()));
         lake = Lake.open(real.node(), test.config, hooked(real.objects()), test.database, RunningStorage.CLOCKS);
         storage = new RunningStorage(
-                new FileDisk(), RunningStorage.config(dir.resolve(name)), Optional.of(_ -> lake), Optional.empty(),
+                new FileSystemDisk(), RunningStorage.config(dir.resolve(name)), Optional.of(_ -> lake),
+                Optional.empty(),
                 RunningStorage.CLOCKS).keep();
-        StorageState store = storage.node.store();
+        StorageOnDisk store = storage.node.store();
         rewriter = new DataFileRewriter(
                 withHookedCommits(),
                 new LakeCommitter(lake, RunningStorage.CLOCKS, new SecureRandom(), storage.telemetry),
                 store, new SecureRandom());
         erasures = new ErasureRunner(
-                new FileDisk(), dir.resolve(name + "-erasures"), RunningStorage.CLOCKS, storage.telemetry);
+                new FileSystemDisk(), dir.resolve(name + "-erasures"), RunningStorage.CLOCKS, storage.telemetry);
         storage.node.obey(erasures);
         parts = new LakeErasure.Parts(rewriter, storage.node.store(), copiers, MAX_QUEUED);
         eraser = new LakeEraser(storage.node, parts, erasures);

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasureRunner;
+import io.openwit.base.erase.TenantErasureRecord;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RetentionDays;
@@ -21,15 +21,15 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.files.DroppedDays;
-import io.openwit.storage.files.StagedBatch;
-import io.openwit.storage.lake.TableSchema;
+import io.openwit.storage.files.StagedBatchLocation;
+import io.openwit.storage.lake.LakeTableSchema;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.parquet.OpenedBytes;
 import io.openwit.storage.parquet.ParquetFooter;
-import io.openwit.storage.sql.SqlRowRemoval;
+import io.openwit.storage.sql.ForeignFileRowRemover;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -148,9 +148,10 @@ class LakeErasureTest {
 
     private DataFile entryOf(Path file) throws IOException {
         LakePartition partition =
-                new LakePartition(Signal.LOGS, StagedBatch.dayOf(SealedLogs.MIDNIGHT), TableSchema.bucketOf(ERASED));
+                new LakePartition(Signal.LOGS, StagedBatchLocation.dayOf(SealedLogs.MIDNIGHT),
+                        LakeTableSchema.bucketOf(ERASED));
         return lake.lake.tables().load(Signal.LOGS)
-                .entryOf(LakeFile.of(partition, ObjectUrl.of(file), ParquetFooter.read(new FileDisk(), file)));
+                .entryOf(LakeFile.of(partition, ObjectUrl.of(file), ParquetFooter.read(new FileSystemDisk(), file)));
     }
 
     @Test
@@ -162,7 +163,7 @@ class LakeErasureTest {
             Files.copy(source, source.resolveSibling("orphan" + copy + ".parquet"));
         }
         append.commit();
-        TableErasure erasure = erasureOfLogs();
+        LakeTableErasure erasure = erasureOfLogs();
         double before = first.storage.telemetry.metrics().lake.filesSearched.get();
 
         while (erasure.step()) {
@@ -180,7 +181,7 @@ class LakeErasureTest {
 
     @Test
     void erasureThatLosesItsTemporaryFilesBeginsAgain() throws Exception {
-        TableErasure erasure = erasureOfLogs();
+        LakeTableErasure erasure = erasureOfLogs();
         while (RunningStorage.files(dir.resolve("s1/tmp"), ".affected").isEmpty()) {
             assertThat(erasure.step()).isTrue();
         }
@@ -193,15 +194,15 @@ class LakeErasureTest {
         assertThat(first.batches()).containsExactly(2);
     }
 
-    private TableErasure erasureOfLogs() throws IOException {
+    private LakeTableErasure erasureOfLogs() throws IOException {
         first.order(3);
-        ErasedRows.Cuts order = new ErasedRows.Cuts(ERASED, Instant.EPOCH, List.of());
-        return new TableErasure(first.parts, Signal.LOGS,
-                ErasedRows.open(order, first.erasures, first.storage.node.store(),
+        LakeErasureRowSelector.Cuts order = new LakeErasureRowSelector.Cuts(ERASED, Instant.EPOCH, List.of());
+        return new LakeTableErasure(first.parts, Signal.LOGS,
+                LakeErasureRowSelector.open(order, first.erasures, first.storage.node.store(),
                         first.parts.rewriter().lake.postgres()));
     }
 
-    private static void finish(TableErasure erasure) throws IOException {
+    private static void finish(LakeTableErasure erasure) throws IOException {
         while (!erasure.isDone()) {
             erasure.step();
         }
@@ -254,7 +255,7 @@ class LakeErasureTest {
     void lateErasureTakesTheSendersThatWereKnownAtTheOrderUpToTheirCuts() throws Exception {
         first.stage("n0", 4, GONE).publish();
         BatchId cut = BatchId.parse("n1-5e0f93aa-3-4");
-        Erasure erasure = first.erasures.order(new ErasureRunner.Order(
+        TenantErasureRecord erasure = first.erasures.order(new ErasureRunner.Order(
                 ERASED, "", "test", List.of(cut), Set.of(cut.node()), false, Set.of(cut.node(), new NodeId("n0"))));
         first.stage("n1", 5, GONE).stage("n9", 6, GONE).publish();
 
@@ -417,7 +418,7 @@ class LakeErasureTest {
     void fileOfAnotherEngineIsRewrittenOnceItsDeleteFilesAreApplied() throws Exception {
         DataFile source = lake.files(Signal.LOGS).getFirst();
         Path foreign = pathOf(source).resolveSibling("spark.parquet");
-        new SqlRowRemoval(new FileDisk(), dir).rewrite(pathOf(source), foreign, (_, _) -> false);
+        new ForeignFileRowRemover(new FileSystemDisk(), dir).rewrite(pathOf(source), foreign, (_, _) -> false);
         table().newRewrite().deleteFile(source).addFile(entryOf(foreign)).commit();
         Path positions = foreign.resolveSibling("deletes.parquet");
         try (Connection duck = DriverManager.getConnection("jdbc:duckdb:"); Statement copy = duck.createStatement()) {

@@ -3,7 +3,7 @@ package io.openwit.storage.lake.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RetentionDays;
@@ -18,8 +18,8 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.files.StagedBatch;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StagedBatchLocation;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.IcebergFileIo;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
@@ -66,7 +66,7 @@ final class KeptLake implements AutoCloseable {
 
     final TestLake test;
     final TestClocks clocks = new TestClocks(RunningStorage.CLOCKS.wallNanos());
-    final LocalDate today = StagedBatch.dayOf(clocks.wallNanos());
+    final LocalDate today = StagedBatchLocation.dayOf(clocks.wallNanos());
     final Path logs;
 
     /// The bodies of all rows that were published.
@@ -74,7 +74,7 @@ final class KeptLake implements AutoCloseable {
 
     private final Path dir;
     private final RunningStorage storage;
-    private final List<StorageState> stores = new ArrayList<>();
+    private final List<StorageOnDisk> stores = new ArrayList<>();
     private int batches;
 
     KeptLake(Path dir) throws Exception {
@@ -139,7 +139,7 @@ final class KeptLake implements AutoCloseable {
     }
 
     static List<String> bodiesOf(DataFile file) throws IOException {
-        return StoredBodies.read(new FileDisk(), pathOf(file.location()));
+        return StoredBodies.read(new FileSystemDisk(), pathOf(file.location()));
     }
 
     List<Path> objects(String suffix) throws IOException {
@@ -200,8 +200,8 @@ final class KeptLake implements AutoCloseable {
     final class Maintainer {
         final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         final LakeMetrics metrics = telemetry.metrics().lake;
-        final MaintenanceContext upkeep;
-        final StorageState store;
+        final LakeMaintenanceContext upkeep;
+        final StorageOnDisk store;
         final SmallFileMerger merging;
 
         /// Such as `read file:///…`.
@@ -217,7 +217,7 @@ final class KeptLake implements AutoCloseable {
             this.days = days;
             StorageSetup config = RunningStorage.config(dir.resolve(name))
                     .withRetention(new RetentionConfig(days, RetentionConfig.NO_LIMIT, Map.of(), 0));
-            store = StorageState.open(new FileDisk(), config.read(), clocks, telemetry);
+            store = StorageOnDisk.open(new FileSystemDisk(), config.read(), clocks, telemetry);
             stores.add(store);
             ObjectStore objects = proxy(ObjectStore.class, (_, method, arguments) -> {
                 String call = method.getName() + " " + arguments[0];
@@ -228,7 +228,7 @@ final class KeptLake implements AutoCloseable {
             Lake lake = new Lake(new NodeId(name), test.config, objects, test.lake.ledger(),
                     test.lake.postgres(),
                     new LakeTables(test.config, () -> new OpenCatalog(catalog, () -> {}), objects, clocks));
-            upkeep = new MaintenanceContext(lake, store, new SecureRandom(), () -> !holdsLease.get());
+            upkeep = new LakeMaintenanceContext(lake, store, new SecureRandom(), () -> !holdsLease.get());
             merging = new SmallFileMerger(upkeep, Signal.LOGS);
         }
 
@@ -284,7 +284,7 @@ final class KeptLake implements AutoCloseable {
 
         void dropDays() throws IOException {
             store.retention.look();
-            DayExpiry old = new DayExpiry(upkeep);
+            LakeDayExpiry old = new LakeDayExpiry(upkeep);
             for (int runs = 0; LakeTables.checked(old::drop); runs++) {
                 assertThat(runs).as("runs without an end").isLessThan(10);
             }
@@ -312,7 +312,7 @@ final class KeptLake implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (StorageState store : stores) {
+        for (StorageOnDisk store : stores) {
             store.close();
         }
         storage.close();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
-import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.guards.Effort;
 import io.openwit.storage.lake.TestLake;
@@ -227,10 +227,11 @@ class LakeDeletionTest {
         try (TestLake bucket = TestLake.inBucket()) {
             bucket.commit();
             ObjectUrl upload = bucket.config.directoryOf(Signal.LOGS).resolve("data/upload.parquet");
-            bucket.lake.objects().put(upload, ObjectContent.of(new byte[1]));
+            bucket.lake.objects().put(upload, ObjectUploadBody.of(new byte[1]));
             lake.pass(ORPHANED);
 
-            new OrphanCleanup(new MaintenanceContext(bucket.lake, node.store, new Random(1), () -> false), Signal.LOGS)
+            new OrphanCleanup(new LakeMaintenanceContext(bucket.lake, node.store, new Random(1), () -> false),
+                    Signal.LOGS)
                     .delete();
 
             assertThat(bucket.lake.objects().size(upload)).isPresent();

@@ -8,7 +8,7 @@ import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.Retention;
+import io.openwit.storage.files.RetentionDecider;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeCommitter;
 import io.openwit.storage.lake.ledger.LakeLedger;
@@ -71,7 +71,7 @@ class LakeMaintenanceTest {
         lake.commit();
         node.dropDays();
         assertThat(lake.files()).hasSize(3);
-        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+        lake.pass(Duration.ofNanos(RetentionDecider.TRUST_NANOS));
 
         node.dropDays();
 
@@ -89,7 +89,7 @@ class LakeMaintenanceTest {
     void claimsStayWhileAFileOfTheirDayWaitsInTheLedger() throws IOException {
         node = lake.maintainer(new RetentionDays(2, Map.of()));
         BatchId waiting = lake.publish("acme", lake.today.minusDays(6));
-        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+        lake.pass(Duration.ofNanos(RetentionDecider.TRUST_NANOS));
 
         node.dropDays();
         assertThat(claimed(waiting)).hasSize(1);
@@ -111,7 +111,7 @@ class LakeMaintenanceTest {
                 .withPath(table.location() + "/data/all-days.parquet")
                 .withRecordCount(2).withFileSizeInBytes(1).build();
         table.newAppend().appendFile(mixed).commit();
-        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+        lake.pass(Duration.ofNanos(RetentionDecider.TRUST_NANOS));
 
         node.dropDays();
 
@@ -124,7 +124,7 @@ class LakeMaintenanceTest {
         node = lake.maintainer(new RetentionDays(2, Map.of()));
         lake.publish("acme", lake.today.minusDays(6));
         lake.commit();
-        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+        lake.pass(Duration.ofNanos(RetentionDecider.TRUST_NANOS));
         node.once("after commit", () -> {
             lake.add(1);
             throw new CommitFailedException("lost");
@@ -141,7 +141,7 @@ class LakeMaintenanceTest {
         node = lake.maintainer(new RetentionDays(2, Map.of()));
         BatchId old = lake.publish("acme", lake.today.minusDays(6));
         lake.commit();
-        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+        lake.pass(Duration.ofNanos(RetentionDecider.TRUST_NANOS));
         lake.setCatalogBack();
 
         assertThatThrownBy(node::dropDays).isInstanceOf(OutdatedLedgerException.class);

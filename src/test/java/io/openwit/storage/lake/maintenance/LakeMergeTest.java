@@ -3,14 +3,14 @@ package io.openwit.storage.lake.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.ParquetFileSummary;
 import io.openwit.storage.lake.maintenance.KeptLake.Maintainer;
 import io.openwit.storage.parquet.ParquetFooter;
 import java.io.IOException;
@@ -73,7 +73,8 @@ class LakeMergeTest {
         Path merged = KeptLake.pathOf(lake.files().stream()
                 .filter(file -> file.partition().get(0, Integer.class) == lake.today.toEpochDay())
                 .findFirst().orElseThrow().location());
-        assertThat(ids).allMatch(ParquetFile.batches(merged, ParquetFooter.read(new FileDisk(), merged))::contains);
+        assertThat(ids).allMatch(
+                ParquetFileSummary.batches(merged, ParquetFooter.read(new FileSystemDisk(), merged))::contains);
         assertThat(node.store.layout.temporary()).isEmptyDirectory();
         lake.assertHintIsCurrent();
     }

@@ -14,8 +14,8 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.StagedBatch;
-import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StagedBatchLocation;
+import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.lake.ledger.LedgerRepair;
@@ -112,7 +112,7 @@ class RepairTest {
         for (int copy = 0; copy < 30; copy++) {
             Files.copy(known, known.resolveSibling("lost" + copy + ".parquet"));
         }
-        UncommittedUploads lost = new UncommittedUploads(lake.lake, Instant.MAX, 2);
+        UncommittedUploadFinder lost = new UncommittedUploadFinder(lake.lake, Instant.MAX, 2);
 
         lost.search(Signal.LOGS);
 
@@ -199,7 +199,7 @@ class RepairTest {
 
         repair(lake.lake);
 
-        assertThat(first.missing(StagedBatch.dayOf(SealedLogs.MIDNIGHT), "n1-5e0f93aa-3-1", "n1-5e0f93aa-3-2"))
+        assertThat(first.missing(StagedBatchLocation.dayOf(SealedLogs.MIDNIGHT), "n1-5e0f93aa-3-1", "n1-5e0f93aa-3-2"))
                 .containsExactly("n1-5e0f93aa-3-2");
         publish(first, 1, 2);
         assertThat(rows()).isEqualTo(2 * ROWS);

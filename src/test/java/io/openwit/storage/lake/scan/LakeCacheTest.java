@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.BucketConfig;
@@ -63,7 +63,7 @@ class LakeCacheTest {
         for (int i = 0; i < 3; i++) {
             Path file = dir.resolve(i + ".parquet");
             try (ParquetWriter out = new ParquetWriter(
-                    new FileDisk(), file, ParquetSchema.of(Signal.LOGS), new ParquetWriter.Memory())) {
+                    new FileSystemDisk(), file, ParquetSchema.of(Signal.LOGS), new ParquetWriter.Memory())) {
                 out.finish(Map.of());
             }
             files.add(LakeScanFile.of(Signal.LOGS, ObjectUrl.of(file), Files.size(file), 0, Map.of()));
@@ -80,7 +80,7 @@ class LakeCacheTest {
         BucketConfig unused = new BucketConfig(
                 Optional.of(URI.create("http://127.0.0.1:1")), Optional.of("test"), true,
                 Optional.of(dir.resolve("no-keys")));
-        return new LakeCache(new RoutingObjectStore(unused, metrics), new FileDisk(), dir.resolve("cache"),
+        return new LakeCache(new RoutingObjectStore(unused, metrics), new FileSystemDisk(), dir.resolve("cache"),
                 2 * files.getFirst().bytes(), reserveBytes, Runnable::run, clocks, metrics);
     }
 

@@ -2,8 +2,8 @@ package io.openwit.storage.lake.simulation;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Signal;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.lake.Lake;
@@ -57,7 +57,7 @@ final class OtherEngine {
         ParquetFooter footer = ParquetMerge.merge(disk, merged, table.columns(), copies, Map.of(), () -> false);
         LakePartition partition = partitionOf(files.getFirst());
         ObjectUrl url = table.newFile(partition, random);
-        lake.objects().put(url, ObjectContent.of(disk, merged));
+        lake.objects().put(url, ObjectUploadBody.of(disk, merged));
         return LakeTables.checked(() -> {
             RewriteFiles rewrite = table.iceberg().newRewrite();
             files.forEach(rewrite::deleteFile);

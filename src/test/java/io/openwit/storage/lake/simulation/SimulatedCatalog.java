@@ -2,7 +2,7 @@ package io.openwit.storage.lake.simulation;
 
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.storage.lake.IcebergFileIo;
-import io.openwit.storage.lake.SilentMetricsReporter;
+import io.openwit.storage.lake.NoOpIcebergMetricsReporter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
@@ -53,7 +53,7 @@ public class SimulatedCatalog extends InMemoryCatalog {
         this.pointers = pointers;
         files = new IcebergFileIo(objects);
         initialize("simulated", Map.of(
-                CatalogProperties.METRICS_REPORTER_IMPL, SilentMetricsReporter.class.getName(),
+                CatalogProperties.METRICS_REPORTER_IMPL, NoOpIcebergMetricsReporter.class.getName(),
                 CatalogProperties.TABLE_DEFAULT_PREFIX + TableProperties.COMMIT_MIN_RETRY_WAIT_MS, "1",
                 CatalogProperties.TABLE_DEFAULT_PREFIX + TableProperties.METADATA_PREVIOUS_VERSIONS_MAX, "3"));
     }

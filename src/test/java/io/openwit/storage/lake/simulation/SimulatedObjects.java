@@ -2,8 +2,8 @@ package io.openwit.storage.lake.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -19,7 +19,7 @@ final class SimulatedObjects implements ObjectStore {
     private final Map<ObjectUrl, byte[]> objects = new ConcurrentHashMap<>();
 
     @Override
-    public void put(ObjectUrl url, ObjectContent content) throws IOException {
+    public void put(ObjectUrl url, ObjectUploadBody content) throws IOException {
         try (InputStream in = content.source().open()) {
             byte[] replaced = objects.put(url, in.readAllBytes());
             assertThat(replaced == null || url.name().equals("version-hint.text")).as("%s is new", url).isTrue();

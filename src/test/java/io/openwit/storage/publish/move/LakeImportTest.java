@@ -3,7 +3,7 @@ package io.openwit.storage.publish.move;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.NodeId;
@@ -15,9 +15,9 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.Lake;
-import io.openwit.storage.lake.TableSchema;
+import io.openwit.storage.lake.LakeTableSchema;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.lake.ledger.LakeLedger;
 import io.openwit.storage.maintenance.ParquetConverter;
@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag(Effort.WIDE)
 class LakeImportTest {
 
-    private static final ImportLimits USUAL = ImportLimits.ofHeap(1L << 30);
+    private static final LakeImportRoundLimits USUAL = LakeImportRoundLimits.ofHeap(1L << 30);
     private static final long DAY = 86_400_000_000_000L;
 
     @TempDir
@@ -99,7 +99,7 @@ class LakeImportTest {
 
         assertAllMovedOnce();
         assertThat(publishes).isEqualTo(1);
-        assertThat(lake.files(Signal.LOGS)).hasSizeLessThanOrEqualTo(2 * TableSchema.BUCKETS);
+        assertThat(lake.files(Signal.LOGS)).hasSizeLessThanOrEqualTo(2 * LakeTableSchema.BUCKETS);
         assertThat(ofLake("select distinct batch_day = event_time::date from %s")).containsExactly("true");
         assertThat(importer.progress().rows()).isEqualTo(200);
         assertThat(node.alarms()).isEmpty();
@@ -137,7 +137,7 @@ class LakeImportTest {
     void crashAtEachPublishLosesAndDoublesNothing(boolean isAfterPublish) throws Exception {
         storeMerged(6);
         storeLocally(new Rows(10, "other", SealedLogs.MIDNIGHT, 3));
-        ImportLimits inParts = new ImportLimits(2, USUAL.bytes(), 4, USUAL.columnBytes());
+        LakeImportRoundLimits inParts = new LakeImportRoundLimits(2, USUAL.bytes(), 4, USUAL.columnBytes());
         // Each start gets one publish further.
         Hook crash = () -> {
             if (publishes == (isAfterPublish ? 1 : 2)) {
@@ -230,7 +230,7 @@ class LakeImportTest {
         Path large = localFiles().getFirst();
         stored.clear();
         storeLocally(new Rows(2, "other", SealedLogs.MIDNIGHT, 3));
-        start(new ImportLimits(USUAL.files(), USUAL.bytes(), USUAL.names(), 4_000));
+        start(new LakeImportRoundLimits(USUAL.files(), USUAL.bytes(), USUAL.names(), 4_000));
 
         runImport();
 
@@ -255,12 +255,12 @@ class LakeImportTest {
     }
 
     /// Starts the node, or starts it again.
-    private void start(ImportLimits limits) throws IOException {
+    private void start(LakeImportRoundLimits limits) throws IOException {
         if (node != null) {
             node.store.close();
         }
         publishes = 0;
-        node = new SteppedStore(new FileDisk(), RunningStorage.eager(dir.resolve("storage")), clocks, 1);
+        node = new SteppedStore(new FileSystemDisk(), RunningStorage.eager(dir.resolve("storage")), clocks, 1);
         Lake real = lake.lake;
         Lake hooked = new Lake(
                 new NodeId("s1"), real.config(), real.objects(), hooked(real.ledger()), real.postgres(),
@@ -312,8 +312,9 @@ class LakeImportTest {
 
     /// Publishes a batch through another storage node, as `archive restore` does.
     private void restore(int batch) throws IOException {
-        SteppedStore other = new SteppedStore(new FileDisk(), RunningStorage.eager(dir.resolve("other")), clocks, 2);
-        try (StorageState store = other.store) {
+        SteppedStore other =
+                new SteppedStore(new FileSystemDisk(), RunningStorage.eager(dir.resolve("other")), clocks, 2);
+        try (StorageOnDisk store = other.store) {
             other.stage(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 3));
             StagedBatchPublisher conversion =
                     new StagedBatchPublisher(store, lake.lake, new SecureRandom(), Runnable::run);

@@ -191,7 +191,7 @@ class Lz4FrameTest {
 
     @Test
     void arrowFindsOurCodecAndItCompressesAndDecompresses() {
-        CompressionCodecs.checkInstalled();
+        ArrowCodecFactory.checkInstalled();
         byte[] content = content(new Random(SEED), 10_000);
         try (BufferAllocator allocator = new RootAllocator()) {
             for (CodecType type : new CodecType[] {CodecType.LZ4_FRAME, CodecType.ZSTD}) {

@@ -70,14 +70,15 @@ public final class SealedRowsTarget {
 
     private static void rows(Signal signal, ByteBuffer bytes) {
         try {
-            long rows = SealedMessages.of(bytes).record().rows();
+            long rows = SealedArrowMessages.of(bytes).record().rows();
             if (rows < 1) {
                 return;
             }
             BitSet first = new BitSet();
             first.set(0);
-            ByteBuffer kept = RowCopier.keep(new RowOpener(MAX_OPENED_BYTES).open(signal, bytes), first, SEALER);
-            if (SealedMessages.of(kept).record().rows() != 1) {
+            ByteBuffer kept = SelectedRowsBatchBuilder
+                    .keep(new SealedBatchDecoder(MAX_OPENED_BYTES).open(signal, bytes), first, SEALER);
+            if (SealedArrowMessages.of(kept).record().rows() != 1) {
                 throw new AssertionError("one row was kept, and others came out");
             }
         } catch (MalformedBatchException expected) {
@@ -87,7 +88,7 @@ public final class SealedRowsTarget {
 
     private static void request(Signal signal, ByteBuffer bytes) {
         try {
-            SealedRows rows = WRITER.open(signal, bytes);
+            DecodedBatchRows rows = WRITER.open(signal, bytes);
             BitSet all = new BitSet();
             all.set(0, rows.rows());
             WRITER.begin();

@@ -7,16 +7,16 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.load.OtlpGenerator;
-import io.openwit.wire.columnar.BatchColumns;
+import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.ColumnsProvider;
 import io.openwit.wire.otlp.OneBatch;
+import io.openwit.wire.otlp.OpenBatchProvider;
 import io.openwit.wire.otlp.OtlpJson;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.Reading;
 import io.openwit.wire.otlp.answer.RequestReadResult;
-import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowContentLimits;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -43,12 +43,12 @@ import org.openjdk.jmh.annotations.Warmup;
 public class JsonBenchmark {
     static final int ROWS = 1000;
 
-    private final JsonTranscoder transcoder = new JsonTranscoder();
+    private final OtlpJsonTranscoder transcoder = new OtlpJsonTranscoder();
     private final ByteSink sink = new ByteSink(16 << 20);
-    private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
+    private final OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, Reading.KEY);
     private final RequestReadResult result = new RequestReadResult();
-    private final BatchColumns columns = BatchColumns.of(Signal.LOGS);
-    private final ColumnsProvider target = new OneBatch(columns);
+    private final OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
+    private final OpenBatchProvider target = new OneBatch(columns);
 
     private byte[] json = {};
 

@@ -13,7 +13,7 @@ import java.util.Arrays;
 ///
 /// The first byte of an input selects the signal; the others are the text.
 public final class JsonTarget {
-    private static final JsonTranscoder TRANSCODER = new JsonTranscoder();
+    private static final OtlpJsonTranscoder TRANSCODER = new OtlpJsonTranscoder();
     private static final ByteSink SINK = new ByteSink(16 << 20);
 
     private JsonTarget() {}
@@ -32,7 +32,7 @@ public final class JsonTarget {
         } catch (MalformedRequestException e) {
             return;
         }
-        assertThat(length).isLessThanOrEqualTo(JsonTranscoder.MAX_GROWTH * (input.length - 1));
+        assertThat(length).isLessThanOrEqualTo(OtlpJsonTranscoder.MAX_GROWTH * (input.length - 1));
         byte[] request = Arrays.copyOf(SINK.array(), length);
         assertThat(ProtobufTarget.protobufAccepts(signal, request)).as("accepted by protobuf-java").isTrue();
         try {

@@ -63,7 +63,7 @@ class OtlpJsonWriterTest {
         byte[] json = json(signal, request.toByteArray()).getBytes(UTF_8);
 
         ByteSink out = new ByteSink(1 << 24);
-        new JsonTranscoder().toProtobuf(signal, json, 0, json.length, out);
+        new OtlpJsonTranscoder().toProtobuf(signal, json, 0, json.length, out);
         Message back = DrawnOtlp.request(signal).mergeFrom(out.array(), 0, out.length()).build();
         assertThat(back).isEqualTo(request);
     }

@@ -26,7 +26,7 @@ import io.openwit.wire.columnar.LogColumns;
 import io.openwit.wire.columnar.OneMap;
 import io.openwit.wire.columnar.OneRow;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.CanonicalOtlp;
 import io.openwit.wire.otlp.OtlpRequests;
@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OtlpWriterTest {
     private static <M extends Message> M back(Reading reading, M type) throws Exception {
         ByteSink out = new ByteSink(1 << 20);
-        new OtlpWriter(SealedRows.open(reading.seal(), 1 << 20)).write(out);
+        new OtlpWriter(DecodedBatchRows.open(reading.seal(), 1 << 20)).write(out);
         @SuppressWarnings("unchecked")
         M back = (M) type.newBuilderForType().mergeFrom(out.array(), 0, out.length()).build();
         return back;
@@ -170,7 +170,7 @@ class OtlpWriterTest {
             reading.read(OtlpRequests.logs(
                     OtlpRequests.log().setBody(OtlpRequests.text("row " + i)).build()));
         }
-        OtlpWriter writer = new OtlpWriter(SealedRows.open(reading.seal(), 1 << 20));
+        OtlpWriter writer = new OtlpWriter(DecodedBatchRows.open(reading.seal(), 1 << 20));
         ByteSink out = new ByteSink(1 << 20);
 
         writer.write(1, 3, out);
@@ -186,7 +186,7 @@ class OtlpWriterTest {
 
     @Test
     void moreThanTheSinkTakesIsRefused() throws Exception {
-        OtlpWriter writer = new OtlpWriter(SealedRows.open(
+        OtlpWriter writer = new OtlpWriter(DecodedBatchRows.open(
                 new Reading(Signal.LOGS).read(OtlpRequests.logs(OtlpRequests.log().build())).seal(), 1 << 20));
 
         assertThatThrownBy(() -> writer.write(new ByteSink(50)))
@@ -219,7 +219,7 @@ class OtlpWriterTest {
         columns.beginPart();
         appendRow(columns, types, value);
         columns.endPart();
-        OtlpWriter writer = new OtlpWriter(SealedRows.open(reading.seal(), 1 << 20));
+        OtlpWriter writer = new OtlpWriter(DecodedBatchRows.open(reading.seal(), 1 << 20));
 
         assertThatThrownBy(() -> writer.write(new ByteSink(1 << 20)))
                 .isInstanceOf(MalformedBatchException.class)
@@ -233,7 +233,7 @@ class OtlpWriterTest {
         columns.beginPart();
         appendRow(columns, "a", "[".repeat(100_000));
         columns.endPart();
-        OtlpWriter writer = new OtlpWriter(SealedRows.open(reading.seal(), 1 << 20));
+        OtlpWriter writer = new OtlpWriter(DecodedBatchRows.open(reading.seal(), 1 << 20));
 
         assertThatThrownBy(() -> writer.write(new ByteSink(1 << 20)))
                 .hasMessageContaining("nested deeper than 256");

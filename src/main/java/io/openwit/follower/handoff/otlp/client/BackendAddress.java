@@ -1,10 +1,10 @@
 package io.openwit.follower.handoff.otlp.client;
 
-import io.openwit.base.net.HostParser;
 import io.openwit.base.net.ProxyChooser;
 import io.openwit.base.net.ProxyChooser.Via;
+import io.openwit.base.net.UrlHostParser;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.follower.handoff.otlp.BackendReply;
+import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import java.net.URI;
 import java.util.Optional;
 
@@ -19,7 +19,7 @@ record BackendAddress(String host, int port, Optional<ClientTls> tls, ProxyChoos
 
     /// @param tls used if the scheme is `https`; empty for the CAs of the JVM
     static BackendAddress of(URI url, Optional<ClientTls> tls) {
-        String host = HostParser.of(url);
+        String host = UrlHostParser.of(url);
         if (host == null) {
             throw new IllegalArgumentException("the endpoint has no valid host name");
         }
@@ -27,15 +27,15 @@ record BackendAddress(String host, int port, Optional<ClientTls> tls, ProxyChoos
         int portOfScheme = isSecure ? 443 : 80;
         return new BackendAddress(
                 host.replaceAll("[\\[\\]]", ""),
-                HostParser.portOf(url) < 0 ? portOfScheme : HostParser.portOf(url),
+                UrlHostParser.portOf(url) < 0 ? portOfScheme : UrlHostParser.portOf(url),
                 isSecure ? Optional.of(tls.orElseGet(ClientTls::ofJvm)) : Optional.empty(),
                 ProxyChooser.OF_PROCESS);
     }
 
     /// Names the proxy in a failure, because the proxy may be its cause.
-    static BackendReply naming(Optional<Via> proxy, BackendReply reply) {
-        return proxy.isPresent() && reply instanceof BackendReply.Failed failed
-                ? new BackendReply.Failed(
+    static BackendRequestOutcome naming(Optional<Via> proxy, BackendRequestOutcome reply) {
+        return proxy.isPresent() && reply instanceof BackendRequestOutcome.Failed failed
+                ? new BackendRequestOutcome.Failed(
                         failed.why() + "; sent through " + proxy.get(), failed.delay(), failed.isUnanswered(),
                         failed.isThrottled())
                 : reply;

@@ -4,7 +4,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.follower.handoff.otlp.BackendReply;
+import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import java.io.IOException;
@@ -36,8 +36,8 @@ public final class BackendClient implements OtlpClient {
         OtlpEndpoint endpoint = current.get();
         BackendAddress address = BackendAddress.of(endpoint.url(), tls);
         BackendTransport transport = switch (endpoint.protocol()) {
-            case HTTP -> new HttpTransport(endpoint, address, clocks);
-            case GRPC -> new GrpcTransport(endpoint, address, clocks);
+            case HTTP -> new HttpBackendTransport(endpoint, address, clocks);
+            case GRPC -> new GrpcBackendTransport(endpoint, address, clocks);
         };
         return new BackendClient(current, transport);
     }
@@ -51,9 +51,9 @@ public final class BackendClient implements OtlpClient {
     }
 
     @Override
-    public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendReply> onReply) {
+    public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendRequestOutcome> onReply) {
         if (isClosed) {
-            onReply.accept(ReplyClassifier.closed(false));
+            onReply.accept(BackendReplyClassifier.closed(false));
             return;
         }
         OtlpEndpoint endpoint = current.get();
@@ -62,10 +62,11 @@ public final class BackendClient implements OtlpClient {
         try {
             values = headers.of(tenant);
         } catch (IOException e) {
-            onReply.accept(new BackendReply.Failed(String.valueOf(e.getMessage()), Optional.empty(), false));
+            onReply.accept(new BackendRequestOutcome.Failed(String.valueOf(e.getMessage()), Optional.empty(), false));
             return;
         }
-        ReplyClassifier replies = new ReplyClassifier(endpoint, new SecretMasker(headers.secretsIn(values)));
+        BackendReplyClassifier replies =
+                new BackendReplyClassifier(endpoint, new SecretMasker(headers.secretsIn(values)));
         transport.send(signal, values, compressor.compress(request), replies, onReply);
     }
 

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff.otlp.client;
 
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.otlp.BackendReply;
+import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -19,8 +19,8 @@ interface BackendTransport extends AutoCloseable {
     /// @param body in an array, from position to limit; borrowed until this returns
     /// @param replies makes the reply
     /// @param onReply called exactly once, by any thread
-    void send(Signal signal, Map<String, String> headers, ByteBuffer body, ReplyClassifier replies,
-            Consumer<BackendReply> onReply);
+    void send(Signal signal, Map<String, String> headers, ByteBuffer body, BackendReplyClassifier replies,
+            Consumer<BackendRequestOutcome> onReply);
 
     /// Ends the requests in flight.
     @Override

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.Release;
-import io.openwit.follower.handoff.otlp.HeaderSyntax;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OutputHeaderValidator;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -45,7 +45,7 @@ final class ExportHeaders {
         for (Map.Entry<String, String> header : endpoint.headers().entrySet()) {
             String name = checkedName(header.getKey());
             String value = header.getValue().replace(OtlpEndpoint.TENANT, tenant.value()).strip();
-            if (!HeaderSyntax.isValue(value)) {
+            if (!OutputHeaderValidator.isValue(value)) {
                 throw new IOException("the value of " + name + " is not one line of printable ASCII; check headers");
             }
             headers.put(name, value);
@@ -78,11 +78,11 @@ final class ExportHeaders {
 
     private String checkedName(String configured) throws IOException {
         String name = configured.toLowerCase(Locale.ROOT);
-        if (!HeaderSyntax.isName(name, endpoint.protocol())) {
+        if (!OutputHeaderValidator.isName(name, endpoint.protocol())) {
             // A mistaken name may be a whole line with its value.
             throw new IOException("a header has a name that the protocol does not allow; check headers");
         }
-        if (HeaderSyntax.isSetByTheClient(name)) {
+        if (OutputHeaderValidator.isSetByTheClient(name)) {
             throw new IOException("OpenWit sets the header " + name + " itself; check headers");
         }
         return name;
@@ -102,11 +102,11 @@ final class ExportHeaders {
         if (bytes.length > MAX_TOKEN_BYTES) {
             throw unusable(file, "has more than " + MAX_TOKEN_BYTES + " bytes");
         }
-        String token = HeaderSyntax.tokenIn(new String(bytes, UTF_8));
+        String token = OutputHeaderValidator.tokenIn(new String(bytes, UTF_8));
         if (token.isEmpty()) {
             throw unusable(file, "is empty");
         }
-        if (!HeaderSyntax.isValue(token)) {
+        if (!OutputHeaderValidator.isValue(token)) {
             throw unusable(file, "is not one line of printable ASCII");
         }
         return token;

@@ -1,6 +1,6 @@
 /// Sends one request to an OTLP backend over HTTP or gRPC, and says what its answer means.
 ///
-/// Read [BackendClient] first, and then [ReplyClassifier].
+/// Read [BackendClient] first, and then [BackendReplyClassifier].
 @NullMarked
 package io.openwit.follower.handoff.otlp.client;
 

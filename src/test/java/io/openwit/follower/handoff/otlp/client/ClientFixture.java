@@ -7,7 +7,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.follower.handoff.otlp.BackendReply;
+import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
@@ -61,7 +61,7 @@ final class ClientFixture implements AutoCloseable {
     }
 
     /// Sends from the middle of an array, and overwrites the array when the client returns.
-    CompletableFuture<BackendReply> start(Signal signal, byte[] request) {
+    CompletableFuture<BackendRequestOutcome> start(Signal signal, byte[] request) {
         if (client == null) {
             client = BackendClient.to(
                     new OtlpEndpoint(url, protocol, compression, headers, tokenFile, 1 << 20, 1 << 20, timeout, paths),
@@ -69,7 +69,7 @@ final class ClientFixture implements AutoCloseable {
         }
         byte[] lent = new byte[request.length + 8];
         System.arraycopy(request, 0, lent, 5, request.length);
-        CompletableFuture<BackendReply> result = new CompletableFuture<>();
+        CompletableFuture<BackendRequestOutcome> result = new CompletableFuture<>();
         client.send(signal, TENANT, ByteBuffer.wrap(lent, 2, request.length + 3).slice().position(3), reply -> {
             if (!result.complete(reply)) {
                 repeatedReplies.incrementAndGet();
@@ -79,26 +79,26 @@ final class ClientFixture implements AutoCloseable {
         return result.orTimeout(2, TimeUnit.MINUTES);
     }
 
-    CompletableFuture<BackendReply> start(String body) {
+    CompletableFuture<BackendRequestOutcome> start(String body) {
         return start(Signal.LOGS, logs(body));
     }
 
-    BackendReply send(String body) {
+    BackendRequestOutcome send(String body) {
         return start(body).join();
     }
 
-    BackendReply send() {
+    BackendRequestOutcome send() {
         return send("a row");
     }
 
     /// Sends a request that must fail.
-    BackendReply.Failed failure() {
+    BackendRequestOutcome.Failed failure() {
         return failed(send());
     }
 
-    static BackendReply.Failed failed(BackendReply reply) {
-        assertThat(reply).isInstanceOf(BackendReply.Failed.class);
-        return (BackendReply.Failed) reply;
+    static BackendRequestOutcome.Failed failed(BackendRequestOutcome reply) {
+        assertThat(reply).isInstanceOf(BackendRequestOutcome.Failed.class);
+        return (BackendRequestOutcome.Failed) reply;
     }
 
     void closeClient() {

@@ -11,7 +11,7 @@ import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.follower.handoff.otlp.BackendReply;
+import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
 import io.openwit.follower.handoff.otlp.FakeBackend.Request;
@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(Protocol.class)
 class OtlpClientsTest {
 
-    private static final BackendReply TAKEN = new BackendReply.Taken(0, "");
+    private static final BackendRequestOutcome TAKEN = new BackendRequestOutcome.Taken(0, "");
 
     private final Protocol protocol;
     private final FakeBackend backend;
@@ -75,7 +75,7 @@ class OtlpClientsTest {
         new Random(1).nextBytes(random);
         List<String> bodies = List.of("while connecting", Base64.getEncoder().encodeToString(random), "after");
 
-        assertThat(bodies.stream().map(client::send)).containsOnly(new BackendReply.Taken(2, "too old"));
+        assertThat(bodies.stream().map(client::send)).containsOnly(new BackendRequestOutcome.Taken(2, "too old"));
 
         assertThat(backend.takenBodies()).isEqualTo(bodies);
         assertThat(backend.requests()).allSatisfy(request -> {
@@ -105,18 +105,18 @@ class OtlpClientsTest {
         allHaveArrived.complete(null);
 
         for (int i = 0; i < 32; i++) {
-            assertThat(replies.get(i).join()).isEqualTo(new BackendReply.Taken(0, "row " + i));
+            assertThat(replies.get(i).join()).isEqualTo(new BackendRequestOutcome.Taken(0, "row " + i));
         }
     }
 
     @Test
     void refusalsSayWhetherContentSizeOrBackendIsAtFault() {
         assertThat(replyTo(Answer.invalid("no name"))).isInstanceOfSatisfying(
-                BackendReply.Invalid.class, invalid -> assertThat(invalid.why()).endsWith(": no name"));
+                BackendRequestOutcome.Invalid.class, invalid -> assertThat(invalid.why()).endsWith(": no name"));
         assertThat(replyTo(Answer.invalid("long ".repeat(15_000)))).isInstanceOfSatisfying(
-                BackendReply.Invalid.class,
+                BackendRequestOutcome.Invalid.class,
                 invalid -> assertThat(invalid.why()).contains(": long").hasSizeLessThan(300));
-        assertThat(replyTo(Answer.tooLarge())).isInstanceOf(BackendReply.TooLarge.class);
+        assertThat(replyTo(Answer.tooLarge())).isInstanceOf(BackendRequestOutcome.TooLarge.class);
         assertThat(failed(replyTo(Answer.throttled(Duration.ofSeconds(7)))).delay()).contains(Duration.ofSeconds(7));
         assertThat(failed(replyTo(Answer.throttled(Duration.ofDays(900)))).delay()).contains(Duration.ofHours(1));
         assertThat(failed(replyTo(Answer.throttled(Duration.ofSeconds(-5)))).delay()).contains(Duration.ZERO);
@@ -141,7 +141,7 @@ class OtlpClientsTest {
     void firstRequestAfterAnOutageReachesTheBackend() {
         backend.stop();
         for (int i = 0; i < 3; i++) {
-            BackendReply.Failed refused = client.failure();
+            BackendRequestOutcome.Failed refused = client.failure();
             assertThat(refused.why()).startsWith("cannot connect").contains("endpoint");
             assertThat(refused.isUnanswered()).isFalse();
         }
@@ -183,12 +183,13 @@ class OtlpClientsTest {
     @Test
     void closeEndsRequestsAndConnections() {
         backend.answerWith(_ -> Answer.hang());
-        CompletableFuture<BackendReply> inFlight = client.start("a row");
+        CompletableFuture<BackendRequestOutcome> inFlight = client.start("a row");
         soon().until(() -> backend.requests().size() == 1);
 
         client.closeClient();
 
-        assertThat(inFlight.join()).isEqualTo(new BackendReply.Failed("the output is closed", Optional.empty(), true));
+        assertThat(inFlight.join())
+                .isEqualTo(new BackendRequestOutcome.Failed("the output is closed", Optional.empty(), true));
         assertThat(client.failure().isUnanswered()).isFalse();
         soon().until(() -> backend.openConnections() == 0);
     }
@@ -242,7 +243,7 @@ class OtlpClientsTest {
         assertThat(failed(replyTo(Answer.refusal(401, Code.UNAUTHENTICATED, echo))).why())
                 .contains(": *** and ***... are not for shop;");
         assertThat(replyTo(Answer.partial(1, echo)))
-                .isEqualTo(new BackendReply.Taken(1, "*** and ***... are not for shop"));
+                .isEqualTo(new BackendRequestOutcome.Taken(1, "*** and ***... are not for shop"));
     }
 
     @Test
@@ -255,7 +256,7 @@ class OtlpClientsTest {
             assertThat(sendWithTls(secure.url(), Optional.of(own))).isEqualTo(TAKEN);
 
             assertThat(failed(sendWithTls(secure.url(), Optional.empty())))
-                    .returns(false, BackendReply.Failed::isUnanswered)
+                    .returns(false, BackendRequestOutcome.Failed::isUnanswered)
                     .satisfies(untrusted -> assertThat(untrusted.why()).contains("trusted CA", "ca_path"));
             assertThat(failed(sendWithTls(secure.url(), Optional.of(anonymous))).why()).contains("cert_path");
             assertThat(failed(sendWithTls(misnamed.url(), Optional.of(own))).why()).contains("other names");
@@ -285,14 +286,14 @@ class OtlpClientsTest {
         return ca.write("other", ca.sign(certificate)).trusting(ca);
     }
 
-    private BackendReply sendWithTls(URI url, Optional<TlsFiles> files) throws InvalidConfigFileException {
+    private BackendRequestOutcome sendWithTls(URI url, Optional<TlsFiles> files) throws InvalidConfigFileException {
         try (ClientFixture secure = new ClientFixture(protocol, url)) {
             secure.tls = files.isPresent() ? Optional.of(ClientTls.of(files.get())) : Optional.empty();
             return secure.send();
         }
     }
 
-    private BackendReply replyTo(Answer answer) {
+    private BackendRequestOutcome replyTo(Answer answer) {
         backend.answerWith(_ -> answer);
         return client.send();
     }

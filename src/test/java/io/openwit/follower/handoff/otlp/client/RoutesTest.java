@@ -11,7 +11,7 @@ import io.openwit.base.net.ProxyChooser;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.follower.handoff.otlp.BackendReply;
+import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
 import io.openwit.follower.handoff.otlp.FakeBackend.Request;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass
 @EnumSource(Protocol.class)
 class RoutesTest {
-    private static final BackendReply TAKEN = new BackendReply.Taken(0, "");
+    private static final BackendRequestOutcome TAKEN = new BackendRequestOutcome.Taken(0, "");
 
     private final Protocol protocol;
 
@@ -88,7 +88,8 @@ class RoutesTest {
         try (MockProxy proxy = new MockProxy(1)) {
             ProxyChooser proxies = proxy.in(variable, "hunter2");
 
-            BackendReply.Failed refused = failed(send(scheme + "://backend.invalid", Optional.empty(), proxies));
+            BackendRequestOutcome.Failed refused =
+                    failed(send(scheme + "://backend.invalid", Optional.empty(), proxies));
 
             assertThat(refused.why()).contains("407", "the proxy 127.0.0.1:", variable).doesNotContain("hunter2");
             assertThat(refused.isUnanswered()).isFalse();
@@ -104,7 +105,7 @@ class RoutesTest {
             }
             CompletableFuture<Answer> late = new CompletableFuture<>();
             backend.answerWith(request -> request.bodies().contains("late") ? Answer.later(late) : Answer.ok());
-            CompletableFuture<BackendReply> inFlight = client.start("late");
+            CompletableFuture<BackendRequestOutcome> inFlight = client.start("late");
             await().atMost(Duration.ofMinutes(1)).until(() -> backend.requests().size() == 4);
             client.clocks.advanceMillis(1_000);
 
@@ -118,7 +119,7 @@ class RoutesTest {
         }
     }
 
-    private BackendReply send(String url, Optional<ClientTls> tls, ProxyChooser proxies) {
+    private BackendRequestOutcome send(String url, Optional<ClientTls> tls, ProxyChooser proxies) {
         OtlpEndpoint endpoint = new OtlpEndpoint(
                 URI.create(url), protocol, Encoding.NONE, Map.of(), Optional.empty(), 1 << 20, 1 << 20,
                 Duration.ofMinutes(1), Map.of());
@@ -126,9 +127,9 @@ class RoutesTest {
         BackendAddress address = new BackendAddress(usual.host(), usual.port(), usual.tls(), proxies);
         TestClocks clocks = new TestClocks(0);
         try (BackendClient client = new BackendClient(() -> endpoint, protocol == Protocol.HTTP
-                ? new HttpTransport(endpoint, address, clocks)
-                : new GrpcTransport(endpoint, address, clocks))) {
-            CompletableFuture<BackendReply> reply = new CompletableFuture<>();
+                ? new HttpBackendTransport(endpoint, address, clocks)
+                : new GrpcBackendTransport(endpoint, address, clocks))) {
+            CompletableFuture<BackendRequestOutcome> reply = new CompletableFuture<>();
             client.send(Signal.LOGS, ClientFixture.TENANT, ByteBuffer.wrap(ClientFixture.logs("a")), reply::complete);
             return reply.join();
         }

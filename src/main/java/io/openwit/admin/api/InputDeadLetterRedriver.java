@@ -1,0 +1,137 @@
+package io.openwit.admin.api;
+
+import io.openwit.base.deadletter.InputDeadLetter;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.Gateway;
+import io.openwit.gateway.RequestEncoding;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.BodyRejectedException;
+import io.openwit.gateway.limits.RequestBody;
+import io.openwit.source.BodyReader;
+import io.openwit.source.kafka.KafkaRecord;
+import io.openwit.source.kafka.TopicMapping;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Sends dead letters to the gateway again. Each has a name that identifies it, so one that is sent twice
+/// is stored once. Thread-safe.
+final class InputDeadLetterRedriver {
+    /// The prefix of the dead letters' names. A client cannot send such a name, because no header can contain a NUL.
+    private static final String LETTER = "\0\0letter ";
+
+    private final List<TopicMapping> topics;
+    private volatile @Nullable Gateway gateway;
+
+    /// @param topics as configured at present; a record may have come under other rules
+    InputDeadLetterRedriver(List<TopicMapping> topics) {
+        this.topics = topics;
+    }
+
+    void through(Gateway opened) {
+        gateway = opened;
+    }
+
+    static boolean isRedriven(ExportRequest request) {
+        String name = request.idempotencyKey();
+        return name != null && name.startsWith(LETTER);
+    }
+
+    /// @param id of the dead letter
+    CompletableFuture<Outcome> send(String id, InputDeadLetter deadLetter) {
+        Gateway to = gateway;
+        byte[] value = deadLetter.payload().value();
+        if (to == null) {
+            return CompletableFuture.completedFuture(new Unavailable("the node is starting"));
+        }
+        if (value == null) {
+            return refused(deadLetter.reason());
+        }
+        TenantId tenant = deadLetter.tenant();
+        try {
+            Function<RequestBody, ExportRequest> request = request(id, deadLetter);
+            RequestBody body = to.newBody(tenant == null ? TenantId.DEFAULT : tenant, deadLetter.source());
+            try {
+                body.write(value, 0, value.length);
+                BodyReader.unpackValue(body);
+                return to.submit(request.apply(body)).outcome().whenComplete((_, _) -> body.close());
+            } catch (BodyRejectedException | IllegalArgumentException e) {
+                body.close();
+                throw e;
+            }
+        } catch (BodyRejectedException e) {
+            return CompletableFuture.completedFuture(e.outcome());
+        } catch (IllegalArgumentException e) {
+            return refused(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static CompletableFuture<Outcome> refused(String why) {
+        return CompletableFuture.completedFuture(new Rejected(Refusal.MALFORMED, why));
+    }
+
+    /// Makes the request for a dead letter, around a body with its value.
+    ///
+    /// @throws IllegalArgumentException the dead letter does not tell its tenant, signal or encoding; the message says
+    ///     what is missing
+    Function<RequestBody, ExportRequest> request(String id, InputDeadLetter deadLetter) {
+        SourceRange record = deadLetter.record();
+        String encoding = deadLetter.payload().encoding();
+        if (record != null && (encoding == null || deadLetter.rows() == 0)) {
+            TopicMapping rule = ruleOf(record)
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            "no pattern in ingestion.kafka.topics matches " + record.topic()));
+            List<KafkaRecord.Header> headers = deadLetter.payload().headers().stream()
+                    .map(header -> new KafkaRecord.Header(header.getKey(), header.getValue()))
+                    .toList();
+            TopicMapping.Stream stream = rule.streamOf(record.topic(), headers);
+            return body -> {
+                ExportRequest request = rule.request(stream, body, record, deadLetter.recordMillis(), false);
+                return encoding == null ? request : request.in(encodingOf(encoding, record));
+            };
+        }
+        TenantId tenant = deadLetter.tenant();
+        Signal signal = deadLetter.signal();
+        if (encoding == null || tenant == null || signal == null) {
+            throw new IllegalArgumentException("the dead letter has no tenant, signal or encoding");
+        }
+        return body -> new ExportRequest(
+                new Caller(tenant, deadLetter.source(), Set.of(signal)),
+                signal,
+                encodingOf(encoding, record),
+                body,
+                record == null ? LETTER + deadLetter.at() + " " + id : null,
+                record,
+                deadLetter.recordMillis(),
+                false,
+                deadLetter.source());
+    }
+
+    private Optional<TopicMapping> ruleOf(SourceRange record) {
+        return topics.stream().filter(each -> each.matches(record.topic())).findFirst();
+    }
+
+    /// A dead letter keeps all lines under the label of JSON lines. They are plain text if their topic says so at
+    /// present.
+    private RequestEncoding encodingOf(String label, @Nullable SourceRange record) {
+        RequestEncoding kept =
+                Stream.of(RequestEncoding.values()).filter(each -> each.name().equalsIgnoreCase(label)).findFirst()
+                        .orElseThrow(() -> new IllegalArgumentException("unknown encoding " + label));
+        boolean isLines = kept == RequestEncoding.NDJSON || kept == RequestEncoding.NDJSON_REDACTED;
+        if (isLines && record != null && ruleOf(record).filter(TopicMapping::isText).isPresent()) {
+            return kept.isRedacted() ? RequestEncoding.TEXT_REDACTED : RequestEncoding.TEXT;
+        }
+        return kept;
+    }
+}

@@ -1,0 +1,41 @@
+package io.openwit.admin.console.flow;
+
+import io.openwit.admin.console.flow.FlowFigures.Load;
+import io.openwit.admin.console.flow.FlowFigures.RowRates;
+import io.openwit.base.telemetry.RowOutcomeCounts;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The answer of `/api/flow`; [FlowFigures] explains the figures. A stage is null if the node lacks it or the caller is
+/// a tenant, and its load is null before it has run.
+///
+/// @param doors the sources; named `doors` because it is a released JSON field
+public record FlowPageResponse(
+        String node, String role, String version, String state, boolean ready, String time, String started,
+        Asker viewer, Has has, @Nullable String httpUrl, Judgement verdict, @Nullable RowOutcomeCounts balance,
+        @Nullable RowRates rates, List<SourceStage> doors, @Nullable GatewayStage gateway, @Nullable WalStage wal,
+        List<FollowerStage> followers, @Nullable StorageStage storage, List<Standing> alarms) {
+    record Asker(@Nullable String tenant, boolean operator, boolean authenticated) {}
+
+    record Has(boolean gateway, boolean wal, boolean storage, boolean batches, boolean kafka, boolean letters) {}
+
+    public record Judgement(String level, String sentence, @Nullable String stage) {}
+
+    public record SourceStage(String name, String address, double rowsPerSecond, double bytesPerSecond,
+            @Nullable Double lagRecords) {}
+
+    public record GatewayStage(@Nullable Load load, double memoryShare) {}
+
+    public record WalStage(
+            @Nullable Load load, double rowsPerSecond, long usedBytes, long maxBytes, long oldest, long end,
+            @Nullable Double secondsUntilFull) {}
+
+    public record FollowerStage(
+            String name, String kind, @Nullable String target, @Nullable Load load, boolean failing, long position,
+            long lagBytes, long lagRows, double ageSeconds, double rowsPerSecond, @Nullable Double secondsToCatchUp) {}
+
+    public record StorageStage(
+            @Nullable Load load, double rowsPerSecond, long pendingRows, long bytes, long freeBytes) {}
+
+    public record Standing(String name, String detail, String remedy) {}
+}

@@ -1,0 +1,134 @@
+package io.openwit.cli;
+
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.RoutingObjectStore;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.config.ConfigOverrides;
+import io.openwit.config.rules.LakeConfigCheck;
+import io.openwit.config.rules.SingleOutputConfigReader;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpResender;
+import io.openwit.follower.handoff.otlp.client.BackendClient;
+import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.resend.ResendTarget;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+
+/// The options of a command that sends batches to an output in place of storage.
+final class OutputResendOptions {
+    /// The output that `--forward` adds.
+    private static final String FORWARD = "forward";
+
+    private static final Set<String> CONFIGURATION = Set.of("--config", "--set");
+
+    /// The options for storage. The configuration says these things for an output.
+    private static final Set<String> FOR_STORAGE = Set.of(
+            "--endpoint", "--all", "--assume-endpoints", "--token-file", "--ca", "--cert", "--key", "--server-cert",
+            "--acknowledge", "--compression");
+
+    @Option(names = "--output", paramLabel = "NAME", description = "Sends to this output of the node, not to storage.")
+    private @Nullable String name;
+
+    @Mixin
+    Configuration configuration = new Configuration();
+
+    @Option(
+            names = "--forward",
+            paramLabel = "URL",
+            description = "As for run: adds an output named forward, which is then the default of --output.")
+    private @Nullable String forward;
+
+    /// The configuration of an output, or of an archive in a bucket.
+    static final class Configuration {
+        @Option(
+                names = "--config",
+                paramLabel = "FILE",
+                description = "A configuration, for the object_store of a bucket or for an output.")
+        private @Nullable Path file;
+
+        @Option(
+                names = "--set",
+                paramLabel = "KEY=VALUE",
+                description = "Replaces a value of that configuration. Can be given several times.")
+        private List<String> sets = List.of();
+
+        boolean isGiven() {
+            return file != null || !sets.isEmpty();
+        }
+
+        /// The store of the section `object_store`. The caller closes it.
+        ObjectStore objects() throws ConfigException {
+            return new RoutingObjectStore(
+                    LakeConfigCheck.buckets(Optional.ofNullable(file), overrides(Optional.empty())), new Metrics());
+        }
+
+        private OutputConfig output(String name, Optional<String> forward) throws CommandException, ConfigException {
+            return SingleOutputConfigReader.read(name, Optional.ofNullable(file), overrides(forward), System::getenv);
+        }
+
+        private ConfigOverrides overrides(Optional<String> forward) {
+            return new ConfigOverrides(System.getenv(), sets, Optional.empty(), forward);
+        }
+    }
+
+    /// The output that the command sends to; empty for storage.
+    ///
+    /// @param hasBucket whether the command needs the configuration even without an output
+    /// @param forOutputs the command's further options that apply only to an output
+    /// @throws CommandException options for storage and for an output are mixed
+    Optional<OutputConfig> read(CommandSpec command, boolean hasBucket, String... forOutputs)
+            throws CommandException, ConfigException {
+        boolean isOutput = name != null || forward != null;
+        for (OptionSpec option : command.commandLine().getParseResult().matchedOptions()) {
+            String given = option.longestName();
+            if (isOutput && FOR_STORAGE.contains(given)) {
+                throw CommandException.usage(given + " does not apply to an output, which has its configuration");
+            }
+            boolean isUnused = CONFIGURATION.contains(given) && !hasBucket;
+            if (!isOutput && (isUnused || List.of(forOutputs).contains(given))) {
+                throw CommandException.usage(given + " needs --output NAME"
+                        + (isUnused ? "; storage takes --endpoint, --token-file and --server-cert" : ""));
+            }
+        }
+        if (!isOutput) {
+            return Optional.empty();
+        }
+        return Optional.of(configuration.output(name == null ? FORWARD : name, Optional.ofNullable(forward)));
+    }
+
+    /// @throws CommandException a file with a certificate or a token cannot be used
+    static ResendTarget target(OutputConfig output, OutputRowSelection selection) throws CommandException {
+        try {
+            Optional<ClientTls> tls = output.usesTls() ? Optional.of(ClientTls.of(output.tls())) : Optional.empty();
+            Clocks clocks = new SystemClocks();
+            return new ResendTarget(selection, () -> switch (output.backend()) {
+                case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> new OtlpResender(
+                        endpoint, BackendClient.to(endpoint, tls, clocks), OtlpResender.PATIENCE, clocks,
+                        new SplittableRandom());
+                case OutputConfig.Backend.Flight(HandoffConfig flight) ->
+                    new FlightResender(flight.forOutput(tls), clocks);
+            }).checked();
+        } catch (InvalidConfigFileException | IOException e) {
+            throw CommandException.usage("output " + output.name() + ": " + FailureText.of(e), e);
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package io.openwit.cli.bench;
+
+import static io.openwit.cli.bench.BenchTable.format;
+
+import io.openwit.cli.bench.ComparisonBenchResults.Sample;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+
+/// The result of `bench peers`, as a table and as a chart.
+///
+/// @param conditions a few words on the load and the machine
+public record ComparisonBenchReport(String conditions, ComparisonBenchResults openWit,
+        Optional<ComparisonBenchResults> peer) {
+    private static final List<Figure> FIGURES = List.of(
+            new Figure("CPU time for a row, µs", Sample::cpuMicros, true),
+            new Figure("rows/s", Sample::rowsPerSecond, false),
+            new Figure("p50, ms", Sample::p50Millis, false),
+            new Figure("p99, ms", Sample::p99Millis, false),
+            new Figure("peak resident memory since the start, MiB", Sample::residentMib, false));
+
+    private record Figure(String title, ToDoubleFunction<Sample> value, boolean includesPostgres) {}
+
+    /// A line with the conditions, and a table in Markdown. The ratio is OpenWit's figure divided by the peer's.
+    public String markdown() {
+        List<String> head = new ArrayList<>(List.of("figure", "shape", openWit.name(), "of that, Postgres"));
+        peer.ifPresent(other -> head.addAll(List.of(other.name(), "ratio")));
+        StringBuilder out = new StringBuilder("Measured with " + conditions + ".\n\n")
+                .append(line(head))
+                .append("|---|---|" + "---:|".repeat(head.size() - 2) + "\n");
+        for (Figure figure : FIGURES) {
+            String title = figure.title();
+            for (BenchClientKind shape : openWit.shapes()) {
+                out.append(row(
+                        title,
+                        "`" + shape.label() + "`",
+                        figures -> figures.median(shape, figure.value()),
+                        figure.includesPostgres() ? number(openWit.median(shape, Sample::postgresMicros)) : ""));
+                title = "";
+            }
+        }
+        return out.append(row("from the command to open ports, s", "", ComparisonBenchResults::medianStartSeconds, ""))
+                .toString();
+    }
+
+    /// The CPU time for a row in each shape, in SVG.
+    public String chart() {
+        return ComparisonBenchChart.svg(conditions, openWit, peer);
+    }
+
+    private String row(String title, String shape, Function<ComparisonBenchResults, OptionalDouble> median,
+            String postgres) {
+        OptionalDouble ours = median.apply(openWit);
+        List<String> cells = new ArrayList<>(List.of(title, shape, number(ours), postgres));
+        peer.map(median).ifPresent(theirs -> cells.addAll(List.of(number(theirs), ratio(ours, theirs))));
+        return line(cells);
+    }
+
+    private static String line(List<String> cells) {
+        return ("| " + String.join(" | ", cells) + " |\n").replace("  ", " ");
+    }
+
+    private static String ratio(OptionalDouble ours, OptionalDouble theirs) {
+        return theirs.orElse(0) > 0 ? format("%.2f", ours.orElseThrow() / theirs.orElseThrow()) : "";
+    }
+
+    private static String number(OptionalDouble value) {
+        return value.isPresent() ? number(value.getAsDouble()) : "";
+    }
+
+    /// Three significant digits, but at most two decimals.
+    static String number(double value) {
+        double rounded = new BigDecimal(value).round(new MathContext(3)).doubleValue();
+        return format(rounded >= 100 ? "%,.0f" : rounded >= 10 ? "%.1f" : "%.2f", rounded);
+    }
+}

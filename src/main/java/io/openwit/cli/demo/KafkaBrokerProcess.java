@@ -1,0 +1,225 @@
+package io.openwit.cli.demo;
+
+import static java.util.stream.Collectors.toMap;
+
+import io.openwit.base.model.FailureText;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+
+/// A real Kafka broker on loopback, in its own process. The broker ends when this process ends, for whatever reason.
+///
+/// Its jars are in the directory `kafka` beside the jar of Kafka's client, and on the class path of no other process.
+public class KafkaBrokerProcess implements AutoCloseable {
+    private static final int FIRST_PORT = 20_000;
+
+    /// The first port that the system assigns by itself. Source: default of `net.ipv4.ip_local_port_range`.
+    private static final int FIRST_GIVEN_OUT = 32_768;
+
+    /// How many ports are tried.
+    private static final int MAX_PORTS = 100;
+
+    private static final Duration START_LIMIT = Duration.ofSeconds(120);
+    private static final long LOOK_MILLIS = 50;
+    private static final int LINES_TOLD = 20;
+    private static final String CLUSTER = "4L6g3nShT-eMCtK--X86sw";
+
+    /// Kills the broker when its standard input ends, because the system closes that pipe when this process ends. The
+    /// broker ignores signals to the whole group, such as Ctrl-C, because this process has to end first.
+    private static final String UNTIL_INPUT_ENDS =
+            "trap '' INT TERM HUP; exec 3<&0; { read -r _ <&3; kill -9 $$; } & exec \"$@\" 3<&- </dev/null";
+
+    private final Path directory;
+    private final int port;
+    private final Set<TopicPartition> partitions = new HashSet<>();
+    private final Admin admin;
+    private Process process;
+
+    /// Starts a broker, and returns when it accepts connections.
+    ///
+    /// @param directory empty; the broker writes only there
+    /// @param settings further settings, one per line
+    /// @throws IOException the broker does not start; the message has the last lines of its output
+    public KafkaBrokerProcess(Path directory, String settings) throws IOException, InterruptedException {
+        this(directory, "", settings);
+    }
+
+    /// Starts a broker with further listeners.
+    ///
+    /// @param listeners each with a comma before it: `,LOGIN://127.0.0.1:9093`
+    protected KafkaBrokerProcess(Path directory, String listeners, String settings)
+            throws IOException, InterruptedException {
+        this.directory = directory;
+        port = freePort();
+        int controller = freePort();
+        Files.writeString(directory.resolve("server.properties"), """
+                process.roles=broker,controller
+                node.id=1
+                controller.quorum.voters=1@127.0.0.1:%2$d
+                listeners=PLAINTEXT://127.0.0.1:%1$d,CONTROLLER://127.0.0.1:%2$d%4$s
+                advertised.listeners=PLAINTEXT://127.0.0.1:%1$d%4$s
+                controller.listener.names=CONTROLLER
+                inter.broker.listener.name=PLAINTEXT
+                log.dirs=%3$s
+                log.cleaner.dedupe.buffer.size=2097152
+                offsets.topic.replication.factor=1
+                offsets.topic.num.partitions=1
+                group.initial.rebalance.delay.ms=0
+                auto.create.topics.enable=false
+                """.formatted(port, controller, directory.resolve("data"), listeners) + settings);
+        process = java("kafka.tools.StorageTool", "format", "-t", CLUSTER, "-c", properties());
+        try {
+            if (process.waitFor() != 0) {
+                throw new IOException(lastWords());
+            }
+            restart();
+        } catch (IOException | InterruptedException e) {
+            process.destroyForcibly().onExit().join();
+            throw e;
+        }
+        // Without this setting the client would keep a core busy while the broker is away.
+        admin = Admin.create(Map.of("bootstrap.servers", address(), "metadata.recovery.strategy", "none"));
+    }
+
+    /// Finds a free port for a process that is about to start. The port is outside the range that the system assigns,
+    /// because another process could get it in the meantime.
+    public static int freePort() throws IOException {
+        SecureRandom random = new SecureRandom();
+        for (int attempt = 1;; attempt++) {
+            try (ServerSocket socket = new ServerSocket(random.nextInt(FIRST_PORT, FIRST_GIVEN_OUT))) {
+                return socket.getLocalPort();
+            } catch (BindException e) {
+                if (attempt == MAX_PORTS) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private String properties() {
+        return directory.resolve("server.properties").toString();
+    }
+
+    private Process java(String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                "/bin/sh",
+                "-c",
+                UNTIL_INPUT_ENDS,
+                "kafka",
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx192m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                jars().resolve("*") + ":" + System.getProperty("java.class.path")));
+        command.addAll(List.of(arguments));
+        return new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("out.txt").toFile()))
+                .start();
+    }
+
+    private static Path jars() {
+        URI client = URI.create(
+                Admin.class.getProtectionDomain().getCodeSource().getLocation().toString());
+        return Path.of(client).resolveSibling("kafka");
+    }
+
+    private String lastWords() throws IOException {
+        List<String> lines = Files.readAllLines(directory.resolve("out.txt"));
+        return "the Kafka broker with the jars in " + jars() + " does not start:\n"
+                + String.join("\n", lines.subList(Math.max(0, lines.size() - LINES_TOLD), lines.size()));
+    }
+
+    /// HOST:PORT, the same after a restart.
+    public String address() {
+        return "127.0.0.1:" + port;
+    }
+
+    /// The settings with which a node reads from this broker.
+    public List<String> asSource(String group, String topicPattern) {
+        return List.of(
+                "ingestion.sources.kafka.enabled=true",
+                "ingestion.kafka.brokers=" + address(),
+                "ingestion.kafka.group_id=" + group,
+                "ingestion.kafka.topics=[{pattern: \"" + topicPattern + "\"}]");
+    }
+
+    public Admin admin() {
+        return admin;
+    }
+
+    public void create(String topic, int partitionCount) throws IOException, InterruptedException {
+        answer(admin.createTopics(List.of(new NewTopic(topic, partitionCount, (short) 1))).all());
+        IntStream.range(0, partitionCount).forEach(number -> partitions.add(new TopicPartition(topic, number)));
+    }
+
+    /// Whether a group has committed everything in the topics that were created here.
+    public boolean isReadBy(String group) throws IOException, InterruptedException {
+        Map<TopicPartition, OffsetAndMetadata> committed =
+                answer(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+        Map<TopicPartition, ListOffsetsResultInfo> ends = answer(admin.listOffsets(
+                partitions.stream().collect(toMap(partition -> partition, _ -> OffsetSpec.latest())))
+                .all());
+        return ends.entrySet().stream().allMatch(end -> {
+            OffsetAndMetadata next = committed.get(end.getKey());
+            return next != null && next.offset() == end.getValue().offset();
+        });
+    }
+
+    private static <T> T answer(KafkaFuture<T> future) throws IOException, InterruptedException {
+        try {
+            return future.get();
+        } catch (ExecutionException e) {
+            throw new IOException("the Kafka broker answered: " + FailureText.of(e), e);
+        }
+    }
+
+    /// Kills the broker, as `kill -9` does.
+    public void kill() throws InterruptedException {
+        process.destroyForcibly().waitFor();
+    }
+
+    /// Starts the broker again with its old data.
+    public final void restart() throws IOException, InterruptedException {
+        process = java("kafka.Kafka", properties());
+        long end = System.nanoTime() + START_LIMIT.toNanos();
+        while (true) {
+            try (Socket _ = new Socket("127.0.0.1", port)) {
+                return;
+            } catch (IOException e) {
+                if (!process.isAlive() || System.nanoTime() - end >= 0) {
+                    throw new IOException(lastWords(), e);
+                }
+                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        admin.close(Duration.ofSeconds(1));
+        process.destroyForcibly().onExit().join();
+    }
+}

@@ -1,0 +1,168 @@
+package io.openwit.cluster;
+
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.DuplicateLookup;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.RowMask;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.cluster.ClusterRoutes.Connection;
+import io.openwit.cluster.control.RoutingPlanner.Fitness;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/// Recognises the retries of rows whose resource has moved to another ingest node.
+///
+/// While a tenant is [RecentlyReroutedTenants], the gateway asks all other living ingest nodes which rows of a batch
+/// they have, and sends their answers with the batch. A node that does not answer costs duplicates, never rows.
+/// `docs/internals/decisions/0015-ask-the-former-owner.md` shows why.
+///
+/// The thread `routing` calls [#see]. The consumers are thread-safe.
+final class ReroutedDuplicateLookup {
+    /// How long a batch waits for all answers together.
+    static final Duration PATIENCE = Duration.ofSeconds(2);
+
+    private final Clocks clocks;
+    private final Metrics metrics;
+    private final RecentlyReroutedTenants rerouted;
+    private Map<NodeId, Fitness> seen = Map.of();
+    private volatile List<Connection> living = List.of();
+
+    /// The last duplicate lookup at each node whose answer took longer than [#PATIENCE]. The node is not asked again
+    /// before that lookup has ended, so that a node with a blocked disk does not hold up every batch of the other
+    /// nodes.
+    private final Map<Connection, Future<?>> overdue = new ConcurrentHashMap<>();
+
+    private record Lookup(Connection owner, Future<Optional<RowMask>> answer) {}
+
+    ReroutedDuplicateLookup(Clocks clocks, Metrics metrics) {
+        this.clocks = clocks;
+        this.metrics = metrics;
+        rerouted = new RecentlyReroutedTenants(clocks);
+    }
+
+    /// Takes note of the ingest nodes. Call it before a table that follows from them takes effect.
+    ///
+    /// Any change of a node's fitness counts, also one that leaves this gateway's table as it is: another gateway may
+    /// have seen the next change already.
+    ///
+    /// @param connections to the nodes that gossip hears
+    void see(Map<NodeId, Fitness> nodes, List<Connection> connections) {
+        living = connections;
+        overdue.keySet().retainAll(connections);
+        if (!nodes.equals(seen)) {
+            seen = Map.copyOf(nodes);
+            rerouted.beginForAll();
+        }
+    }
+
+    /// Sends batches over the connection, each with the rows that the other nodes have.
+    BatchConsumer around(Connection to) {
+        BatchConsumer node = to.consumer();
+        return batch -> {
+            TenantId tenant = batch.header().tenant();
+            Outcome outcome = node.consume(rerouted.contains(tenant) ? withAnswers(batch, to) : batch);
+            if (outcome instanceof Outcome.Unavailable || outcome instanceof Outcome.Throttled) {
+                // The batch may go to a stand-in next, while a retry of its rows comes here again.
+                rerouted.beginFor(tenant);
+            }
+            return outcome;
+        };
+    }
+
+    private Batch withAnswers(Batch batch, Connection to) {
+        List<Connection> others = living.stream().filter(owner -> !owner.equals(to)).toList();
+        if (others.isEmpty()) {
+            return batch;
+        }
+        long deadlineNanos = clocks.monotonicNanos() + PATIENCE.toNanos();
+        // A lookup can outlast the batch, whose memory is reused.
+        BatchHeader header = batch.header().copy();
+        List<Lookup> lookups = new ArrayList<>();
+        // A node that counts as failing is asked too, because throttled batches make it so when a drain begins. Without
+        // a connection its lookup ends at once.
+        for (Connection owner : others) {
+            if (overdue.getOrDefault(owner, DuplicateLookup.NO_ANSWER).isDone()) {
+                lookups.add(new Lookup(owner, owner.recognise(header)));
+            } else {
+                metrics.questions.labelValues("unanswered").inc();
+            }
+        }
+        RowMask elsewhere = RowMask.NONE;
+        for (Lookup lookup : lookups) {
+            Optional<RowMask> answer = await(lookup, deadlineNanos);
+            metrics.questions.labelValues(answer.isPresent() ? "answered" : "unanswered").inc();
+            elsewhere = elsewhere.union(answer.orElse(RowMask.NONE));
+        }
+        metrics.rowsFoundElsewhere.inc(elsewhere.count());
+        return new Batch(batch.header(), batch.rows(), elsewhere);
+    }
+
+    private Optional<RowMask> await(Lookup lookup, long deadlineNanos) {
+        try {
+            return lookup.answer().get(deadlineNanos - clocks.monotonicNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            overdue.put(lookup.owner(), lookup.answer());
+            return Optional.empty();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("a duplicate check failed instead of ending without an answer", e);
+        }
+    }
+
+    /// Whether a retry of a tenant may reach another ingest node than the first copy did. Thread-safe.
+    static final class RecentlyReroutedTenants {
+        /// How long clients retry a request: the default of the OpenTelemetry Collector, which retries longest.
+        static final Duration RETRY_WINDOW = Duration.ofMinutes(5);
+
+        /// Tenants share this many slots, so that memory does not grow with their number. A tenant that shares a slot
+        /// with a rerouted one only causes needless duplicate lookups.
+        private static final int SLOTS = 1024;
+
+        private final Clocks clocks;
+
+        /// When the tenants of each slot are settled again, by the monotonic clock.
+        private final AtomicLongArray untilNanos = new AtomicLongArray(SLOTS);
+
+        /// All tenants count as rerouted at first, because a gateway that starts does not know the earlier routing
+        /// tables.
+        RecentlyReroutedTenants(Clocks clocks) {
+            this.clocks = clocks;
+            beginForAll();
+        }
+
+        void beginForAll() {
+            long until = clocks.monotonicNanos() + RETRY_WINDOW.toNanos();
+            for (int slot = 0; slot < SLOTS; slot++) {
+                untilNanos.set(slot, until);
+            }
+        }
+
+        void beginFor(TenantId tenant) {
+            untilNanos.set(slot(tenant), clocks.monotonicNanos() + RETRY_WINDOW.toNanos());
+        }
+
+        boolean contains(TenantId tenant) {
+            return clocks.monotonicNanos() - untilNanos.get(slot(tenant)) < 0;
+        }
+
+        private static int slot(TenantId tenant) {
+            return Math.floorMod(tenant.value().hashCode(), SLOTS);
+        }
+    }
+}

@@ -1,0 +1,36 @@
+package io.openwit.config;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigValues;
+import io.openwit.follower.handoff.HandoffSettings;
+import java.util.List;
+import java.util.Map;
+
+/// The keys that `run --isolated` ignores, because they lead to other machines, or to objects that another node uses.
+public final class IsolatedRunIgnoredKeys {
+    /// The beginnings of their names.
+    private static final List<String> OUTSIDE = List.of(
+            "outputs", "archive.url", "processing.wal.copy.", "lake.", "object_store.", "ingestion.sources.kafka.",
+            "ingestion.kafka.", "networking.", "gateway.", "metastore.postgres.connection_string",
+            "handoff.flight.endpoint", "observability.tracing.");
+
+    private IsolatedRunIgnoredKeys() {}
+
+    static boolean leadsOutside(ConfigKey<?> key) {
+        return OUTSIDE.stream().anyMatch(key.name()::startsWith);
+    }
+
+    public static Config of(Config whole) {
+        return whole.isolated(IsolatedRunIgnoredKeys::apply);
+    }
+
+    private static ConfigValues apply(ConfigValues all) {
+        ConfigValues inside =
+                all.withValuesOf(new ConfigValues(ConfigKeys.all(), Map.of()), IsolatedRunIgnoredKeys::leadsOutside);
+        // A storage in this process would otherwise take the undelivered batches of the endpoints.
+        boolean hasEndpoints = all.get(HandoffSettings.FLIGHT_ENDPOINT).isPresent()
+                || !all.get(HandoffSettings.FLIGHT_ENDPOINTS).isEmpty();
+        return hasEndpoints ? inside.with(HandoffSettings.HANDOFF_ENABLED, false, "--isolated") : inside;
+    }
+}

@@ -1,0 +1,61 @@
+package io.openwit.config;
+
+import io.openwit.base.keys.Config;
+import io.openwit.gateway.rules.RowRuleSettings;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/// Finds entries of `normalisation.rename` that cannot work.
+public final class RenameRuleConfigCheck {
+    private RenameRuleConfigCheck() {}
+
+    /// The mistakes, one line each. The configuration may lack keys that have mistakes themselves.
+    static List<String> mistakes(Config config) {
+        Map<String, String> rename = config.all(RowRuleSettings.RENAME);
+        List<String> mistakes = new ArrayList<>();
+        Set<String> inCircles = new HashSet<>();
+        rename.forEach((old, name) -> {
+            if (old.equals(name)) {
+                mistakes.add(place(config, old) + " renames the key to itself: remove it");
+            } else if (!inCircles.contains(old)) {
+                List<String> circle = circle(old, rename);
+                if (!circle.isEmpty()) {
+                    inCircles.addAll(circle);
+                    mistakes.add(place(config, old) + " renames in a circle: " + String.join(" → ", circle) + " → "
+                            + old + ": remove one of these renames");
+                }
+            }
+            matching(old, config.get(RowRuleSettings.DROP)).ifPresent(drop -> mistakes.add(place(config, old)
+                    + " has no effect, because normalisation.drop has " + drop + ": remove one of the two"));
+        });
+        return mistakes;
+    }
+
+    private static String place(Config config, String old) {
+        return config.where(RowRuleSettings.RENAME, old) + "normalisation.rename." + old;
+    }
+
+    /// The keys that lead back to `start`, beginning with it; empty if none does.
+    private static List<String> circle(String start, Map<String, String> rename) {
+        Set<String> path = new LinkedHashSet<>();
+        String key = start;
+        while (key != null && path.add(key)) {
+            key = rename.get(key);
+        }
+        return start.equals(key) ? List.copyOf(path) : List.of();
+    }
+
+    /// The first entry of `normalisation.drop` or `normalisation.hash` that matches a key.
+    public static Optional<String> matching(String key, List<String> entries) {
+        return entries.stream()
+                .filter(entry -> entry.endsWith("*")
+                        ? key.startsWith(entry.substring(0, entry.length() - 1))
+                        : key.equals(entry))
+                .findFirst();
+    }
+}

@@ -1,0 +1,44 @@
+package io.openwit.config.rules;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.ConfigMistake;
+import io.openwit.config.ConfigOverrides;
+import io.openwit.config.ConfigReader;
+import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.follower.output.OutputSettings;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Reads one output from the configuration of a node, for a command. Only the rules of this output are checked, because
+/// the command may run on a machine that has neither the memory nor the other files of the node.
+public final class SingleOutputConfigReader {
+    private SingleOutputConfigReader() {}
+
+    /// @throws ConfigException the configuration has a mistake, or no output of this name
+    public static OutputConfig read(
+            String name, Optional<Path> file, ConfigOverrides overrides, Function<String, @Nullable String> environment)
+            throws ConfigException {
+        Config config = ConfigReader.read(file, overrides, environment,
+                read -> ConfigMistake.allOf(OutputSettings.OUTPUTS.name(), mistakes(read, name)));
+        return OutputConfigs.of(find(config, name).orElseThrow());
+    }
+
+    private static List<String> mistakes(Config config, String name) {
+        List<String> names = config.get(OutputSettings.OUTPUTS).stream().map(OutputConfigEntry::name).toList();
+        return find(config, name)
+                .map(entry -> OutputConfigCheck.mistakes(config, entry))
+                .orElseGet(() -> List.of("the configuration has no output " + name
+                        + (names.isEmpty() ? "" : ", only " + String.join(", ", names))
+                        + ": give --config, --set or --forward as for the node, or a file with the entry of an output"
+                        + " that was removed"));
+    }
+
+    private static Optional<OutputConfigEntry> find(Config config, String name) {
+        return config.get(OutputSettings.OUTPUTS).stream().filter(entry -> entry.name().equals(name)).findFirst();
+    }
+}

@@ -1,0 +1,58 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+
+/// Reads a day's catalogue up to its last valid entry, in pieces.
+final class ArchiveCatalogueReader {
+    private static final int PIECE_BYTES = 128 << 10;
+
+    private ArchiveCatalogueReader() {}
+
+    /// @param limit maximum number of bytes of the file to read
+    /// @param entries receives each entry in order
+    /// @return the end of the last valid entry within the limit; 0 if the file is not a catalogue
+    static long read(DiskFile file, long limit, Consumer<ArchiveCatalogueEntry> entries) throws IOException {
+        return read(file, 0, limit, (entry, _) -> entries.accept(entry));
+    }
+
+    /// Reads the entries from a given offset.
+    ///
+    /// @param from offset of an entry, or 0 for the start of the file
+    /// @param limit maximum number of bytes of the file to read
+    /// @param entries receives each entry in order, with its offset
+    /// @return the end of the last valid entry within the limit; `from` if there is none
+    static long read(DiskFile file, long from, long limit, ObjLongConsumer<ArchiveCatalogueEntry> entries)
+            throws IOException {
+        long at = from;
+        if (from == 0) {
+            byte[] magic = new byte[ArchiveCatalogueFormat.MAGIC.length];
+            file.read(ByteBuffer.wrap(magic), 0);
+            if (!Arrays.equals(magic, ArchiveCatalogueFormat.MAGIC)) {
+                return 0;
+            }
+            at = magic.length;
+        }
+        long end = Math.min(limit, file.size());
+        ByteBuffer piece = ByteBuffer.allocate(Math.clamp(end - at, 0, PIECE_BYTES));
+        while (at < end) {
+            piece.clear().limit((int) Math.min(PIECE_BYTES, end - at));
+            file.read(piece, at);
+            piece.flip();
+            long pieceAt = at;
+            for (var entry = ArchiveCatalogueFormat.read(piece); entry != null;
+                    entry = ArchiveCatalogueFormat.read(piece)) {
+                entries.accept(entry, at);
+                at = pieceAt + piece.position();
+            }
+            if (at == pieceAt) {
+                break;
+            }
+        }
+        return at;
+    }
+}

@@ -1,0 +1,385 @@
+package io.openwit.follower.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Begun;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Ended;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.LeftOut;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Merged;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.TenantErased;
+import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// The files of a day, built from the entries of its catalogue.
+///
+/// Owned by the thread that reads the catalogue.
+final class ArchiveDayCatalogue {
+    /// For readers that need only totals: no batches are kept in memory.
+    static final Predicate<Key> SUMS = _ -> false;
+
+    private final Predicate<Key> withBatches;
+    private final Map<Integer, Listed> files = new TreeMap<>();
+    /// The files that were merged or erased, by number.
+    private final Map<Integer, Listed> gone = new HashMap<>();
+    private int nextFile;
+
+    /// The last entry that [#readOn] has read, with its offset.
+    private @Nullable ArchiveCatalogueEntry lastEntry;
+    private long lastOffset;
+
+    /// A file, as described by the entries read so far.
+    static final class Listed {
+        final int file;
+        final Key key;
+        final String name;
+        final long schemaBytes;
+
+        /// The file's batches; empty if they are not kept in memory.
+        final List<Archived> batches = new ArrayList<>();
+
+        final boolean withBatches;
+
+        long length;
+        boolean ended;
+
+        /// Totals over the file's batches.
+        long batchCount;
+
+        long rows;
+        long minTimeNanos = Long.MAX_VALUE;
+        long maxTimeNanos = Long.MIN_VALUE;
+
+        /// The first and the last batch; null if there is none.
+        @Nullable
+        Archived first;
+
+        @Nullable
+        Archived last;
+
+        private @Nullable Listed mergedInto;
+        /// How far the batches have moved in the merged file.
+        private long shift;
+
+        private Listed(int file, Key key, String name, long schemaBytes, boolean withBatches) {
+            this.file = file;
+            this.key = key;
+            this.withBatches = withBatches;
+            this.name = name;
+            this.schemaBytes = schemaBytes;
+            length = schemaBytes;
+        }
+
+        private void add(Archived batch) {
+            length = batch.offset() + batch.length();
+            batchCount++;
+            rows += batch.rows();
+            minTimeNanos = Math.min(minTimeNanos, batch.minTimeNanos());
+            maxTimeNanos = Math.max(maxTimeNanos, batch.maxTimeNanos());
+            first = first == null ? batch : first;
+            last = batch;
+            if (withBatches) {
+                batches.add(batch);
+            }
+        }
+
+        /// Adds the totals of a source file, whose batches follow those already in this file.
+        private void add(Listed other) {
+            batchCount += other.batchCount;
+            rows += other.rows;
+            minTimeNanos = Math.min(minTimeNanos, other.minTimeNanos);
+            maxTimeNanos = Math.max(maxTimeNanos, other.maxTimeNanos);
+            first = first == null ? other.first : first;
+            last = other.last == null ? last : other.last;
+        }
+
+        /// End of the file's last batch.
+        long contentEnd() {
+            return ended ? length - ArchiveDayWriter.END_MARK.length : length;
+        }
+
+        /// @param dir the day's directory
+        Path path(Path dir) {
+            return ArchiveDayPaths.folderOf(dir, key).resolve(name);
+        }
+    }
+
+    /// The result of reading a catalogue.
+    ///
+    /// @param wholeBytes end of the last valid entry; 0 if the file is missing or not a catalogue
+    /// @param fileBytes length of the file
+    record Read(ArchiveDayCatalogue catalogue, long wholeBytes, long fileBytes) {
+        /// Whether the whole catalogue is valid.
+        boolean whole() {
+            return wholeBytes > 0 && wholeBytes == fileBytes;
+        }
+
+        /// Whether the invalid part is only the last entry of a compaction that a crash interrupted. This is so if
+        /// every file of a past day matches the valid entries.
+        ///
+        /// @param dir the day's directory
+        boolean tornMerge(Disk disk, Path dir) throws IOException {
+            if (wholeBytes == 0 || fileBytes - wholeBytes > ArchiveCatalogueFormat.MAX_ENTRY_BYTES) {
+                return false;
+            }
+            Collection<Path> merged = catalogue.obsoleteFiles(dir);
+            Map<Path, Long> lengths = new HashMap<>();
+            for (Listed file : catalogue.files.values()) {
+                if (!file.ended) {
+                    return false;
+                }
+                lengths.put(file.path(dir), file.length);
+            }
+            for (Path path : ArchiveDayPaths.streams(disk, dir)) {
+                ArchiveFileName name = ArchiveFileName.parse(String.valueOf(path.getFileName()));
+                Long length = lengths.remove(path);
+                if (length == null && !merged.contains(path) && (name == null || !name.merged())) {
+                    return false;
+                }
+                if (length != null && disk.size(path) != length) {
+                    return false;
+                }
+            }
+            return lengths.isEmpty();
+        }
+    }
+
+    /// Reads a catalogue up to its last valid entry.
+    ///
+    /// @param withBatches selects the streams whose batches are kept in memory
+    static Read read(Disk disk, Path path, Predicate<Key> withBatches) throws IOException {
+        ArchiveDayCatalogue catalogue = new ArchiveDayCatalogue(withBatches);
+        if (!disk.exists(path)) {
+            return new Read(catalogue, 0, 0);
+        }
+        try (DiskFile file = disk.openForReading(path)) {
+            long size = file.size();
+            return new Read(catalogue, ArchiveCatalogueReader.read(file, size, catalogue::add), size);
+        }
+    }
+
+    ArchiveDayCatalogue(Predicate<Key> withBatches) {
+        this.withBatches = withBatches;
+    }
+
+    /// Adds the entries behind those of earlier calls.
+    ///
+    /// @param added receives each of them with its offset
+    /// @return the end of the last valid entry within the limit; 0 if the file is not a catalogue
+    long readOn(DiskFile file, long limit, ObjLongConsumer<ArchiveCatalogueEntry> added) throws IOException {
+        return ArchiveCatalogueReader.read(file, lastOffset, limit, (entry, offset) -> {
+            if (offset > lastOffset) {
+                add(entry);
+                lastEntry = entry;
+                lastOffset = offset;
+                added.accept(entry, offset);
+            }
+        });
+    }
+
+    /// Whether this is still the file that [#readOn] has read. It may have been rebuilt.
+    boolean isContinuedBy(DiskFile file) throws IOException {
+        ByteBuffer last = ByteBuffer.allocate(ArchiveCatalogueFormat.MAX_ENTRY_BYTES);
+        file.read(last, lastOffset);
+        return lastEntry == null || lastEntry.equals(ArchiveCatalogueFormat.read(last.flip()));
+    }
+
+    void add(ArchiveCatalogueEntry entry) {
+        switch (entry) {
+            case Begun begun -> add(listed(
+                    begun.file(), begun.tenant(), begun.signal(), begun.name(), begun.length()));
+            case Archived archived -> {
+                Listed listed = files.get(archived.file());
+                if (listed != null) {
+                    listed.add(archived);
+                }
+            }
+            case Ended ended -> {
+                Listed listed = files.get(ended.file());
+                if (listed != null) {
+                    listed.length = ended.length();
+                    listed.ended = true;
+                }
+            }
+            case LeftOut _ -> {
+                // A gap is recorded in a file of its own.
+            }
+            case Merged merged -> merge(merged);
+            case TenantErased(TenantId tenant) ->
+                filesOf(tenant).forEach(listed -> gone.put(listed.file, files.remove(listed.file)));
+        }
+    }
+
+    private Listed listed(int file, TenantId tenant, Signal signal, String name, long schemaBytes) {
+        Key key = new Key(tenant, signal);
+        return new Listed(file, key, name, schemaBytes, withBatches.test(key));
+    }
+
+    private void add(Listed listed) {
+        files.put(listed.file, listed);
+        // The next number must also be above the numbers in file names, because a rebuilt catalogue renumbers the
+        // files.
+        ArchiveFileName name = ArchiveFileName.parse(listed.name);
+        nextFile = Math.max(nextFile, 1 + Math.max(listed.file, name == null ? 0 : name.merges()));
+    }
+
+    private void merge(Merged merged) {
+        Listed into = listed(merged.file(), merged.tenant(), merged.signal(), merged.name(), merged.schemaBytes());
+        for (int number : merged.sources()) {
+            Listed source = files.remove(number);
+            if (source != null) {
+                long moved = into.length - source.schemaBytes;
+                for (Archived batch : source.batches) {
+                    into.batches.add(batch.movedTo(into.file, batch.offset() + moved));
+                }
+                source.batches.clear();
+                into.length += source.contentEnd() - source.schemaBytes;
+                into.add(source);
+                source.mergedInto = into;
+                source.shift = moved;
+                gone.put(number, source);
+            }
+        }
+        into.length = merged.length();
+        into.ended = true;
+        add(into);
+    }
+
+    Collection<Listed> files() {
+        return files.values();
+    }
+
+    /// Follows a batch through the merges; empty if it was erased.
+    Optional<ArchiveCatalogueTailReader.Located> locate(Path dir, Archived batch) {
+        Listed file = files.getOrDefault(batch.file(), gone.get(batch.file()));
+        long offset = batch.offset();
+        while (file != null && file.mergedInto != null) {
+            offset += file.shift;
+            file = file.mergedInto;
+        }
+        return file == null || !files.containsKey(file.file)
+                ? Optional.empty()
+                : Optional.of(new ArchiveCatalogueTailReader.Located(file.key.tenant(), file.key.signal(), batch,
+                        file.path(dir), offset));
+    }
+
+    List<Listed> filesOf(TenantId tenant) {
+        return files.values().stream().filter(listed -> listed.key.tenant().equals(tenant)).toList();
+    }
+
+    /// A file number that is still unused in this day.
+    int nextFile() {
+        return nextFile;
+    }
+
+    /// @param dir the day's directory
+    boolean knows(Path dir, Path path) {
+        return files.values().stream().anyMatch(file -> file.path(dir).equals(path));
+    }
+
+    /// Whether the streams of a past day have content that only entries after the last one can have described.
+    /// Checksums do not show a catalogue that was cut between two entries, or replaced by an older copy.
+    ///
+    /// @param dir the day's directory
+    boolean isCutShort(Disk disk, Path dir) throws IOException {
+        Map<Path, Listed> unseen = new HashMap<>();
+        files.values().forEach(file -> unseen.put(file.path(dir), file));
+        Collection<Path> obsolete = obsoleteFiles(dir);
+        Set<Path> foldersWithMerge = new HashSet<>();
+        try {
+            for (Path path : ArchiveDayPaths.streams(disk, dir)) {
+                Listed listed = unseen.remove(path);
+                ArchiveFileName name = ArchiveFileName.parse(String.valueOf(path.getFileName()));
+                if (name == null || !hasKey(path) || obsolete.contains(path)
+                        || DamagedArchiveFileMarker.isNoted(disk, path)) {
+                    continue;
+                }
+                if (listed == null && name.merged()) {
+                    foldersWithMerge.add(path.getParent());
+                } else if (listed == null || !listed.ended && disk.size(path) > listed.length) {
+                    return true;
+                }
+            }
+        } catch (NoSuchFileException _) {
+            return false; // the day is being deleted, or the file was merged
+        }
+        // Compaction renames a merged file before it writes the entry, but deletes the sources only afterwards.
+        return unseen.keySet().stream().anyMatch(missing -> foldersWithMerge.contains(missing.getParent()));
+    }
+
+    /// Whether a file is in the directory of a tenant and a signal. No catalogue lists other files.
+    private static boolean hasKey(Path path) {
+        try {
+            ArchiveDayPaths.keyOf(requireNonNull(path.getParent()));
+            return true;
+        } catch (IllegalArgumentException _) {
+            return false;
+        }
+    }
+
+    /// Files that were merged into others, or erased.
+    Collection<Path> obsoleteFiles(Path dir) {
+        Set<Path> paths = new HashSet<>();
+        gone.values().forEach(source -> paths.add(source.path(dir)));
+        return paths;
+    }
+
+    /// The files of each tenant and signal, in the order in which their batches arrived.
+    Collection<List<Listed>> byStream() {
+        Map<Key, List<Listed>> streams = new LinkedHashMap<>();
+        for (Listed file : files.values()) {
+            streams.computeIfAbsent(file.key, _ -> new ArrayList<>()).add(file);
+        }
+        // Sorted by first batch, because a merged file has a high number but contains early batches.
+        streams.values().forEach(list -> list.sort((a, b) -> {
+            ArchiveFileName left = ArchiveFileName.parse(a.name);
+            ArchiveFileName right = ArchiveFileName.parse(b.name);
+            return left == null || right == null
+                    ? Integer.compare(a.file, b.file)
+                    : left.first().compareTo(right.first());
+        }));
+        return streams.values();
+    }
+
+    /// The files whose batches are kept in memory, ordered by file number.
+    ///
+    /// @param dir the day's directory
+    List<CataloguedArchiveFile> files(LocalDate day, Path dir) {
+        List<CataloguedArchiveFile> all = new ArrayList<>();
+        for (Listed file : files.values()) {
+            if (file.withBatches) {
+                all.add(new CataloguedArchiveFile(
+                        day,
+                        file.key.tenant(),
+                        file.key.signal(),
+                        file.path(dir),
+                        file.ended,
+                        file.schemaBytes,
+                        file.length,
+                        file.batches));
+            }
+        }
+        return all;
+    }
+}

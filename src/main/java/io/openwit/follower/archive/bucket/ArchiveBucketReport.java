@@ -1,0 +1,114 @@
+package io.openwit.follower.archive.bucket;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.ArchiveVerifier;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader.Damage;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader.Found;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.Comparator;
+import java.util.Locale;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/// `archive ls` and `archive verify` of a bucket: one line for each day, node, tenant and signal, and their sum. A
+/// batch that was uploaded twice counts once. Owned by one thread.
+public final class ArchiveBucketReport {
+    private static final String FORM = "%-10s %-16s %-16s %-8s %9s %12s %14s %-20s %-20s%n";
+
+    private final PrintWriter out;
+    private final Consumer<Damage> damages;
+
+    /// The lines of the current day.
+    private final SortedMap<Line, Sum> lines = new TreeMap<>(
+            Comparator.comparing(Line::node).thenComparing(Line::tenant).thenComparing(Line::signal));
+
+    private final Sum total = new Sum();
+    private LocalDate day = LocalDate.MIN;
+    private int days;
+
+    private record Line(String node, String tenant, Signal signal) {}
+
+    private static final class Sum {
+        long batches;
+        long rows;
+        long bytes;
+        long firstNanos = Long.MAX_VALUE;
+        long lastNanos = Long.MIN_VALUE;
+
+        void add(Archived batch) {
+            batches++;
+            rows += batch.rows();
+            bytes += batch.length();
+            firstNanos = Math.min(firstNanos, batch.arrivalNanos());
+            lastNanos = Math.max(lastNanos, batch.arrivalNanos());
+        }
+    }
+
+    public ArchiveBucketReport(PrintWriter out, Consumer<Damage> damages) {
+        this.out = out;
+        this.damages = damages;
+    }
+
+    /// Prints the lines of the selected batches.
+    ///
+    /// @param verifies whether each batch is read, checked and opened; otherwise only the indexes are read
+    /// @param progress takes the size of each batch
+    public void print(ArchiveBucketReader reader, ArchiveSelection selection, boolean verifies, LongConsumer progress)
+            throws IOException, InterruptedException {
+        out.printf(
+                Locale.ROOT, FORM, "day", "node", "tenant", "signal", "batches", "rows", "bytes", "first_arrival",
+                "last_arrival");
+        reader.visit(selection, (batch, isDuplicate) -> {
+            if (verifies) {
+                verify(batch);
+            }
+            if (!isDuplicate) {
+                add(batch);
+            }
+            progress.accept(batch.entry().batch().length());
+            return true;
+        }, damages);
+        printDay();
+        out.printf(Locale.ROOT, "%d days, %d batches, %d rows, %d bytes%n", days, total.batches, total.rows,
+                total.bytes);
+        out.flush();
+    }
+
+    private void verify(Found batch) throws IOException {
+        try {
+            ArchiveVerifier.verify(batch.entry().signal(), batch.read());
+        } catch (MalformedBatchException e) {
+            damages.accept(batch.damage(String.valueOf(e.getMessage())));
+        }
+    }
+
+    private void add(Found batch) {
+        if (!batch.name().day().equals(day)) {
+            printDay();
+            day = batch.name().day();
+            days++;
+        }
+        Line line = new Line(batch.name().folder().name(), batch.entry().tenant().value(), batch.entry().signal());
+        lines.computeIfAbsent(line, _ -> new Sum()).add(batch.entry().batch());
+        total.add(batch.entry().batch());
+    }
+
+    private void printDay() {
+        lines.forEach((line, sum) -> out.printf(
+                Locale.ROOT, FORM, day, line.node, line.tenant, line.signal.label(), sum.batches, sum.rows, sum.bytes,
+                seconds(sum.firstNanos), seconds(sum.lastNanos)));
+        lines.clear();
+    }
+
+    private static Instant seconds(long nanos) {
+        return Instant.ofEpochSecond(Math.floorDiv(nanos, 1_000_000_000L));
+    }
+}

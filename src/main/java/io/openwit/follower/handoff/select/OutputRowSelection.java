@@ -1,0 +1,53 @@
+package io.openwit.follower.handoff.select;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import java.util.BitSet;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/// The rows that an output gets: its keys `signals`, `tenants` and `select`. Immutable.
+///
+/// @param tenants empty for all tenants
+/// @param conditions a row must meet each one that applies to its signal
+public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, List<RowCondition> conditions) {
+
+    public static final OutputRowSelection ALL = new OutputRowSelection(EnumSet.allOf(Signal.class), Set.of());
+
+    public OutputRowSelection {
+        signals = Set.copyOf(signals);
+        tenants = Set.copyOf(tenants);
+        conditions = List.copyOf(conditions);
+    }
+
+    /// Without `select`.
+    public OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants) {
+        this(signals, tenants, List.of());
+    }
+
+    /// Whether the output may get rows of such a batch.
+    public boolean takes(TenantId tenant, Signal signal) {
+        return signals.contains(signal) && (tenants.isEmpty() || tenants.contains(tenant));
+    }
+
+    /// Whether [#narrow] may leave out rows of this signal.
+    public boolean looksAtRows(Signal signal) {
+        return conditions.stream().anyMatch(condition -> condition.appliesTo(signal));
+    }
+
+    /// Clears the bits of the rows that `select` leaves out.
+    ///
+    /// @param wanted has no bit beyond the last row
+    public void narrow(DecodedBatchRows rows, BitSet wanted) {
+        for (RowCondition condition : conditions) {
+            condition.narrow(rows, wanted);
+        }
+    }
+
+    /// The same signals and tenants, without `select`.
+    public OutputRowSelection withAllRows() {
+        return new OutputRowSelection(signals, tenants);
+    }
+}

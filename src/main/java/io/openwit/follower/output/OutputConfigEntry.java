@@ -1,0 +1,54 @@
+package io.openwit.follower.output;
+
+import static java.util.stream.Collectors.joining;
+
+import io.openwit.base.keys.Config.Setting;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigValues;
+import org.jspecify.annotations.Nullable;
+
+/// The values of the [OutputEntryKeys] in one entry of `outputs`, with the place where each one was set. It has a name
+/// and exactly one endpoint. Entries with the same values are equal, wherever they stand. Immutable.
+public final class OutputConfigEntry extends ConfigValues {
+    private final String origin;
+
+    /// @param origin such as `FILE:LINE: outputs[NAME]`
+    OutputConfigEntry(ConfigValues settings, String origin) {
+        super(settings);
+        this.origin = origin;
+    }
+
+    public String name() {
+        return get(OutputEntryKeys.NAME);
+    }
+
+    /// The beginning of a message about a key: the place where it was set, or else that of the entry.
+    @Override
+    public String where(ConfigKey<?> key) {
+        String own = super.where(key);
+        return own.isEmpty() ? origin + ": " : own;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof OutputConfigEntry entry && values().equals(entry.values());
+    }
+
+    @Override
+    public int hashCode() {
+        return values().hashCode();
+    }
+
+    /// The values in force, in one line, with asterisks for secrets.
+    @Override
+    public String toString() {
+        return settings().stream()
+                .filter(setting -> !setting.shown().isEmpty())
+                .map(OutputConfigEntry::shown)
+                .collect(joining(", ", "{", "}"));
+    }
+
+    private static String shown(Setting<?> setting) {
+        return setting.name() + ": " + setting.shown();
+    }
+}

@@ -1,0 +1,130 @@
+package io.openwit.follower.output;
+
+import static java.util.stream.Collectors.joining;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigValueType;
+import io.openwit.base.keys.YamlConfigValuesReader;
+import io.openwit.base.keys.YamlStructureReader;
+import io.openwit.base.keys.YamlValue;
+import io.openwit.base.keys.YamlValue.Field;
+import io.openwit.base.keys.YamlValue.Fields;
+import io.openwit.base.keys.YamlValue.Text;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+
+/// Reads the entries of `outputs`, and notes each mistake with its line. An entry with a mistake is left out.
+public final class OutputConfigReader {
+    static final ConfigValueType<List<OutputConfigEntry>> TYPE = new ConfigValueType<>(
+            "a list of {name, otlp or flight, …}",
+            OutputConfigReader::read,
+            entries -> entries.stream().map(OutputConfigEntry::toString).collect(joining(", ", "[", "]")),
+            false);
+
+    /// The name of the output of `--forward`.
+    private static final String FORWARD = "forward";
+
+    private static final String EXAMPLE = "{name: vendor, otlp: {endpoint: \"https://otlp.example\"}}";
+
+    private final Consumer<String> mistakes;
+
+    /// The names so far, in lower case, because a file system may ignore the case.
+    private final Set<String> names = new HashSet<>();
+
+    private OutputConfigReader(Consumer<String> mistakes) {
+        this.mistakes = mistakes;
+    }
+
+    private static List<OutputConfigEntry> read(YamlValue value, YamlStructureReader form) {
+        OutputConfigReader reader = new OutputConfigReader(form::placed);
+        List<OutputConfigEntry> entries = new ArrayList<>();
+        List<YamlValue> items = form.items(value, "the outputs", "[" + EXAMPLE + "]");
+        for (int i = 0; i < items.size(); i++) {
+            if (items.get(i) instanceof Fields fields) {
+                String label = "[" + nameOf(fields).orElse(Integer.toString(i)) + "]";
+                reader.entry(fields, line -> form.place(line) + label).ifPresent(entries::add);
+            } else {
+                form.wrong(items.get(i).line(), "each entry must be a section such as " + EXAMPLE + ", not "
+                        + items.get(i).kind());
+            }
+        }
+        return List.copyOf(entries);
+    }
+
+    /// The entries, followed by one that sends all rows to a URL over HTTP.
+    ///
+    /// @param origin the option that gives the URL
+    public static List<OutputConfigEntry> withForward(
+            List<OutputConfigEntry> entries, String url, String origin, Consumer<String> mistakes) {
+        OutputConfigReader reader = new OutputConfigReader(mistakes);
+        entries.forEach(entry -> reader.names.add(entry.name().toLowerCase(Locale.ROOT)));
+        Fields fields = new Fields(
+                Map.of(
+                        OutputEntryKeys.NAME.name(), new Field(new Text(FORWARD, 0), 0),
+                        OutputEntryKeys.OTLP_ENDPOINT.name(), new Field(new Text(url, 0), 0)),
+                0);
+        List<OutputConfigEntry> all = new ArrayList<>(entries);
+        reader.entry(fields, _ -> origin).ifPresent(all::add);
+        return List.copyOf(all);
+    }
+
+    /// Empty if the entry has no valid name.
+    private static Optional<String> nameOf(Fields entry) {
+        Field name = entry.values().get(OutputEntryKeys.NAME.name());
+        return name != null && name.value() instanceof Text(String text, _)
+                ? Optional.of(text.strip()).filter(OutputKeyTypes.NAME_FORM.asMatchPredicate())
+                : Optional.empty();
+    }
+
+    private Optional<OutputConfigEntry> entry(Fields fields, IntFunction<String> place) {
+        String origin = place.apply(fields.line());
+        List<String> found = new ArrayList<>();
+        boolean hasOtlp = has(fields, OutputEntryKeys.OTLP);
+        boolean hasFlight = has(fields, OutputEntryKeys.FLIGHT);
+        YamlConfigValuesReader reader =
+                new YamlConfigValuesReader(keys(hasOtlp, hasFlight), mistake -> found.add(mistake.text()));
+        reader.read(fields, place);
+        OutputConfigEntry entry = new OutputConfigEntry(reader.settings(), origin);
+
+        // After another mistake, such as a misspelt key, the endpoint may only seem to be missing.
+        if (found.isEmpty()
+                && entry.get(OutputEntryKeys.OTLP_ENDPOINT).isEmpty()
+                && entry.get(OutputEntryKeys.FLIGHT_ENDPOINT).isEmpty()) {
+            found.add(origin + ": an output needs otlp.endpoint or flight.endpoint");
+        }
+        if (hasOtlp && hasFlight) {
+            found.add(origin + ": an output has either otlp or flight: write one output for each backend");
+        }
+        if (!has(fields, OutputEntryKeys.NAME.name())) {
+            found.add(origin + ": an output needs a name");
+        } else if (!entry.name().isEmpty() && !names.add(entry.name().toLowerCase(Locale.ROOT))) {
+            found.add(entry.where(OutputEntryKeys.NAME) + "another output has the name " + entry.name()
+                    + "; names must differ in more than their letter case");
+        }
+        found.forEach(mistakes);
+        return found.isEmpty() ? Optional.of(entry) : Optional.empty();
+    }
+
+    private static boolean has(Fields entry, String section) {
+        return entry.values().keySet().stream().anyMatch(name -> isIn(section, name));
+    }
+
+    /// Leaves out the keys of the other kind of backend, so that they are neither suggested nor shown.
+    private static List<ConfigKey<?>> keys(boolean hasOtlp, boolean hasFlight) {
+        String other = hasOtlp ? OutputEntryKeys.FLIGHT : OutputEntryKeys.OTLP;
+        return OutputEntryKeys.all().stream()
+                .filter(key -> hasOtlp == hasFlight || !isIn(other, key.name()))
+                .toList();
+    }
+
+    private static boolean isIn(String section, String name) {
+        return name.equals(section) || name.startsWith(section + ".");
+    }
+}

@@ -1,0 +1,171 @@
+package io.openwit.follower.output;
+
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.GIB;
+import static io.openwit.base.keys.ConfigValueType.KIB;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.PATH;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.TIB;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.decimal;
+import static io.openwit.base.keys.ConfigValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.size;
+import static io.openwit.base.keys.ConfigValueType.time;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigKeySection;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.tls.TlsConfigKeys;
+import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.follower.handoff.HandoffConfig.Compression;
+import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// The keys of one entry of [OutputSettings#OUTPUTS], with their types, defaults and descriptions.
+/// `docs/reference/configuration.md` and `docs/openwit.example.yaml` are generated from them.
+public final class OutputEntryKeys {
+    /// The two sections for a backend. An output has one of them.
+    static final String OTLP = "otlp";
+
+    static final String FLIGHT = "flight";
+
+    private static final ConfigKeySection ENTRY = new ConfigKeySection();
+
+    /// The keys by which an output proves who it is, and verifies its backend.
+    public record Access(ConfigKey<Optional<Path>> tokenFile, TlsConfigKeys tls) {}
+
+    public static final ConfigKey<String> NAME = ENTRY.key(
+            "name", OutputKeyTypes.NAME, "",
+            "required; names the output in metrics, alarms and commands, and its position in the WAL is kept under"
+                    + " this name");
+
+    public static final ConfigKey<Optional<OtlpOutputEndpoint>> OTLP_ENDPOINT = ENTRY.key(
+            "otlp.endpoint", optional(OutputKeyTypes.OTLP_ADDRESS), Optional.empty(),
+            "the backend, such as https://otlp.example; over HTTP, the signal's entry of otlp.paths is added to its"
+                    + " path; for gRPC also HOST:PORT, grpc://HOST:PORT or grpc+tls://HOST:PORT; USER:PASSWORD@ before"
+                    + " the host is sent as basic authentication; credentials and a query are never shown");
+    public static final Map<Signal, ConfigKey<Optional<String>>> OTLP_PATHS = paths();
+    public static final ConfigKey<Optional<Protocol>> OTLP_PROTOCOL = ENTRY.key(
+            "otlp.protocol", optional(choice(Protocol.class)), Optional.empty(),
+            "OTLP over HTTP or over gRPC; by default http, or grpc if the endpoint begins with grpc:// or grpc+tls://");
+    public static final ConfigKey<Encoding> OTLP_COMPRESSION = ENTRY.key(
+            "otlp.compression", choice(Encoding.class), Encoding.GZIP, "how requests are compressed");
+    public static final ConfigKey<Map<String, String>> OTLP_HEADERS = ENTRY.key(
+            "otlp.headers", OutputHeadersReader.TYPE, Map.of(),
+            "headers of each request, such as {X-Scope-OrgID: \"{tenant}\"}; {tenant} stands for the tenant of the"
+                    + " rows; the values are never shown");
+    public static final ConfigKey<Optional<Path>> OTLP_HEADERS_FILE = ENTRY.key(
+            "otlp.headers_file", optional(PATH), Optional.empty(),
+            "file with further headers, as lines of the form Name: value, or as YAML; read again when it changes");
+    public static final Access OTLP_ACCESS = access(OTLP, "https:// or grpc+tls://");
+    public static final ConfigKey<Long> OTLP_MAX_REQUEST = ENTRY.key(
+            "otlp.max_request_bytes", size(KIB, 64 * MIB), (long) OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES,
+            "size of a request before compression; a larger row is sent alone");
+    public static final ConfigKey<Long> OTLP_MAX_IN_FLIGHT = ENTRY.key(
+            "otlp.max_in_flight_bytes", size(KIB, 4 * GIB), OtlpEndpoint.DEFAULT_MAX_IN_FLIGHT_BYTES,
+            "bytes of the requests that are sent but not answered yet; one request may always be in flight");
+    public static final ConfigKey<Duration> OTLP_TIMEOUT = ENTRY.key(
+            "otlp.timeout", time(Duration.ofMillis(100), Duration.ofHours(1)), OtlpEndpoint.DEFAULT_TIMEOUT,
+            "a request without an answer is sent again after this time, so the backend may get its rows twice");
+
+    public static final ConfigKey<Optional<FlightEndpoint>> FLIGHT_ENDPOINT = ENTRY.key(
+            "flight.endpoint", optional(OutputKeyTypes.FLIGHT_ENDPOINT), Optional.empty(),
+            "the Flight server, such as grpc://host:9401");
+    public static final Access FLIGHT_ACCESS = access(FLIGHT, "grpc+tls://");
+    public static final ConfigKey<Acknowledge> FLIGHT_ACKNOWLEDGE = asForTheHandoff(HandoffSettings.FLIGHT_ACKNOWLEDGE);
+    public static final ConfigKey<Integer> FLIGHT_STREAM_BATCHES =
+            asForTheHandoff(HandoffSettings.FLIGHT_STREAM_BATCHES);
+    public static final ConfigKey<Long> FLIGHT_MAX_IN_FLIGHT = ENTRY.key(
+            "flight.max_in_flight_bytes", size(MIB, 4 * GIB), HandoffConfig.DEFAULT_MAX_IN_FLIGHT_BYTES,
+            "bytes that are sent but not answered yet");
+    public static final ConfigKey<Compression> FLIGHT_COMPRESSION = asForTheHandoff(HandoffSettings.FLIGHT_COMPRESSION);
+
+    public static final ConfigKey<List<Signal>> SIGNALS = ENTRY.key(
+            "signals", OutputKeyTypes.someOf(choice(Signal.class)), List.of(Signal.values()),
+            "the signals that the output gets");
+    public static final ConfigKey<List<TenantId>> TENANTS = ENTRY.key(
+            "tenants", OutputKeyTypes.someOf(OutputKeyTypes.TENANT), List.of(),
+            "the tenants whose rows the output gets; by default all");
+    public static final ConfigKey<Optional<Integer>> MIN_SEVERITY = ENTRY.key(
+            "select.min_severity", optional(OutputKeyTypes.SEVERITY), Optional.empty(),
+            "leaves out log records with a lower severity; a record without a severity number is judged by its severity"
+                    + " text, and is sent if that names no known level");
+    public static final ConfigKey<List<String>> SERVICES = ENTRY.key(
+            "select.services", OutputKeyTypes.someOf(TEXT), List.of(),
+            "leaves out the rows of all other services, such as [checkout, \"pay*\"]; * stands for any text; a row"
+                    + " without service.name has the empty name");
+    public static final ConfigKey<List<String>> EXCLUDE = ENTRY.key(
+            "select.exclude.<key>", OutputKeyTypes.someOf(TEXT), List.of(),
+            "leaves out a row if any of its own attributes has one of these values, such as {url.path: [/healthz],"
+                    + " http.response.status_code: [200]}; the attributes of its resource and scope do not count; keys"
+                    + " and values are those after normalisation; the whole value must be equal, and * is no wildcard;"
+                    + " 200 matches the number and the text");
+    public static final ConfigKey<Double> SAMPLE = ENTRY.key(
+            "select.sample", decimal(0, 1), 1.0,
+            "share of the traces whose spans and log records are sent, whatever their severity or status, chosen by the"
+                    + " last 7 bytes of the trace id as in OpenTelemetry's consistent probability sampling; metrics and"
+                    + " log records without a trace id are all sent; the tracestate is neither read nor changed, so a"
+                    + " backend cannot scale its counts by it");
+
+    public static final ConfigKey<OnLag> ON_LAG = ENTRY.key(
+            "on_lag", choice(OnLag.class), OnLag.BACKPRESSURE,
+            "backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap:"
+                    + " the output skips batches and records which");
+    public static final ConfigKey<Optional<Long>> MAX_LAG = ENTRY.key(
+            "max_lag_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
+            "with on_lag: gap, bytes of the WAL that the output may lag behind; by default a quarter of"
+                    + " processing.wal.max_bytes");
+
+    private OutputEntryKeys() {}
+
+    public static List<ConfigKey<?>> all() {
+        return ENTRY.keys();
+    }
+
+    private static Map<Signal, ConfigKey<Optional<String>>> paths() {
+        Map<Signal, ConfigKey<Optional<String>>> keys = new EnumMap<>(Signal.class);
+        for (Signal signal : Signal.values()) {
+            keys.put(signal, ENTRY.key(
+                    "otlp.paths." + signal.label(), optional(OutputKeyTypes.OTLP_PATH), Optional.empty(),
+                    "over HTTP, what is added to otlp.endpoint for " + signal.label() + "; by default /v1/"
+                            + signal.label()));
+        }
+        return Collections.unmodifiableMap(keys);
+    }
+
+    /// @param secureSchemes the beginnings of an endpoint with TLS
+    private static Access access(String section, String secureSchemes) {
+        return new Access(
+                ENTRY.key(section + ".token_file", optional(PATH), Optional.empty(),
+                        "file with a bearer token; read again when it changes"),
+                new TlsConfigKeys(
+                        ENTRY.key(section + ".tls", optional(BOOLEAN), Optional.empty(),
+                                "whether the backend uses TLS; by default if its endpoint begins with " + secureSchemes
+                                        + "; the node's section tls does not apply to outputs"),
+                        ENTRY.key(section + ".cert_path", optional(PATH), Optional.empty(),
+                                "PEM file with the certificate that the output shows if it is asked for one"),
+                        ENTRY.key(section + ".key_path", optional(PATH), Optional.empty(),
+                                "PEM file with the private key of " + section + ".cert_path"),
+                        ENTRY.key(section + ".ca_path", optional(PATH), Optional.empty(),
+                                "PEM file with the CAs that sign the certificate of the backend; by default the JVM's"
+                                        + " trust store decides")));
+    }
+
+    private static <T> ConfigKey<T> asForTheHandoff(ConfigKey<T> key) {
+        return ENTRY.key(key.name().substring("handoff.".length()), key.type(), key.defaultValue(), key.doc());
+    }
+}

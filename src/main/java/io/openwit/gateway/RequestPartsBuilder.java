@@ -1,0 +1,261 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.gateway.OpenBatch.Key;
+import io.openwit.gateway.RequestSections.Section;
+import io.openwit.wire.columnar.EqualRowNumbering;
+import io.openwit.wire.columnar.OpenBatchColumns;
+import io.openwit.wire.columnar.SectionFingerprint;
+import io.openwit.wire.otlp.OpenBatchProvider;
+import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// The request that a worker is reading, and its parts: one for each route, or several if a part had to be split. If
+/// the routes can change, the parts consist of [RequestSections]. Owned by one worker.
+final class RequestPartsBuilder implements OpenBatchProvider {
+    private final PendingRequest pending;
+    private final IngestNodeRoutes routes;
+    private final OpenBatches open;
+    private final EqualRowNumbering ordinals;
+    private final Metrics metrics;
+    private final @Nullable OpenPart[] current;
+    private final List<OpenPart> parts = new ArrayList<>();
+    private final RequestSections sections = new RequestSections();
+    private int length;
+
+    /// Whether the request needs its own batches.
+    private boolean apart;
+
+    /// @param rowsBefore number of rows in the batch before this part
+    /// @param piece 0 for the first piece of a part; each later piece has its own batch
+    private record OpenPart(OpenBatch batch, int rowsBefore, int piece) {
+        int rows() {
+            return batch.columns().rows() - rowsBefore;
+        }
+
+        /// All rows of the piece as one section.
+        Section whole() {
+            return new Section(batch.columns(), rowsBefore, batch.columns().rows(), 0, piece);
+        }
+    }
+
+    /// @param routes those at the start of reading; a change of the table affects only later requests
+    /// @param ordinals lent by the worker
+    RequestPartsBuilder(PendingRequest pending, IngestNodeRoutes routes, OpenBatches open, EqualRowNumbering ordinals,
+            Metrics metrics) {
+        this.pending = pending;
+        this.routes = routes;
+        this.open = open;
+        this.ordinals = ordinals;
+        this.metrics = metrics;
+        current = new @Nullable OpenPart[routes.nodes().size()];
+        apart = pending.request().apart();
+    }
+
+    PendingRequest pending() {
+        return pending;
+    }
+
+    /// Sets the size of the request as OTLP, before it is read.
+    void length(int bytes) {
+        length = bytes;
+    }
+
+    @Override
+    public OpenBatchColumns columnsFor(long resourceHash) {
+        int route = route(resourceHash);
+        OpenPart part = current[route];
+        if (part == null) {
+            part = beginPart(open.join(key(route), length, apart), 0);
+            current[route] = part;
+        }
+        return part.batch.columns();
+    }
+
+    @Override
+    public boolean hasSections() {
+        return routes.byResource();
+    }
+
+    @Override
+    public OpenBatchColumns sectionFor(long resourceHash, long maxBytesBefore) {
+        OpenBatchColumns columns = columnsFor(resourceHash);
+        if (columns.partBytes() > 0 && sections.nextBeginsPiece(columns.partBytes() > maxBytesBefore)) {
+            columns = beginPiece(resourceHash);
+        }
+        sections.begin(columns);
+        return columns;
+    }
+
+    @Override
+    public OpenBatchColumns nextPiece(OpenBatchColumns full, long resourceHash) {
+        OpenBatchColumns next = beginPiece(resourceHash);
+        if (hasSections()) {
+            sections.cut(next);
+        }
+        return next;
+    }
+
+    /// Begins the next piece. The full piece stays open until the whole request has been read, because the rest may be
+    /// malformed.
+    private OpenBatchColumns beginPiece(long resourceHash) {
+        int route = route(resourceHash);
+        OpenPart before = Objects.requireNonNull(current[route], "a part has no first piece");
+        before.batch.markFull();
+        OpenPart part = beginPart(open.apart(key(route)), before.piece + 1);
+        current[route] = part;
+        return part.batch.columns();
+    }
+
+    @Override
+    public void restart() {
+        abandon();
+        parts.clear();
+        sections.restart();
+        Arrays.fill(current, null);
+    }
+
+    /// Whether each batch with rows of the request fits in a message.
+    boolean fits() {
+        for (OpenPart part : parts) {
+            if (part.batch.columns().messageBytes() > OpenBatchColumns.MAX_MESSAGE_BYTES) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Whether a batch with a single row is too large for a message. Then smaller pieces do not help.
+    boolean hasLargeRow() {
+        return parts.stream().map(part -> part.batch.columns())
+                .anyMatch(
+                        columns -> columns.rows() == 1 && columns.messageBytes() > OpenBatchColumns.MAX_MESSAGE_BYTES);
+    }
+
+    /// Makes the next reading halve each piece that is too large for a message and has several sections.
+    ///
+    /// @return whether there is such a piece
+    boolean halveLargePieces() {
+        boolean found = false;
+        for (OpenPart part : parts) {
+            OpenBatchColumns columns = part.batch.columns();
+            found |= columns.messageBytes() > OpenBatchColumns.MAX_MESSAGE_BYTES && sections.halve(columns);
+        }
+        return found;
+    }
+
+    /// Removes all parts, so that the request can be read again. The next parts get their own batches. So a resent
+    /// request is split into the same pieces.
+    ///
+    /// @return whether the request had its own batches before
+    boolean standApart() {
+        boolean before = parts.stream().allMatch(part -> part.rowsBefore == 0);
+        restart();
+        apart = true;
+        return before;
+    }
+
+    private OpenPart beginPart(OpenBatch batch, int piece) {
+        OpenPart part = new OpenPart(batch, batch.columns().rows(), piece);
+        batch.columns().beginPart();
+        parts.add(part);
+        return part;
+    }
+
+    /// Keeps the parts of a request that was read without an error, and closes the batches that are full.
+    ///
+    /// @param times how well the times of the rows identify the request
+    void finish(TimeUniquenessChecker.Precision times) {
+        List<OpenPart> filled = new ArrayList<>(parts.size());
+        int rows = 0;
+        for (OpenPart part : parts) {
+            if (part.rows() == 0) {
+                part.batch.columns().abandonPart();
+            } else {
+                filled.add(part);
+                rows += part.rows();
+            }
+        }
+        if (!filled.isEmpty()) {
+            keep(filled, rows, times);
+        }
+        for (OpenPart part : parts) {
+            if (part.piece == 0) {
+                open.grow(part.batch);
+            }
+            open.partEnded(part.batch);
+        }
+        open.closeSurplus();
+    }
+
+    private void keep(List<OpenPart> filled, int allRows, TimeUniquenessChecker.Precision times) {
+        ordinals.open(allRows);
+        filled.forEach(part -> part.batch.columns().closePart(ordinals));
+        ordinals.close();
+        keepSections(filled, times);
+        for (OpenPart part : filled) {
+            int rows = part.rows();
+            part.batch.add(pending, rows);
+            Key key = part.batch.key();
+            metrics.balances.account(key.tenant()).received(key.signal(), key.source(), rows);
+        }
+    }
+
+    private void keepSections(List<OpenPart> filled, TimeUniquenessChecker.Precision times) {
+        RequestDedupName given = pending.request().name();
+        boolean needsName = given != null;
+        List<Section> wholes = new ArrayList<>(filled.size());
+        for (OpenPart part : filled) {
+            needsName |= !part.batch.columns().partMatchesAlone();
+            wholes.add(part.whole());
+        }
+        // Rows that are recognised one by one need no entry for each resource in the window of requests.
+        boolean byResource = hasSections() && needsName;
+        List<Section> kept = byResource ? sections.all() : wholes;
+        List<SectionFingerprint> contents = new ArrayList<>(kept.size());
+        kept.forEach(section -> contents.add(section.content()));
+        RequestDedupName name =
+                needsName ? pending.identity().name(given, contents, byResource, times) : RequestDedupName.NONE;
+        // Points of different series may be equal in dead letters, which lack the values that rules hide.
+        boolean isAmbiguous = pending.request().encoding().isRedacted() && pending.request().signal() == Signal.METRICS;
+        if (given != null && (isAmbiguous || pending.request().record() != null)) {
+            // Another gateway may split the record into other pieces.
+            filled.forEach(part -> part.batch.columns().nameRows(given.high(), given.low(), isAmbiguous));
+        }
+        for (int i = 0; i < kept.size(); i++) {
+            RequestDedupName ofSection = name.ofPiece(kept.get(i).cuts());
+            kept.get(i).columns().keepSection(contents.get(i), ofSection.high(), ofSection.low());
+        }
+    }
+
+    /// Removes the rows of a request that is malformed.
+    void abandon() {
+        for (OpenPart part : parts) {
+            part.batch.columns().abandonPart();
+            open.partAbandoned(part.batch);
+        }
+    }
+
+    /// Drops all batches with rows of this request, because their columns may be corrupt.
+    void discard() {
+        for (OpenPart part : parts) {
+            if (!part.batch.closed()) {
+                open.discard(part.batch);
+            }
+        }
+    }
+
+    private int route(long resourceHash) {
+        return routes.table().route(pending.request().caller().tenant(), resourceHash);
+    }
+
+    private Key key(int route) {
+        ExportRequest request = pending.request();
+        return new Key(request.caller().tenant(), request.signal(), routes.nodes().get(route), request.source());
+    }
+}

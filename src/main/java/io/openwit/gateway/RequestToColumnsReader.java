@@ -1,0 +1,135 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.wire.columnar.OpenBatchColumns;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.OtlpReader;
+import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
+import io.openwit.wire.rules.RowContentLimits;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.SeenAttributeKeys;
+import io.openwit.wire.transcode.Transcoder;
+import java.util.concurrent.TimeUnit;
+
+/// Reads requests into columns that fit in messages. Usually one pass is enough. A request whose rows become too large
+/// in columns is read again with narrower limits. Owned by one worker.
+final class RequestToColumnsReader {
+    /// Smallest limit to which rows are cut. A row that still does not fit in a message is rejected.
+    private static final int MIN_ROW_BYTES = 64 << 10;
+
+    private final RowContentLimits limits;
+    private final GatewayDependencies shared;
+    private final RequestReadResult result;
+    private OtlpReader usual;
+
+    /// The reader that has read the request.
+    private OtlpReader last;
+
+    private RowRules rules = RowRules.NONE;
+    private SeenAttributeKeys seen = SeenAttributeKeys.NONE;
+
+    /// @param result receives the counts of each request
+    RequestToColumnsReader(GatewayDependencies shared, RequestReadResult result) {
+        this.shared = shared;
+        limits = shared.config().reader();
+        this.result = result;
+        usual = new OtlpReader(limits, shared.key());
+        last = usual;
+    }
+
+    /// Sets the operator's rules for the next request.
+    ///
+    /// @param counters for the attributes of its rows
+    void prepare(RowRules next, SeenAttributeKeys counters) {
+        rules = next;
+        seen = counters;
+    }
+
+    /// Reads a request in protobuf.
+    ///
+    /// @return how well the times of the rows identify the request
+    TimeUniquenessChecker.Precision read(Signal signal, byte[] bytes, int length, RequestPartsBuilder inProgress)
+            throws MalformedRequestException {
+        RowContentLimits narrower = limits;
+        TimeUniquenessChecker.Precision times;
+        try {
+            times = read(usual, signal, bytes, length, inProgress);
+        } catch (LargeRequestException _) {
+            // Each row repeats the attributes of its resource. With fewer of them the rows may fit in memory.
+            narrower = limits.withFewSharedAttributes();
+            inProgress.standApart();
+            result.backToMark();
+            times = read(new OtlpReader(narrower, shared.key()), signal, bytes, length, inProgress);
+        }
+        if (!inProgress.fits()) {
+            readInPieces(narrower, signal, bytes, length, inProgress);
+        }
+        last.count();
+        Metrics metrics = shared.telemetry().metrics();
+        TenantId tenant = inProgress.pending().request().caller().tenant();
+        last.forEachHit((kind, hits) -> metrics.redactions.labelValues(metrics.tenant(tenant), kind).inc(hits));
+        if (last != usual) {
+            last.publish();
+        }
+        return times;
+    }
+
+    /// Adds the attributes of the requests to the counters of their tenants.
+    void publishCounts() {
+        usual.publish();
+    }
+
+    /// Releases the memory that an unusually large request needed.
+    void trim() {
+        if (usual.isLarge()) {
+            usual.publish();
+            usual = new OtlpReader(limits, shared.key());
+        }
+        last = usual;
+    }
+
+    private TimeUniquenessChecker.Precision read(OtlpReader with, Signal signal, byte[] bytes, int length,
+            RequestPartsBuilder inProgress)
+            throws MalformedRequestException {
+        ExportRequest request = inProgress.pending().request();
+        last = with;
+        with.rules(rules, seen);
+        with.keepHashes(request.encoding().isRedacted());
+        with.recordTime(TimeUnit.MILLISECONDS.toNanos(request.recordMillis()));
+        with.recordIds(request.transcoder() instanceof Transcoder foreign ? foreign::hasId : null);
+        with.tenant(request.caller().tenant());
+        with.checkTimes(!shared.clockSuspect().getAsBoolean());
+        with.clockJump(shared.clocks().jumpNanos());
+        with.read(signal, bytes, 0, length, shared.clocks().wallNanos(), inProgress, result);
+        return with.times();
+    }
+
+    /// Reads a request again whose rows do not fit in messages. The rows first get their own batches, and then smaller
+    /// and smaller pieces. The longest values are cut only if a single row does not fit, because it grows in columns.
+    private void readInPieces(RowContentLimits whole, Signal signal, byte[] bytes, int length,
+            RequestPartsBuilder inProgress)
+            throws MalformedRequestException {
+        RowContentLimits smaller = whole;
+        do {
+            boolean hasLargeRow = inProgress.hasLargeRow();
+            // Narrower limits cut the sections elsewhere. So they apply only if a section does not fit by itself, which
+            // does not depend on the routes.
+            boolean hasHalved = inProgress.halveLargePieces();
+            if (inProgress.standApart() && !hasHalved) {
+                smaller = hasLargeRow
+                        ? smaller.halved()
+                        : smaller.withPartBytes(Math.max(smaller.maxPartBytes() / 2, 1));
+            }
+            if (smaller.maxRowBytes() < MIN_ROW_BYTES) {
+                throw new LargeRequestException(
+                        "a row takes more than " + OpenBatchColumns.MAX_MESSAGE_BYTES + " bytes in columns");
+            }
+            result.backToMark();
+            read(new OtlpReader(smaller, shared.key()), signal, bytes, length, inProgress);
+        } while (!inProgress.fits());
+    }
+}

@@ -1,0 +1,154 @@
+package io.openwit.gateway.rules;
+
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.DURATION_TEXT;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.list;
+import static io.openwit.base.keys.ConfigValueType.size;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigKeySection;
+import io.openwit.base.keys.ConfigValueType;
+import io.openwit.base.keys.ConfigValues;
+import io.openwit.base.keys.YamlValue;
+import io.openwit.wire.redact.CustomRedactionPattern;
+import io.openwit.wire.redact.SensitiveKind;
+import io.openwit.wire.rules.AttributeNormalisation.KeyCase;
+import io.openwit.wire.rules.RowContentLimits;
+import io.openwit.wire.rules.TenantAttributeSchema;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/// The keys for the validation and normalisation of rows.
+public final class RowRuleSettings {
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
+
+    private static final ConfigValueType<String> ATTRIBUTE_KEY = ConfigValueType.ofText(
+            "a key, or the beginning of keys with one * at its end, such as internal.*", text -> text, text -> text)
+            .where(text -> !text.isEmpty() && text.matches("[^*]*\\*?"));
+    private static final ConfigValueType<String> NEW_KEY =
+            ConfigValueType.ofText("the new name of the key", text -> text, text -> text)
+                    .where(text -> !text.isEmpty());
+
+    private static final ConfigValueType<String> PATTERN =
+            new ConfigValueType<>("a regular expression in single quotes", (value, _) -> pattern(value), text -> text,
+                    false);
+
+    public static final ConfigKey<Integer> MAX_ATTRIBUTES = SECTION.key(
+            "validation.max_attributes", integer(1, 65_536), 1024,
+            "attributes that a log record, span, event, link or scope may have; resources and metric points may have"
+                    + " more, because their attributes identify them");
+    public static final ConfigKey<Long> MAX_VALUE_BYTES = SECTION.key(
+            "validation.max_value_bytes", size(16, 64 * MIB), MIB,
+            "largest value of an attribute, body of a log record, or name, unit or description of a metric");
+    public static final ConfigKey<OnExcess> ON_EXCESS = SECTION.key(
+            "validation.on_excess", choice(OnExcess.class), OnExcess.TRUNCATE,
+            "truncate: what exceeds validation.max_attributes or validation.max_value_bytes is cut off and counted;"
+                    + " reject: the row is rejected");
+    public static final ConfigKey<Duration> MAX_PAST = SECTION.key(
+            "validation.time.max_past", DURATION_TEXT, Duration.ofDays(3650),
+            "a time further than this before the arrival of its row is cleared and counted; the row is rejected if it"
+                    + " has no other time; this is meant for absurd times, so keep it far above"
+                    + " storage_node.retention.days");
+    public static final ConfigKey<Duration> MAX_FUTURE = SECTION.key(
+            "validation.time.max_future", DURATION_TEXT, Duration.ofDays(7),
+            "a time further than this after the arrival of its row is cleared and counted; the row is rejected if it"
+                    + " has no other time");
+
+    public static final ConfigKey<List<TenantAttributeSchema>> SCHEMAS = SECTION.key(
+            "validation.schemas", ValidationSchemaReader.TYPE, List.of(),
+            "attributes that rows must have, such as [{tenant: acme, signal: logs, attributes: {http.status_code:"
+                    + " int}, unknown: keep}]; the first entry that matches a row applies, and \"*\" matches all"
+                    + " tenants; read again when the file changes");
+    public static final ConfigKey<OnConflict> TYPE_CONFLICTS = SECTION.key(
+            "validation.type_conflicts", choice(OnConflict.class), OnConflict.COUNT,
+            "for rows without a schema whose attribute has another type than before: count keeps and counts the row,"
+                    + " reject rejects it; read again when the file changes");
+
+    public static final ConfigKey<List<String>> DROP = SECTION.key(
+            "normalisation.drop", list(ATTRIBUTE_KEY), List.of(),
+            "keys of attributes that are not stored, such as [password, \"internal.*\"]; read again when the file changes");
+    public static final ConfigKey<List<String>> HASH = SECTION.key(
+            "normalisation.hash", list(ATTRIBUTE_KEY), List.of(),
+            "keys of attributes whose value becomes its hash, such as [user.email]; read again when the file changes");
+    public static final ConfigKey<Boolean> NESTED = SECTION.key(
+            "normalisation.nested", BOOLEAN, false,
+            "whether drop and hash also reach into nested values, into a body that is a map, and into texts with"
+                    + " JSON; read again when the file changes");
+    public static final ConfigKey<Optional<Path>> HASH_KEY_FILE = SECTION.key(
+            "normalisation.hash_key_file", ConfigValueType.optional(ConfigValueType.PATH), Optional.empty(),
+            "file with a secret of at least 16 bytes, the same on all gateways; with it a hash is an HMAC-SHA256, and"
+                    + " without it a SHA-256; read again when the configuration file changes");
+    public static final ConfigKey<List<SensitiveKind>> REDACT_FIND = SECTION.key(
+            "normalisation.redact.find", list(choice(SensitiveKind.class)), List.of(),
+            "kinds of values that are replaced in all texts of rows; read again when the file changes");
+    public static final ConfigKey<String> REDACT_PATTERNS = SECTION.key(
+            "normalisation.redact.patterns.<name>", PATTERN, "",
+            "further kinds in the syntax of RE2, such as {order: 'ORD-[0-9]{8}'}; read again when the file changes");
+    public static final ConfigKey<Replacement> REDACT_WITH = SECTION.key(
+            "normalisation.redact.with", choice(Replacement.class), Replacement.MASK,
+            "mask leaves only the kind of a value; hash adds its hash, and needs normalisation.hash_key_file; read"
+                    + " again when the file changes");
+    public static final ConfigKey<List<String>> REDACT_EXCEPT = SECTION.key(
+            "normalisation.redact.except", list(ATTRIBUTE_KEY), List.of(),
+            "keys of attributes that are not redacted, such as [client.address]; read again when the file changes");
+    public static final ConfigKey<String> RENAME = SECTION.key(
+            "normalisation.rename.<key>", NEW_KEY, "",
+            "new names of keys, such as {http.status_code: http.response.status_code}; read again when the file changes");
+    public static final ConfigKey<Boolean> SEMANTIC_CONVENTIONS = SECTION.key(
+            "normalisation.semantic_conventions", BOOLEAN, false,
+            "whether old names of OpenTelemetry's semantic conventions, such as http.method, become the stable ones;"
+                    + " read again when the file changes");
+    public static final ConfigKey<KeyCase> KEYS = SECTION.key(
+            "normalisation.keys", choice(KeyCase.class), KeyCase.KEEP,
+            "letter case of stored keys: keep, lowercase or snake_case; read again when the file changes");
+
+    /// `validation.on_excess`.
+    public enum OnExcess {
+        TRUNCATE,
+        REJECT
+    }
+
+    /// `validation.type_conflicts`.
+    public enum OnConflict {
+        COUNT,
+        REJECT
+    }
+
+    /// `normalisation.redact.with`.
+    public enum Replacement {
+        MASK,
+        HASH
+    }
+
+    private RowRuleSettings() {}
+
+    private static String pattern(YamlValue value) {
+        if (!(value instanceof YamlValue.Text(String text, _)) || text.isEmpty()) {
+            throw new IllegalArgumentException();
+        }
+        try {
+            CustomRedactionPattern.of(text);
+            return text;
+        } catch (IllegalArgumentException e) {
+            throw new ConfigValueType.WrongValueException("is not a valid pattern of RE2: " + e.getMessage());
+        }
+    }
+
+    /// The limits for one row.
+    public static RowContentLimits limits(ConfigValues keys) {
+        return new RowContentLimits(
+                keys.get(MAX_ATTRIBUTES),
+                Math.toIntExact(keys.get(MAX_VALUE_BYTES)),
+                keys.get(ON_EXCESS) == OnExcess.TRUNCATE,
+                TimeUnit.NANOSECONDS.convert(keys.get(MAX_PAST)),
+                TimeUnit.NANOSECONDS.convert(keys.get(MAX_FUTURE)),
+                RowContentLimits.MAX_ROW_BYTES,
+                RowContentLimits.DEPTH);
+    }
+}

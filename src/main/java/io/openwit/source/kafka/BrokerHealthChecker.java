@@ -1,0 +1,163 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Checks whether Kafka can be read at all, and reports why not. Not thread-safe.
+final class BrokerHealthChecker {
+    private static final Logger LOG = Logger.getLogger(BrokerHealthChecker.class.getName());
+
+    /// Time between two checks. If no record has come in between, the check asks the brokers why.
+    private static final long LOOK_NANOS = 10_000_000_000L;
+
+    private static final Duration LOOK_LIMIT = Duration.ofSeconds(5);
+
+    /// Time between two searches for missing topics while records come.
+    private static final long ASK_NANOS = 60_000_000_000L;
+
+    /// Time between two log lines about a problem that lasts.
+    private static final long SAY_NANOS = 60_000_000_000L;
+
+    /// How long the node may be outside its group before that is a failure.
+    private static final long OUTSIDE_NANOS = 60_000_000_000L;
+
+    /// Limits the log line of an alarm, which may name thousands of partitions.
+    private static final int MAX_DETAIL = 1_000;
+
+    private final KafkaClient client;
+    private final List<TopicMapping> topics;
+    private final Telemetry telemetry;
+    private long nextLookNanos;
+    private long nextAskNanos;
+    private long nextSayNanos;
+    private boolean heard;
+
+    /// When the node was last seen in its group, or began to join it.
+    private long memberNanos;
+
+    /// Why nothing is read; null if Kafka can be read.
+    private @Nullable String failure;
+
+    BrokerHealthChecker(KafkaClient client, List<TopicMapping> topics, Clocks clocks, Telemetry telemetry) {
+        this.client = client;
+        this.topics = topics;
+        this.telemetry = telemetry;
+        nextSayNanos = clocks.monotonicNanos();
+        memberNanos = nextSayNanos;
+        nextLookNanos = nextSayNanos + LOOK_NANOS / 2;
+        nextAskNanos = nextLookNanos;
+    }
+
+    @Nullable
+    String failure() {
+        return failure;
+    }
+
+    /// Notes that a record has come.
+    void heard() {
+        heard = true;
+    }
+
+    /// Checks from time to time why no record comes.
+    ///
+    /// @throws KafkaFailure the brokers do not answer, do not show this node any of its topics, or do not let it join
+    ///     its group
+    void look(long now) throws KafkaFailure {
+        if (client.isMember()) {
+            memberNanos = now;
+        }
+        if (now - nextLookNanos < 0) {
+            return;
+        }
+        nextLookNanos = now + LOOK_NANOS;
+        if (!heard || now - nextAskNanos >= 0) {
+            nextAskNanos = now + ASK_NANOS;
+            try {
+                findMissing(client.topics(LOOK_LIMIT));
+            } catch (KafkaFailure e) {
+                memberNanos = now; // The node cannot join without brokers or topics.
+                throw e;
+            }
+        }
+        heard = false;
+        if (now - memberNanos >= OUTSIDE_NANOS) {
+            throw new KafkaFailure("this node has been outside its consumer group for a minute or longer: check that"
+                    + " the brokers have a quorum, and that the node can reach the group's coordinator");
+        }
+        failure = null;
+        telemetry.alarms().clear(Alarm.KAFKA_UNREACHABLE);
+        if (now - nextSayNanos >= 0) {
+            nextSayNanos = now + SAY_NANOS;
+            sayWhatIsNotRead();
+        }
+    }
+
+    private void sayWhatIsNotRead() {
+        Map<String, String> standing = telemetry.alarms().standing();
+        for (Alarm alarm : List.of(Alarm.KAFKA_TOPIC_MISSING, Alarm.KAFKA_PARTITION_UNREADABLE,
+                Alarm.KAFKA_PARTITION_UNPLACED, Alarm.KAFKA_PARTITION_STALLED)) {
+            String detail = standing.get(alarm.label());
+            if (detail != null) {
+                String shown = detail.substring(0, Math.min(MAX_DETAIL, detail.length()));
+                LOG.log(Level.WARNING, "a part of Kafka is not read: {0}", shown);
+            }
+        }
+    }
+
+    private void findMissing(List<String> there) throws KafkaFailure {
+        List<TopicMapping> missing =
+                topics.stream().filter(rule -> there.stream().noneMatch(rule::matches)).toList();
+        topics.stream()
+                .filter(rule -> !missing.contains(rule))
+                .forEach(rule -> telemetry.alarms().clear(Alarm.KAFKA_TOPIC_MISSING, rule.toString()));
+        if (missing.isEmpty()) {
+            return;
+        }
+        Set<String> names = missing.stream().flatMap(rule -> rule.topic().stream()).collect(Collectors.toSet());
+        Set<String> hidden = client.hidden(names)
+                .completeOnTimeout(Set.of(), LOOK_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        if (there.isEmpty()) {
+            throw new KafkaFailure(
+                    missing.stream().map(rule -> whyMissing(rule, hidden)).collect(Collectors.joining("; ")));
+        }
+        missing.forEach(rule -> telemetry.alarms()
+                .raise(Alarm.KAFKA_TOPIC_MISSING, rule.toString(),
+                        whyMissing(rule, hidden) + "; the other topics are read"));
+    }
+
+    /// Explains why no topic matches a rule. For a pattern both reasons are possible, because the brokers list only the
+    /// topics that this node may see.
+    private static String whyMissing(TopicMapping rule, Set<String> hidden) {
+        return rule.topic()
+                .map(name -> hidden.contains(name)
+                        ? "this node has no permission to see topic " + name + ": it needs READ"
+                        : "topic " + name + " does not exist")
+                .orElse("no topic matches " + rule + " of ingestion.kafka.topics, or this node may not see it");
+    }
+
+    void failed(KafkaFailure e, long now) {
+        // Not every poll of a client that the group refuses fails. The trouble is over when no poll has failed for
+        // [#LOOK_NANOS].
+        nextLookNanos = now + LOOK_NANOS;
+        failure = e.getMessage();
+        telemetry.alarms()
+                .raise(Alarm.KAFKA_UNREACHABLE,
+                        "Kafka cannot be read: " + e.getMessage() + "; the other sources keep working;"
+                                + " see docs/kafka.md");
+        if (now - nextSayNanos >= 0) {
+            nextSayNanos = now + SAY_NANOS;
+            LOG.log(Level.WARNING, "Kafka cannot be read: {0}", e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,103 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.deadletter.InputDeadLetter;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.gateway.Gateway;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Turns a rejected record into a dead letter.
+///
+/// A broker limits only the compressed size, so a record may be larger than the heap. Parts that exceed the limits here
+/// stay at the broker only, and the dead letter says so.
+final class KafkaDeadLetterConverter {
+    /// Larger values are not kept.
+    static final int MAX_VALUE_BYTES = 4 << 20;
+
+    /// Longer keys are truncated.
+    static final int MAX_KEY_BYTES = 16 << 10;
+
+    /// Limits all headers together, with their names. A header that exceeds the limit is left out.
+    static final int MAX_HEADERS_BYTES = 64 << 10;
+
+    private static final int MAX_REASON_CHARS = 1000;
+
+    private KafkaDeadLetterConverter() {}
+
+    /// @param record copied within the limits of this class
+    /// @param wallNanos nanoseconds since 1970
+    static InputDeadLetter of(KafkaRecord record, TopicMapping rule, String reason, long wallNanos) {
+        KafkaPartition partition = record.partition();
+        List<KafkaRecord.Header> headers = record.headers();
+        Optional<TopicMapping.Stream> stream = rule.findStream(partition.topic(), headers);
+        ByteBuffer value = record.value();
+        int bytes = value == null ? 0 : value.remaining();
+        boolean isLarge = bytes > MAX_VALUE_BYTES;
+        String why = reason.substring(0, Math.min(MAX_REASON_CHARS, reason.length()));
+        return new InputDeadLetter(
+                Instant.ofEpochSecond(0, wallNanos),
+                KafkaSource.SOURCE,
+                stream.map(TopicMapping.Stream::tenant).orElse(null),
+                stream.map(TopicMapping.Stream::signal).orElse(null),
+                isLarge ? why + " (the value of " + bytes + " bytes is too large to keep; the broker has it)" : why,
+                0,
+                new SourceRange(partition.topic(), partition.number(), record.offset(), record.offset()),
+                Math.max(record.timeMillis(), 0),
+                new InputDeadLetter.Payload(
+                        null,
+                        copy(record.key(), MAX_KEY_BYTES),
+                        small(headers),
+                        isLarge ? null : copy(value, MAX_VALUE_BYTES)));
+    }
+
+    /// Returns a dead letter without the secrets in its value.
+    static InputDeadLetter redacted(InputDeadLetter deadLetter, Gateway gateway) {
+        InputDeadLetter.Payload sent = deadLetter.payload();
+        return Optional.ofNullable(sent.value())
+                .flatMap(gateway::redact)
+                .map(copy -> new InputDeadLetter(
+                        deadLetter.at(),
+                        deadLetter.source(),
+                        deadLetter.tenant(),
+                        deadLetter.signal(),
+                        deadLetter.reason() + (copy.value().length > 0 ? ""
+                                : " (too large to keep, or not searchable for secrets; the broker has it)"),
+                        deadLetter.rows(),
+                        deadLetter.record(),
+                        deadLetter.recordMillis(),
+                        new InputDeadLetter.Payload(
+                                copy.encoding().name().toLowerCase(Locale.ROOT),
+                                sent.key(),
+                                sent.headers(),
+                                copy.value().length > 0 ? copy.value() : null)))
+                .orElse(deadLetter);
+    }
+
+    private static List<Map.Entry<String, byte[]>> small(List<KafkaRecord.Header> headers) {
+        List<Map.Entry<String, byte[]>> kept = new ArrayList<>();
+        int room = MAX_HEADERS_BYTES;
+        for (KafkaRecord.Header header : headers) {
+            int left = room - header.name().length() - header.value().length;
+            if (left >= 0) {
+                kept.add(Map.entry(header.name(), header.value()));
+                room = left;
+            }
+        }
+        return kept;
+    }
+
+    private static byte @Nullable [] copy(@Nullable ByteBuffer bytes, int maxBytes) {
+        if (bytes == null) {
+            return null;
+        }
+        byte[] copy = new byte[Math.min(maxBytes, bytes.remaining())];
+        bytes.duplicate().get(copy);
+        return copy;
+    }
+}

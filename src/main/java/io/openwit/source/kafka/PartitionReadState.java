@@ -1,0 +1,350 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.model.Invariant;
+import io.openwit.source.kafka.KafkaClient.Range;
+import io.openwit.source.kafka.KafkaClient.TopicId;
+import io.openwit.source.kafka.SettledOffsetTracker.State;
+import java.time.Instant;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// One partition that this node reads: the state of its records, and whether it is paused. Not thread-safe.
+final class PartitionReadState {
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private final KafkaPartition partition;
+    private final TopicMapping rule;
+
+    private final SettledOffsetTracker offsets;
+
+    /// Why each rejected record was rejected, by its offset. Kept until the record has been read again.
+    private final Map<Long, String> rejections = new HashMap<>();
+
+    /// How often our own code has failed on a record, by its offset.
+    private final Map<Long, Integer> mistakes = new HashMap<>();
+
+    /// The offsets that the gateway or the writer of dead letters holds. Kept apart from [#offsets], so that
+    /// [#checkCommit] has a second account. The limits of [InFlightRecords] and [RejectedRecordWriter] bound its size.
+    private final Set<Long> unanswered = new HashSet<>();
+
+    /// The offset of the last commit that [#checkCommit] passed.
+    private long checked = Long.MIN_VALUE;
+
+    /// The lowest offset that the client may bring next.
+    private long position;
+
+    /// Bytes of the records that the gateway has not answered yet.
+    private long bytesInFlight;
+
+    /// How many fetches in a row found the next batch damaged.
+    private int damages;
+
+    /// Distinguishes topics of the same name. Null until the group or the brokers have given the id.
+    private @Nullable TopicId topic;
+
+    /// The damaged batch that the partition is skipping; null if there is none.
+    private @Nullable DamagedBatchEndFinder damaged;
+
+    private boolean paused;
+    private long resumeNanos;
+    private long resumedNanos;
+
+    /// The end of the partition, as last seen.
+    private long end;
+
+    /// Whether a fetch has brought a record or the partition's end since [#takeFetched].
+    private boolean hasFetched;
+
+    /// The progress that the group knows; null if it has to be committed.
+    private @Nullable CommittedPartitionProgress committed;
+
+    /// The offset to commit when the partition paused last. If it resumes and pauses again at the same record, the
+    /// status shows one long pause.
+    private long pausedAt = -1;
+
+    private long pausedSinceNanos;
+    private String pausedWhy = "";
+
+    /// @param begin first offset to read
+    /// @param known progress of the partition so far
+    /// @param isCommitted whether the group knows that progress; otherwise it is committed at once, or a restart would
+    ///     begin elsewhere
+    PartitionReadState(KafkaPartition partition, TopicMapping rule, long begin, CommittedPartitionProgress known,
+            boolean isCommitted) {
+        this.partition = partition;
+        this.rule = rule;
+        offsets = new SettledOffsetTracker(begin, known);
+        position = begin;
+        topic = known.topic();
+        committed = isCommitted ? known : null;
+    }
+
+    KafkaPartition partition() {
+        return partition;
+    }
+
+    TopicMapping rule() {
+        return rule;
+    }
+
+    /// Distinguishes topics of the same name. Null until the group or the brokers have given the id.
+    @Nullable
+    TopicId topic() {
+        return topic;
+    }
+
+    void topic(TopicId its) {
+        topic = its;
+    }
+
+    /// The lowest offset that the client may bring next, unless the brokers lose the partition's end.
+    long position() {
+        return position;
+    }
+
+    /// Notes that a record has come.
+    void came(long offset) {
+        reached(offset);
+        offsets.came(offset);
+        position = offset + 1;
+        damages = 0;
+    }
+
+    /// Notes that no record comes before `offset`. Records there that had to be read again are gone, because compaction
+    /// has removed them.
+    void reached(long offset) {
+        hasFetched = true;
+        if (offset > position) {
+            pass(offset);
+        }
+    }
+
+    /// Whether a fetch has brought a record or the partition's end since the last call.
+    boolean takeFetched() {
+        boolean taken = hasFetched;
+        hasFetched = false;
+        return taken;
+    }
+
+    /// Continues at `to`, because no record before it can be read again.
+    private void pass(long to) {
+        offsets.pass(position, to);
+        rejections.keySet().removeIf(each -> each >= position && each < to);
+        mistakes.keySet().removeIf(each -> each >= position && each < to);
+        position = to;
+    }
+
+    /// The state of a record that has just come.
+    State stateOf(long offset) {
+        return offsets.stateOf(offset);
+    }
+
+    void inFlight(long offset) {
+        offsets.set(offset, State.IN_FLIGHT);
+    }
+
+    long bytesInFlight() {
+        return bytesInFlight;
+    }
+
+    /// Notes that the gateway or the writer of dead letters has got a record.
+    ///
+    /// @param bytes what the record takes of the gateway's buffer
+    void submitted(long offset, int bytes) {
+        inFlight(offset);
+        unanswered.add(offset);
+        bytesInFlight += bytes;
+    }
+
+    /// Ends what [#submitted] began. The caller sets the record's next state.
+    void answered(long offset, int bytes) {
+        unanswered.remove(offset);
+        bytesInFlight -= bytes;
+    }
+
+    void settled(long offset) {
+        rejections.remove(offset);
+        mistakes.remove(offset);
+        offsets.set(offset, State.SETTLED);
+    }
+
+    /// Notes that the next batch is damaged.
+    ///
+    /// @return how often in a row; 0 while an earlier record is not settled
+    int damaged() {
+        return position == offsets.next() ? ++damages : 0;
+    }
+
+    @Nullable
+    DamagedBatchEndFinder damagedBatch() {
+        return damaged;
+    }
+
+    /// Starts the search for the end of a damaged batch. Records that come during the search are read again after it.
+    void search(DamagedBatchEndFinder batch) {
+        damaged = batch;
+    }
+
+    /// Continues after a damaged batch whose end has been found. Its records are lost.
+    void lose(DamagedBatchEndFinder batch) {
+        damaged = null;
+        damages = 0;
+        position = offsets.next();
+        pass(batch.end());
+    }
+
+    /// Notes that our own code has failed on a record, or on another record in the same batch.
+    ///
+    /// @return how often it has failed
+    int failed(long offset) {
+        return mistakes.merge(offset, 1, Integer::sum);
+    }
+
+    /// Whether our own code has failed on the record before.
+    boolean hasFailed(long offset) {
+        return mistakes.containsKey(offset);
+    }
+
+    /// Notes that the record has to be read again.
+    void waits(long offset) {
+        offsets.set(offset, State.WAITING);
+    }
+
+    /// Notes that the record has to be read again, to be kept as a dead letter.
+    void rejected(long offset, String reason) {
+        rejections.put(offset, reason);
+        offsets.set(offset, State.REJECTED);
+    }
+
+    String rejection(long offset) {
+        return rejections.getOrDefault(offset, "it was rejected");
+    }
+
+    /// Whether a record has to wait until an earlier one is settled.
+    boolean isTooFar(long offset) {
+        return offsets.isTooFar(offset);
+    }
+
+    // --- pauses
+
+    boolean paused() {
+        return paused;
+    }
+
+    /// Pauses the partition. If it is paused already, the later end and its reason apply.
+    void pauseUntil(long nanos, String why, long wallNanos) {
+        if (!paused || resumeNanos != NEVER && nanos - resumeNanos > 0) {
+            resumeNanos = nanos;
+            pause(why, wallNanos);
+        }
+    }
+
+    /// Pauses the partition without a time limit.
+    void stop(String why, long wallNanos) {
+        resumeNanos = NEVER;
+        pause(why, wallNanos);
+    }
+
+    private void pause(String why, long wallNanos) {
+        paused = true;
+        pausedWhy = why;
+        if (pausedAt != next()) {
+            pausedAt = next();
+            pausedSinceNanos = wallNanos;
+        }
+    }
+
+    boolean isDue(long now) {
+        return paused && resumeNanos != NEVER && now - resumeNanos >= 0;
+    }
+
+    /// The offset at which to continue after a pause.
+    long toRead() {
+        return damaged == null ? offsets.toRead() : damaged.probe();
+    }
+
+    /// @param from as returned by [#toRead]
+    void resumed(long from, long now) {
+        position = from;
+        resumedNanos = now;
+        paused = false;
+    }
+
+    /// When the partition resumed last. Valid while it is not paused.
+    long resumedNanos() {
+        return resumedNanos;
+    }
+
+    // --- commits
+
+    /// The first record that is not settled.
+    long next() {
+        return offsets.next();
+    }
+
+    void sawEnd(long seen) {
+        end = seen;
+    }
+
+    /// The range from the first to the last unsettled record, up to the end that was last seen.
+    Optional<Range> unread() {
+        return next() < end ? Optional.of(new Range(next(), progress().lastOpen(end) + 1)) : Optional.empty();
+    }
+
+    /// The progress to commit.
+    CommittedPartitionProgress progress() {
+        return offsets.progress().in(topic);
+    }
+
+    /// Checks that a commit covers no record that is in flight, waits to be read again, or has not been read.
+    ///
+    /// The checks use only what this reader has done, and nothing that the brokers say. After a rebalance, a reset of
+    /// offsets, a truncation or a recreated topic, the partition has a new reader, so none of these can break them.
+    void checkCommit(CommittedPartitionProgress progress) {
+        long next = progress.next();
+        BitSet settled = progress.settled();
+        for (long offset : unanswered) {
+            boolean isCovered = offset < next || offset - next < settled.length() && settled.get((int) (offset - next));
+            Invariant.check(!isCovered, "a Kafka commit at %d covers offset %d, which is in flight", next, offset);
+        }
+        long toRead = offsets.toRead();
+        Invariant.check(next <= toRead, "a Kafka commit at %d covers offset %d, which is still to read", next, toRead);
+        Invariant.check(next >= checked, "a Kafka commit went back from %d to %d", checked, next);
+        checked = next;
+    }
+
+    /// The progress that the group knows; null if it has to be committed, because a restart would begin elsewhere.
+    @Nullable
+    CommittedPartitionProgress committed() {
+        return committed;
+    }
+
+    void committed(CommittedPartitionProgress progress) {
+        committed = progress;
+    }
+
+    /// The status shows a record that is tried again as one pause, also while a try is in progress.
+    ///
+    /// @param end of the partition, if it is known
+    PartitionStatus status(OptionalLong end) {
+        boolean heldUp = paused || offsets.isOpen() && pausedAt == next();
+        return new PartitionStatus(
+                partition,
+                rule.toString(),
+                rule.findStream(partition.topic(), List.of()).map(TopicMapping.Stream::tenant),
+                offsets.toRead(),
+                committed == null ? -1 : committed.next(),
+                end,
+                heldUp
+                        ? Optional.of(
+                                new PartitionStatus.Pause(Instant.ofEpochSecond(0, pausedSinceNanos), pausedWhy))
+                        : Optional.empty());
+    }
+}

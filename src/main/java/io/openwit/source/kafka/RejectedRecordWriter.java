@@ -1,0 +1,188 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.deadletter.InputDeadLetter;
+import io.openwit.base.deadletter.InputDeadLetterStore;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.Gateway;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps rejected records as dead letters, or stops their partition. The records of one poll are written together. Not
+/// thread-safe.
+///
+/// A virtual thread does the writing. If the thread that polls Kafka waited for the disk, the group would take its
+/// partitions away.
+final class RejectedRecordWriter {
+    private static final Duration NO_ROOM_PAUSE = Duration.ofSeconds(10);
+    private static final Duration WAIT_FOR_OTHERS = Duration.ofSeconds(1);
+    private static final Duration WAIT_FOR_DISK = Duration.ofMillis(100);
+
+    /// Limits the bytes of the records that wait for the next write. The last record may exceed the limit.
+    private static final int MAX_BYTES = 4 << 20;
+
+    private final AssignedPartitions partitions;
+    private final Gateway gateway;
+    private final InputDeadLetterStore deadLetters;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private final Executor virtualThreads;
+    private List<Waiting> waiting = new ArrayList<>();
+    private long waitingBytes;
+    private @Nullable Write write;
+
+    /// The partitions with an alarm, and the record that could not be kept. The alarm ends when the partition is past
+    /// that record.
+    private final Map<KafkaPartition, Long> withoutRoom = new HashMap<>();
+
+    private record Waiting(PartitionReadState reader, long offset, String reason, InputDeadLetter deadLetter) {}
+
+    /// @param kept indexes in `records` of those that there was room for; completes when they are forced
+    private record Write(List<Waiting> records, Future<BitSet> kept) {}
+
+    RejectedRecordWriter(
+            AssignedPartitions partitions,
+            Gateway gateway,
+            InputDeadLetterStore deadLetters,
+            Clocks clocks,
+            Telemetry telemetry,
+            Executor virtualThreads) {
+        this.gateway = gateway;
+        this.partitions = partitions;
+        this.deadLetters = deadLetters;
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+        this.virtualThreads = virtualThreads;
+    }
+
+    /// @param record copied within the limits of [KafkaDeadLetterConverter]
+    void add(PartitionReadState reader, KafkaRecord record, String reason) {
+        long offset = record.offset();
+        if (reader.rule().stopsOnError()) {
+            reader.rejected(offset, reason);
+            if (reader.next() == offset) {
+                partitions.stop(reader, offset, reason);
+            } else {
+                // The operator may move the group past this record, so all earlier records have to be settled first.
+                partitions.pause(reader, WAIT_FOR_OTHERS, "records before a rejected one are in flight");
+            }
+            return;
+        }
+        if (waitingBytes >= MAX_BYTES) {
+            reader.rejected(offset, reason);
+            partitions.pause(reader, WAIT_FOR_DISK, "dead letters wait for the disk");
+            return;
+        }
+        InputDeadLetter asSent = KafkaDeadLetterConverter.of(record, reader.rule(), reason, clocks.wallNanos());
+        // After a failure of our own, some rows may be stored. Only the unchanged record is recognised as their retry.
+        InputDeadLetter deadLetter =
+                reader.hasFailed(offset) ? asSent : KafkaDeadLetterConverter.redacted(asSent, gateway);
+        reader.submitted(offset, 0);
+        waiting.add(new Waiting(reader, offset, reason, deadLetter));
+        waitingBytes += deadLetter.payload().bytes();
+    }
+
+    /// Whether a write is in progress.
+    boolean isWriting() {
+        return write != null;
+    }
+
+    /// Calls [#keep] until all records are settled, or the time is up.
+    void keepAll(Duration limit) {
+        long end = clocks.monotonicNanos() + limit.toNanos();
+        keep();
+        for (Write open = write; open != null; open = write) {
+            try {
+                open.kept.get(end - clocks.monotonicNanos(), TimeUnit.NANOSECONDS);
+            } catch (TimeoutException e) {
+                return; // the next owner of the partition reads them again
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return;
+            } catch (ExecutionException e) {
+                // [#keep] reports the failure.
+            }
+            keep();
+        }
+    }
+
+    /// Settles the records whose dead letters are forced, and starts the next write. If there is no room for a dead
+    /// letter, its partition pauses.
+    void keep() {
+        Write done = write;
+        if (done != null && done.kept.isDone()) {
+            write = null;
+            settle(done);
+        }
+        if (write == null && !waiting.isEmpty()) {
+            write = begin(waiting);
+            waiting = new ArrayList<>();
+            waitingBytes = 0;
+        }
+        withoutRoom.entrySet().removeIf(entry -> isOver(entry.getKey(), entry.getValue()));
+    }
+
+    private Write begin(List<Waiting> records) {
+        List<InputDeadLetter> written = records.stream().map(Waiting::deadLetter).toList();
+        FutureTask<BitSet> kept = new FutureTask<>(() -> deadLetters.keep(written, true));
+        try {
+            virtualThreads.execute(kept);
+            return new Write(records, kept);
+        } catch (RejectedExecutionException e) {
+            return new Write(records, CompletableFuture.failedFuture(e)); // the node is stopping
+        }
+    }
+
+    private void settle(Write done) {
+        boolean failed = done.kept.state() == Future.State.FAILED;
+        BitSet kept = failed ? new BitSet() : done.kept.resultNow();
+        String trouble = failed
+                ? "dead letters cannot be written, so partitions wait: " + FailureText.of(done.kept.exceptionNow())
+                : "there is no room for dead letters, so partitions wait: raise deadletter.max_bytes, or redrive some"
+                        + " of them";
+        for (int i = 0; i < done.records.size(); i++) {
+            Waiting each = done.records.get(i);
+            each.reader.answered(each.offset, 0);
+            if (kept.get(i)) {
+                each.reader.settled(each.offset);
+                telemetry.metrics().kafkaRecords.labelValues(each.reader.partition().topic(), "dead_letter").inc();
+            } else {
+                putOff(each, trouble);
+            }
+        }
+    }
+
+    private void putOff(Waiting each, String trouble) {
+        KafkaPartition partition = each.reader.partition();
+        each.reader.rejected(each.offset, each.reason);
+        partitions.pause(each.reader, NO_ROOM_PAUSE, "a record cannot be kept as a dead letter");
+        if (withoutRoom.putIfAbsent(partition, each.offset) == null) {
+            String what = partition + " offset " + each.offset + ": " + each.deadLetter.reason();
+            telemetry.alarms().raise(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString(), trouble + ": " + what);
+        }
+    }
+
+    private boolean isOver(KafkaPartition partition, long offset) {
+        PartitionReadState reader = partitions.find(partition);
+        boolean isOver = reader == null || reader.next() > offset;
+        if (isOver) {
+            telemetry.alarms().clear(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString());
+        }
+        return isOver;
+    }
+}

@@ -1,0 +1,163 @@
+package io.openwit.source.kafka;
+
+import java.util.BitSet;
+
+/// The state of the records of one partition. Records are settled in any order, but the committed offset moves only up
+/// to the first one that is not settled. Offsets may have gaps, left by compaction and transactions. Not thread-safe.
+///
+/// Design note: a record takes four bits, because in an outage thousands of records can wait in every partition.
+final class SettledOffsetTracker {
+    enum State {
+        /// The record has not come yet.
+        NEW,
+        /// The record is on its way to the WAL, or to the dead letters.
+        IN_FLIGHT,
+        /// The gateway had no room for the record. It has to be read again.
+        WAITING,
+        /// The record was rejected for its content. It has to be read again to be kept as a dead letter.
+        REJECTED,
+        /// The record is in the WAL or in the dead letters, or it was empty.
+        SETTLED
+    }
+
+    /// The sets are shifted when [#next] is this far from [#base]. A shift copies them.
+    private static final int SHIFT_OFFSETS = 1_024;
+
+    /// The offset after the last record that came.
+    private long end;
+
+    /// The first offset of [#open], or [#end] if no record is open.
+    private long next;
+
+    /// The offset of bit 0 in the sets below; not after [#next].
+    private long base;
+
+    /// The records that have come and are not settled.
+    private BitSet open = new BitSet();
+
+    private BitSet toReadAgain = new BitSet();
+    private BitSet rejected = new BitSet();
+
+    /// The settled records. Those from [#end] on were settled before the partition was assigned.
+    private BitSet settled;
+
+    /// @param begin first offset to read; not before the offset of `known`
+    /// @param known progress of the group when the partition was assigned
+    SettledOffsetTracker(long begin, CommittedPartitionProgress known) {
+        end = begin;
+        base = known.next();
+        next = base;
+        settled = known.settled();
+        advance();
+    }
+
+    /// The offset to commit. All records before it are settled.
+    long next() {
+        return next;
+    }
+
+    /// The offset to read next: the first record that has to be read again, or the one after the last.
+    long toRead() {
+        return toReadAgain.isEmpty() ? end : base + toReadAgain.nextSetBit(0);
+    }
+
+    /// Whether a record that came is not settled yet.
+    boolean isOpen() {
+        return !open.isEmpty();
+    }
+
+    /// Whether a record is so far behind the first unsettled one that a commit could not tell that it is settled.
+    boolean isTooFar(long offset) {
+        return isOpen() && offset - next >= CommittedPartitionProgress.MAX_BEHIND;
+    }
+
+    /// The progress to commit.
+    CommittedPartitionProgress progress() {
+        return CommittedPartitionProgress.of(next, fromNext(settled));
+    }
+
+    /// Notes that a record has come, for the first time or again.
+    void came(long offset) {
+        if (offset >= end && has(settled, offset)) {
+            set(offset, State.SETTLED);
+        }
+    }
+
+    State stateOf(long offset) {
+        if (offset >= end) {
+            return State.NEW;
+        }
+        if (!has(open, offset)) {
+            return State.SETTLED;
+        }
+        if (has(rejected, offset)) {
+            return State.REJECTED;
+        }
+        return has(toReadAgain, offset) ? State.WAITING : State.IN_FLIGHT;
+    }
+
+    /// Sets the state of a record. A new record is added after all others; the caller has checked [#isTooFar].
+    void set(long offset, State state) {
+        if (offset < end && !has(open, offset) && !has(settled, offset)) {
+            throw new IllegalArgumentException("offset " + offset + " is settled, or never came");
+        }
+        if (!isOpen()) {
+            moveNext(offset);
+        }
+        mark(Math.toIntExact(offset - base), state);
+        end = Math.max(end, offset + 1);
+        advance();
+    }
+
+    /// Skips the offsets between `from` and `to`, because they have no records. A record there that had to be read
+    /// again counts as settled.
+    void pass(long from, long to) {
+        for (int i = toReadAgain.nextSetBit(index(from)); i >= 0 && i < index(to); i = toReadAgain.nextSetBit(i + 1)) {
+            mark(i, State.SETTLED);
+        }
+        if (to > end) {
+            settled.clear(index(end), index(to));
+            end = to;
+        }
+        advance();
+    }
+
+    private void mark(int index, State state) {
+        open.set(index, state != State.SETTLED);
+        toReadAgain.set(index, state == State.WAITING || state == State.REJECTED);
+        rejected.set(index, state == State.REJECTED);
+        settled.set(index, state == State.SETTLED);
+    }
+
+    private boolean has(BitSet records, long offset) {
+        return offset >= next && records.get(index(offset));
+    }
+
+    private int index(long offset) {
+        return Math.clamp(offset - base, 0, Integer.MAX_VALUE);
+    }
+
+    /// Moves [#next] to the first record that is not settled.
+    private void advance() {
+        while (!isOpen() && has(settled, end)) {
+            end++;
+        }
+        moveNext(isOpen() ? base + open.nextSetBit(index(next)) : end);
+    }
+
+    private void moveNext(long offset) {
+        next = offset;
+        if (next - base >= SHIFT_OFFSETS) {
+            open = fromNext(open);
+            toReadAgain = fromNext(toReadAgain);
+            rejected = fromNext(rejected);
+            settled = fromNext(settled);
+            base = next;
+        }
+    }
+
+    /// A copy whose bit 0 stands for [#next].
+    private BitSet fromNext(BitSet records) {
+        return records.get(index(next), Integer.MAX_VALUE);
+    }
+}

@@ -1,0 +1,31 @@
+package io.openwit.storage.files;
+
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
+
+/// Why retention drops a day.
+public enum RetentionDropReason {
+    DAYS("days"),
+    SIZE("size"),
+    TENANT_SIZE("tenant-size");
+
+    private final String label;
+
+    RetentionDropReason(String label) {
+        this.label = label;
+    }
+
+    /// The value of the label `reason` in the metrics.
+    public String label() {
+        return label;
+    }
+
+    /// The configuration key that causes the drop.
+    public String key(TenantId tenant, RetentionDays days) {
+        return switch (this) {
+            case DAYS -> days.keyOf(tenant);
+            case SIZE -> "storage_node.retention.max_bytes";
+            case TENANT_SIZE -> "storage_node.retention.tenants." + tenant + ".max_bytes";
+        };
+    }
+}

@@ -1,0 +1,205 @@
+package io.openwit.storage.receive;
+
+import io.grpc.Grpc;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerCredentials;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.openwit.base.model.GrpcMethod;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.tls.ServerTls;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.wire.flight.FindMissingBatchesRpc;
+import io.openwit.wire.flight.FlightGet;
+import io.openwit.wire.flight.FlightPut;
+import io.openwit.wire.flight.OtherEndpointsHeader;
+import io.openwit.wire.flight.SenderEpochAnnouncement;
+import io.openwit.wire.flight.StoragePutMessage;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/// The part of Arrow Flight that a sender of batches needs: `DoPut`, and the action [SenderEpochAnnouncement]. All
+/// other calls return UNIMPLEMENTED, except `DoGet` on a node with a lake.
+///
+/// Implemented as a raw gRPC call, because the stock Flight server decodes each batch and does not give access to the
+/// sealed bytes. Source: Apache Arrow, `Flight.proto`; docs/flight.md.
+final class StorageFlightService implements ServerCallHandler<StoragePutMessage, byte[]> {
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+    private static final String BEARER = "Bearer ";
+
+    /// The name of this port in the audit file.
+    private static final String PORT_NAME = "flight";
+
+    private static final String NO_TOKEN = "the token is missing or unknown";
+    private static final Status REVOKED =
+            Status.UNAUTHENTICATED.withDescription("the token of this stream has expired or was removed");
+
+    private final StorageConfig config;
+    private final Optional<Predicate<String>> tokens;
+    private final int ahead;
+    private final IncomingBatchValidator check;
+    private final StagingWriter stagingWriter;
+    private final SharedSenderEndpoints shared;
+    private final Telemetry telemetry;
+
+    /// The open streams, each with its sender.
+    private final Map<IncomingFlightStream, Sender> streams = new ConcurrentHashMap<>();
+
+    private record Sender(boolean certified, String token, String address) {}
+
+    /// @param tokens accepts the valid bearer tokens; if empty, no token is needed
+    /// @param ahead messages that a stream may have received and not taken yet
+    StorageFlightService(
+            StorageConfig config,
+            Optional<Predicate<String>> tokens,
+            int ahead,
+            IncomingBatchValidator check,
+            StagingWriter stagingWriter,
+            SharedSenderEndpoints shared,
+            Telemetry telemetry) {
+        this.config = config;
+        this.tokens = tokens;
+        this.ahead = ahead;
+        this.check = check;
+        this.stagingWriter = stagingWriter;
+        this.shared = shared;
+        this.telemetry = telemetry;
+    }
+
+    ServerServiceDefinition definition(Optional<ServerCallHandler<byte[], FlightGet.Piece>> staged) {
+        ServerServiceDefinition.Builder methods = ServerServiceDefinition.builder(FlightPut.SERVICE);
+        staged.ifPresent(handler -> methods.addMethod(FlightGet.METHOD, handler));
+        return methods
+                .addMethod(FlightPut.METHOD, this)
+                .addMethod(SenderEpochAnnouncement.METHOD, (call, headers) -> withOneMessage(
+                        call, headers, told -> learn(call, told, OtherEndpointsHeader.of(headers))))
+                .build();
+    }
+
+    /// The service that tells senders which batches storage lacks. It has the same callers.
+    ServerServiceDefinition definition(BatchLookupService lookup) {
+        return ServerServiceDefinition.builder(GrpcMethod.FIND_MISSING.service())
+                .addMethod(FindMissingBatchesRpc.METHOD,
+                        (call, headers) -> withOneMessage(
+                                call, headers, request -> lookUp(call, lookup, request)))
+                .build();
+    }
+
+    /// Passes on the first message of a call, if its sender has access.
+    private <T> ServerCall.Listener<T> withOneMessage(ServerCall<T, ?> call, Metadata headers, Consumer<T> receiver) {
+        if (sender(call, headers).isEmpty()) {
+            return new ServerCall.Listener<>() {};
+        }
+        call.request(1);
+        return new ServerCall.Listener<>() {
+            @Override
+            public void onMessage(T message) {
+                receiver.accept(message);
+            }
+        };
+    }
+
+    /// A node that has started tells its epoch, and its earlier starts are rejected from then on.
+    private void learn(ServerCall<?, byte[]> call, SenderEpochAnnouncement told, List<String> otherEndpoints) {
+        stagingWriter.learn(told, answer -> {
+            switch (answer) {
+                case StagingWriter.Highest(long epoch) -> {
+                    // A node that only asks, or that has been replaced, does not speak for the present endpoints.
+                    if (told.epoch() > 0 && told.epoch() == epoch) {
+                        shared.hear(told.sender(), otherEndpoints);
+                    }
+                    reply(call, Long.toString(epoch).getBytes(StandardCharsets.US_ASCII));
+                }
+                case StagingWriter.NotNow(String why) ->
+                    call.close(Status.UNAVAILABLE.withDescription(why), new Metadata());
+            }
+        });
+    }
+
+    private static void lookUp(ServerCall<?, byte[]> call, BatchLookupService lookup, byte[] request) {
+        try {
+            reply(call, lookup.answer(request));
+        } catch (IllegalArgumentException e) {
+            call.close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()), new Metadata());
+        } catch (IOException e) {
+            call.close(Status.UNAVAILABLE.withDescription(e.getMessage()), new Metadata());
+        }
+    }
+
+    private static void reply(ServerCall<?, byte[]> call, byte[] answer) {
+        call.sendHeaders(new Metadata());
+        call.sendMessage(answer);
+        call.close(Status.OK, new Metadata());
+    }
+
+    /// The TLS of this port, if it uses any.
+    ServerCredentials credentials() {
+        return config.tls()
+                .map(tls -> tls.forGrpc(PORT_NAME, telemetry.audit()))
+                .orElseGet(InsecureServerCredentials::create);
+    }
+
+    /// Checks the certificate or the token before any message is read.
+    @Override
+    public ServerCall.Listener<StoragePutMessage> startCall(ServerCall<StoragePutMessage, byte[]> call,
+            Metadata headers) {
+        Optional<Sender> sender = sender(call, headers);
+        if (sender.isEmpty()) {
+            return new ServerCall.Listener<>() {};
+        }
+        IncomingFlightStream stream =
+                new IncomingFlightStream(config, call, check, stagingWriter, telemetry, streams::remove);
+        streams.put(stream, sender.get());
+        if (streams.size() > config.limits().streams()) {
+            streams.remove(stream);
+            // Not RESOURCE_EXHAUSTED, because senders treat that status as a rejection of the batch.
+            call.close(Status.UNAVAILABLE.withDescription(
+                    config.limits().streams() + " streams are open, which is the limit"), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        call.sendHeaders(new Metadata());
+        stream.begin(ahead);
+        return stream;
+    }
+
+    /// The sender that makes this call; empty if it has no access, and then the call is closed.
+    private Optional<Sender> sender(ServerCall<?, ?> call, Metadata headers) {
+        boolean certified = ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)).isPresent();
+        String address = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        Sender sender = new Sender(certified, token(headers), address);
+        if (isKnown(sender)) {
+            return Optional.of(sender);
+        }
+        telemetry.audit().accessRefused(PORT_NAME, sender.address, NO_TOKEN);
+        call.close(Status.UNAUTHENTICATED.withDescription(NO_TOKEN), new Metadata());
+        return Optional.empty();
+    }
+
+    private boolean isKnown(Sender sender) {
+        return sender.certified || tokens.isEmpty() || tokens.get().test(sender.token);
+    }
+
+    /// Ends the streams whose token has expired or was removed, after the answers to the batches that have arrived.
+    void checkAccess() {
+        streams.forEach((stream, sender) -> {
+            if (!isKnown(sender) && stream.finish(REVOKED)) {
+                telemetry.audit().accessRefused(PORT_NAME, sender.address, String.valueOf(REVOKED.getDescription()));
+            }
+        });
+    }
+
+    private static String token(Metadata headers) {
+        String value = headers.get(AUTHORIZATION);
+        return value == null || !value.startsWith(BEARER) ? "" : value.substring(BEARER.length());
+    }
+}

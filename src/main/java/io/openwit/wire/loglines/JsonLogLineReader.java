@@ -1,0 +1,299 @@
+package io.openwit.wire.loglines;
+
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.LogTag;
+import io.openwit.wire.loglines.LogFieldNames.Field;
+import io.openwit.wire.loglines.LogFieldNames.Name;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the JSON object of a log line as a log record and its resource. Reused; not thread-safe.
+///
+/// Every member first becomes an attribute. If [LogFieldNames] knows its name and its value fits, its field takes the
+/// value, and the attribute is left out. [LogResourceCollector] only copies its values. An object remains an attribute
+/// as a whole, even if a field has taken the value of one of its members. No field takes a value that the operator's
+/// rules drop or hash, so the rules find it as an attribute.
+public final class JsonLogLineReader {
+    private final JsonTokenizer json;
+    private final JsonToAnyValue values;
+    private final SecretLogMemberFinder secrets;
+    private final LogFields fields;
+    private final LogFieldNameCache keys = new LogFieldNameCache();
+    private final ByteSink attributes;
+
+    /// Values inside objects, as AnyValueReader.
+    private final ByteSink inner;
+
+    /// Place in [#leftOut] of the value that [#unwrap] has replaced by its members.
+    private static final int WRAPPED = Field.values().length;
+
+    /// For each field: the [Slice] of [#attributes] with the member whose value it has taken.
+    private final long[] leftOut = new long[Field.values().length + 1];
+
+    /// Where the object [LogFieldNames#MERGED] begins in the text, and the [Slice] of [#attributes] with its member; 0
+    /// if the line has none.
+    private int mergedAt;
+
+    private long merged;
+
+    private boolean mayHaveEvents;
+    private boolean hasArray;
+    private boolean hasArrayOfObjects;
+    private boolean isOfJournal;
+    private boolean isOfConnection;
+    private boolean movesHostName;
+
+    /// Whether the schema drops the current member. The resource must not get a copy of such a value.
+    private boolean isUndeclared;
+
+    /// @param json the text to read; its owner opens and closes it
+    /// @param maxBytes largest size of a record in protobuf
+    public JsonLogLineReader(JsonTokenizer json, SecretLogMemberFinder secrets, int maxBytes) {
+        this.secrets = secrets;
+        this.json = json;
+        values = new JsonToAnyValue(json);
+        fields = new LogFields(json, values, maxBytes);
+        attributes = new ByteSink(maxBytes);
+        inner = new ByteSink(maxBytes);
+    }
+
+    /// Leaves `host.name` out of the attributes. The schemas for bulk requests do not declare it.
+    public void moveHostName() {
+        movesHostName = true;
+    }
+
+    /// Adds fields with attributes to the line that was read.
+    public void add(ByteSink further) throws MalformedRequestException {
+        attributes.put(further.array(), 0, further.length());
+    }
+
+    /// Releases the memory for the current line.
+    void release() {
+        fields.release();
+        attributes.release();
+        inner.release();
+    }
+
+    /// Reads the next JSON object of the text.
+    ///
+    /// @throws MalformedRequestException no JSON object comes next, or a value is nested too deeply
+    public void read() throws MalformedRequestException {
+        int start = json.position();
+        readAfresh();
+        // The members that tell journald may come after its arrays of bytes.
+        if (isOfJournal && hasArray) {
+            json.goTo(start);
+            values.bytesAreText(true);
+            try {
+                readAfresh();
+            } finally {
+                values.bytesAreText(false);
+            }
+        }
+    }
+
+    private void readAfresh() throws MalformedRequestException {
+        fields.clear();
+        attributes.clear();
+        inner.clear();
+        Arrays.fill(leftOut, 0);
+        mayHaveEvents = false;
+        hasArray = false;
+        hasArrayOfObjects = false;
+        isOfJournal = false;
+        object();
+    }
+
+    /// Reads the next JSON object of the text as a part of the line. Its members win over those before.
+    void readInner() throws MalformedRequestException {
+        fields.giveWay();
+        object();
+    }
+
+    /// Whether [#read] has come to an array with a name that envelopes use, even if it has failed afterwards.
+    boolean mayHaveEvents() {
+        return mayHaveEvents;
+    }
+
+    boolean hasMessageOrLevel() {
+        return fields.has(Field.BODY) || fields.hasLevel();
+    }
+
+    boolean looksLikeEnvelope() {
+        return hasArrayOfObjects && !hasMessageOrLevel() && !fields.has(Field.TIME);
+    }
+
+    private void object() throws MalformedRequestException {
+        merged = 0;
+        isOfConnection = false;
+        for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
+            member();
+        }
+        if (isOfConnection) {
+            fields.origin.forgetPlainHost();
+        }
+    }
+
+    /// Runtimes and log shippers keep the line of a logger in a line of their own: as the object
+    /// [LogFieldNames#MERGED], or as a text in the message of a line without a level. The members of the logger's line
+    /// become members of this line and win over the others. Call it after [#read]; the position in the text is
+    /// undefined afterwards.
+    ///
+    /// @param needsLevel whether a text counts only if it has a level. Any application may log JSON as its message
+    public void unwrap(boolean needsLevel) throws MalformedRequestException {
+        if (merged != 0) {
+            leftOut[WRAPPED] = merged;
+            json.goTo(mergedAt);
+            readInner();
+            return;
+        }
+        byte[] text = fields.wrappedLine();
+        if (text.length == 0 || !isLine(text, needsLevel)) {
+            return;
+        }
+        int body = Field.BODY.ordinal();
+        leftOut[WRAPPED] = leftOut[body];
+        leftOut[body] = 0;
+        json.open(text, 0, text.length);
+        readInner();
+    }
+
+    private boolean isLine(byte[] text, boolean needsLevel) throws LargeRequestException {
+        json.open(text, 0, text.length);
+        fields.takeOnlyLevel(true);
+        try {
+            members("", null);
+            json.expect('}');
+            json.expectEnd();
+            return !needsLevel || fields.hasLevel();
+        } catch (LargeRequestException e) {
+            throw e;
+        } catch (MalformedRequestException e) {
+            return false; // a text that only begins like an object
+        } finally {
+            fields.takeOnlyLevel(false);
+        }
+    }
+
+    /// Reads a member of the line as an attribute, and offers its value to the fields.
+    private void member() throws MalformedRequestException {
+        int from = attributes.length();
+        int attribute = attributes.openShort(LogTag.ATTRIBUTES);
+        int key = attributes.openShort(KeyValueTag.KEY);
+        json.string(attributes);
+        LogFieldNameCache.Key known = keys.of("", attributes.array(), key, attributes.length() - key);
+        String name = known.plain();
+        Verdict verdict = secrets.of(null, attributes, key);
+        isUndeclared = secrets.isUndeclared(attributes, key);
+        attributes.closeShort(key);
+        json.expect(':');
+        int first = json.next();
+        int at = json.position();
+        if (first == '[') {
+            mayHaveEvents |= !LogFieldNames.marksOfEvents(name).isEmpty();
+            hasArray = true;
+            hasArrayOfObjects |= json.take('[') && json.next() == '{';
+            json.goTo(at);
+        }
+        int value = attributes.openShort(KeyValueTag.VALUE);
+        values.write(attributes);
+        int valueBytes = attributes.length() - value;
+        attributes.closeShort(value);
+        attributes.closeShort(attribute);
+        isOfConnection |= known.isOfConnection();
+        if (known.isOrdinary()) {
+            return;
+        }
+        isOfJournal |= LogFieldNames.isOfJournal(name);
+        int behind = json.position();
+        if (first == '{' && name.equals(LogFieldNames.MERGED) && !secrets.needKey(verdict, at, behind)) {
+            mergedAt = at;
+            merged = Slice.of(from, attributes.length() - from);
+        }
+        Field taker = offer(name, verdict, at, attributes, Slice.of(attributes.length() - valueBytes, valueBytes));
+        if (taker != null) {
+            leftOut[taker.ordinal()] = Slice.of(from, attributes.length() - from);
+        }
+        json.goTo(behind);
+    }
+
+    /// Offers the members of an object that remains an attribute.
+    ///
+    /// @param owner the verdict on the object's key; null for the line itself
+    private void members(String object, @Nullable Verdict owner) throws MalformedRequestException {
+        json.expect('{');
+        if (json.take('}')) {
+            return;
+        }
+        do {
+            int from = inner.length();
+            json.string(inner);
+            String name = keys.of(object, inner.array(), from, inner.length() - from).plain();
+            Verdict verdict = secrets.of(owner, inner, from);
+            inner.truncate(from);
+            json.expect(':');
+            int at = json.position();
+            values.write(inner);
+            int behind = json.position();
+            int end = inner.length();
+            if (offer(name, verdict, at, inner, Slice.of(from, end - from)) == null && inner.length() == end) {
+                inner.truncate(from);
+            }
+            json.goTo(behind);
+        } while (json.take(','));
+    }
+
+    /// Offers a value to the field that its name stands for, or the members of an object to theirs.
+    ///
+    /// @param at where the value begins in the text
+    /// @param in has the value as an AnyValue
+    /// @return the field that has taken the value; null if the value stays an attribute
+    private @Nullable Field offer(String name, Verdict verdict, int at, ByteSink in, long value)
+            throws MalformedRequestException {
+        fields.see(name);
+        Name known = LogFieldNames.find(name);
+        if (known != null
+                && !(isUndeclared && known.field().isOrigin() && staysAttribute(known))
+                && secrets.mayTake(known.field(), verdict, at, json.position())
+                && fields.take(known, at, in, value)) {
+            leftOut[known.field().ordinal()] = 0;
+            return staysAttribute(known) ? null : known.field();
+        }
+        json.goTo(at);
+        if (!verdict.isSecret() && LogFieldNames.hasMembers(name) && json.next() == '{') {
+            members(name, verdict);
+        }
+        return null;
+    }
+
+    private boolean staysAttribute(Name known) {
+        return known.field() == Field.PRIORITY
+                || (known.field().isOrigin() && !(movesHostName && known.equals(LogFieldNames.HOST_NAME)));
+    }
+
+    /// The attributes of the line's resource, as GeneratedAttributeWriter of a Resource. Call it once for a line.
+    ByteSink resource() throws MalformedRequestException {
+        return fields.resource();
+    }
+
+    /// Writes the content of the LogRecord.
+    void write(ByteSink out) throws MalformedRequestException {
+        fields.writeHead(out);
+        Arrays.sort(leftOut);
+        int at = 0;
+        for (long member : leftOut) {
+            if (member != 0) {
+                out.put(attributes.array(), at, Slice.at(member) - at);
+                at = Slice.end(member);
+            }
+        }
+        out.put(attributes.array(), at, attributes.length() - at);
+        fields.writeIds(out);
+    }
+}

@@ -1,0 +1,48 @@
+package io.openwit.wire.loglines;
+
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.EntryTag;
+import io.openwit.wire.encoding.OtlpTags.LogTag;
+import io.openwit.wire.encoding.OtlpTags.RequestTag;
+import io.openwit.wire.encoding.OtlpTags.ValueTag;
+
+/// Converts plain text to an OTLP request of log records. Each line that is not blank is the body of a record,
+/// without the NULs at its start.
+final class PlainTextLogTranscoder {
+    private PlainTextLogTranscoder() {}
+
+    /// Appends the lines from `start` to `end` to a request.
+    static void append(byte[] text, int start, int end, ByteSink out) throws MalformedRequestException {
+        int logs = out.openMessage(RequestTag.RESOURCE_ENTRIES);
+        int scope = out.openMessage(EntryTag.CONTENT);
+        for (int from = start; from < end;) {
+            while (from < end && text[from] == 0) {
+                from++;
+            }
+            int to = from;
+            while (to < end && (text[to] == ' ' || text[to] == '\t' || text[to] == '\r')) {
+                to++;
+            }
+            int content = to;
+            while (to < end && text[to] != '\n') {
+                to++;
+            }
+            if (to > content) {
+                record(text, from, text[to - 1] == '\r' ? to - 1 : to, out);
+            }
+            from = to + 1;
+        }
+        out.closeMessage(scope);
+        out.closeMessage(logs);
+    }
+
+    private static void record(byte[] text, int from, int end, ByteSink out) throws MalformedRequestException {
+        int record = out.openShort(EntryTag.CONTENT);
+        int body = out.openShort(LogTag.BODY);
+        out.putField(ValueTag.STRING_VALUE, text, Slice.of(from, end - from));
+        out.closeShort(body);
+        out.closeShort(record);
+    }
+}

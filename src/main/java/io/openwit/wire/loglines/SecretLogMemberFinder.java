@@ -1,0 +1,71 @@
+package io.openwit.wire.loglines;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.loglines.LogFieldNames.Field;
+import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.SecretKeyRules;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the members of a log line that must stay attributes. The operator's rules go by keys, and a value loses its
+/// key when a column takes it. Not thread-safe.
+public final class SecretLogMemberFinder {
+    private final JsonTokenizer json;
+    private RowRules rules = RowRules.NONE;
+    private SecretKeyRules secrets = new SecretKeyRules(rules);
+    private boolean isSuspended;
+
+    /// The attributes that a schema with `unknown: drop` keeps; null without such a schema.
+    private @Nullable Set<String> allowed;
+
+    /// @param json the text with the line
+    public SecretLogMemberFinder(JsonTokenizer json) {
+        this.json = json;
+    }
+
+    public void rules(RowRules next) {
+        allowed = next.schema().filter(schema -> schema.unknown() == Unknown.DROP)
+                .map(schema -> schema.attributes().keySet()).orElse(null);
+        if (!next.normalisation().equals(rules.normalisation())) {
+            rules = next;
+            secrets = new SecretKeyRules(next);
+        }
+    }
+
+    /// Sets whether the rules are ignored. A line that is read without them must not be written.
+    void suspend(boolean suspended) {
+        isSuspended = suspended;
+    }
+
+    /// The verdict on the key that `key` has from `from` to its end.
+    ///
+    /// @param owner the verdict on the object that has the key; null for the line itself
+    Verdict of(@Nullable Verdict owner, ByteSink key, int from) {
+        if (secrets.isEmpty() || isSuspended) {
+            return SecretKeyRules.KEPT;
+        }
+        String name = new String(key.array(), from, key.length() - from, UTF_8);
+        return owner == null ? secrets.of(name) : secrets.ofMember(owner, name);
+    }
+
+    /// Whether the schema drops the attribute whose key `key` has from `from` to its end.
+    boolean isUndeclared(ByteSink key, int from) {
+        return allowed != null && !allowed.contains(new String(key.array(), from, key.length() - from, UTF_8));
+    }
+
+    /// Whether a field may take the value from `from` to `end`.
+    boolean mayTake(Field field, Verdict verdict, int from, int end) {
+        // The service becomes an attribute of the resource, where the rules find it under its usual key.
+        return !needKey(verdict, from, end) || (field == Field.SERVICE && verdict.equals(secrets.of("service.name")));
+    }
+
+    /// Whether the rules would miss a secret in the value from `from` to `end` if it lost its key.
+    boolean needKey(Verdict verdict, int from, int end) {
+        return verdict.isSecret() || (!verdict.paths().isEmpty() && secrets.isFoundByPath(verdict, json, from, end));
+    }
+}

@@ -1,0 +1,240 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.rules.AttributeKeyRules;
+import io.openwit.wire.rules.AttributeTypeConverter;
+import io.openwit.wire.rules.SeenAttributeKeys;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Checks the attributes of a block's rows against the operator's schema, and counts the types of their values. Rows
+/// with the same keys and types are checked together. Not thread-safe.
+final class AttributeSchemaValidator {
+    /// Most key lists whose rows are not yet in the counters. If there are more, all are published.
+    private static final int MAX_TALLIES = 256;
+
+    private final RequestReaderState row;
+    private final ProtobufReader protobuf;
+    private final AnyValueReader values;
+
+    /// Scratch space for the texts of numbers.
+    private final Bytes scratch = new Bytes(64);
+
+    private AttributeKeyRules rules = AttributeKeyRules.NONE;
+    private SeenAttributeKeys seen = SeenAttributeKeys.NONE;
+
+    /// The tallies that are not published yet.
+    private final List<AttributeKeyUsageCounter> keyCounters = new ArrayList<>();
+
+    /// Set while rows are read again that have been checked before.
+    private boolean isPaused;
+
+    /// The rows of the block that do not fit, one bit for each, and why.
+    private long rejected;
+
+    private final @Nullable RejectReason[] reasons = new @Nullable RejectReason[RowBlockCollector.ROWS];
+    private final String[] details = new String[RowBlockCollector.ROWS];
+
+    AttributeSchemaValidator(RequestReaderState row) {
+        this.row = row;
+        protobuf = row.protobuf;
+        values = row.values;
+    }
+
+    /// Sets the rules for the next requests.
+    void rules(AttributeKeyRules next, SeenAttributeKeys counters) {
+        rules = next;
+        seen = counters;
+    }
+
+    boolean canReject() {
+        return rules.canReject();
+    }
+
+    void pause(boolean paused) {
+        isPaused = paused;
+    }
+
+    /// Checks the lists of a group. The number of a list is the position of its row in the block.
+    ///
+    /// @param members list numbers; those of the group are next to each other
+    /// @param letters with `contents`: the values, as in [ParsedAttributeLists]
+    void see(SameKeyAttributeLists group, int[] members, byte[] letters, long[] contents) {
+        if (isPaused || group.size == 0) {
+            return;
+        }
+        AttributeKeyVerdicts keyChecks = checksOf(group.keys);
+        AttributeKeyUsageCounter keyCounter = keyChecks.keyCounter();
+        if (!group.isMixed || group.size == 1) {
+            // A group that is not mixed has the types of the lists before it, so they need not be compared.
+            if (group.isMixed || keyCounter.typesVersion != group.keys.typesVersion()) {
+                if (!keyCounter.hasDeadLetters(letters, group.valuesAt, group.stride)) {
+                    keyCounter.letters(letters, group.valuesAt, group.stride);
+                    keyChecks.checkTypes();
+                }
+                keyCounter.typesVersion = group.isMixed ? 0 : group.keys.typesVersion();
+            }
+            keyCounter.add(group.size);
+            if (!keyCounter.isNoted) {
+                note(keyCounter);
+            }
+            if (keyChecks.allFit()) {
+                return;
+            }
+        } else {
+            for (int i = 0; i < keyChecks.count(); i++) {
+                keyCounter.add(i, letters, group.valuesAt(i), group.size);
+            }
+        }
+        if (rules.canReject()) {
+            validate(keyChecks, group, members, letters, contents);
+        }
+    }
+
+    private AttributeKeyVerdicts checksOf(AttributeKeyList keys) {
+        AttributeKeyVerdicts known = keys.checks;
+        if (known == null || !known.areFor(rules, seen)) {
+            known = new AttributeKeyVerdicts(keys, rules, seen);
+            keys.checks = known;
+        }
+        return known;
+    }
+
+    private void note(AttributeKeyUsageCounter keyCounter) {
+        if (keyCounters.size() == MAX_TALLIES) {
+            accept();
+            publish();
+        }
+        keyCounters.add(keyCounter);
+        keyCounter.isNoted = true;
+    }
+
+    private void validate(AttributeKeyVerdicts keyChecks, SameKeyAttributeLists group, int[] members, byte[] letters,
+            long[] contents) {
+        RejectReason fault = keyChecks.fault();
+        if (fault != null) {
+            for (int a = 0; a < group.size; a++) {
+                reject(members[group.membersAt + a], fault, keyChecks.faultText());
+            }
+            return;
+        }
+        for (int i = 0; i < keyChecks.count(); i++) {
+            byte usual = keyChecks.fits(i, letters[group.valuesAt(i)]) ? letters[group.valuesAt(i)] : 0;
+            // Texts with ints are common: many clients send all attributes as strings.
+            boolean takesIntTexts = keyChecks.expected(i) == 'i' && keyChecks.allowed(i).length == 0;
+            for (int a = 0; a < group.size; a++) {
+                int at = group.valuesAt(i) + a;
+                boolean fits = letters[at] == usual
+                        || takesIntTexts && letters[at] == 's'
+                                && AttributeTypeConverter.isInt(protobuf.bytes(), contents[at]);
+                if (!fits) {
+                    RejectReason reason = validate(keyChecks, i, letters[at], contents[at]);
+                    if (reason != null) {
+                        reject(members[group.membersAt + a], reason, keyChecks.message(i, reason, letters[at]));
+                    }
+                }
+            }
+        }
+    }
+
+    /// @return null if the value fits
+    private @Nullable RejectReason validate(AttributeKeyVerdicts keyChecks, int i, byte letter, long content) {
+        byte expected = keyChecks.expected(i);
+        if (keyChecks.fits(i, letter) || keyChecks.isHashed(i) && row.hashedValues.isKept(letter, content)) {
+            return null;
+        }
+        if (expected == 0) {
+            return RejectReason.TYPE_CONFLICT;
+        }
+        if (letter == 'n') {
+            return RejectReason.ATTRIBUTE_MISSING;
+        }
+        if (!AttributeTypeConverter.isPossible(letter, content, expected, protobuf.bytes())) {
+            return RejectReason.ATTRIBUTE_TYPE;
+        }
+        byte[][] allowed = keyChecks.allowed(i);
+        return allowed.length == 0 || isAllowed(allowed, letter, content, expected)
+                ? null
+                : RejectReason.ATTRIBUTE_VALUE;
+    }
+
+    /// Whether the text of a value, as it is stored, is one of the allowed texts.
+    private boolean isAllowed(byte[][] allowed, byte letter, long content, byte expected) {
+        byte[] source = protobuf.bytes();
+        int from = Slice.at(content);
+        int length = Slice.length(content);
+        boolean isChanged = AttributeTypeConverter.changeText(letter, expected);
+        if (letter != 's' || isChanged) {
+            scratch.truncate(0);
+            values.text(
+                    isChanged ? expected : letter,
+                    isChanged ? AttributeTypeConverter.converted(letter, content, expected, source) : content,
+                    scratch);
+            source = scratch.array();
+            from = 0;
+            length = scratch.size();
+        }
+        for (byte[] text : allowed) {
+            if (text.length - Bytes.SLACK == length && LittleEndian.equal(text, 0, source, from, length)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void reject(int list, RejectReason reason, String detail) {
+        if ((rejected >>> list & 1) == 0) {
+            rejected |= 1L << list;
+            reasons[list] = reason;
+            details[list] = detail;
+        }
+    }
+
+    /// The rows that do not fit, one bit for each, and forgets them. [#reason] and [#detail] say why, until the next
+    /// rows are checked.
+    long takeRejected() {
+        long taken = rejected;
+        rejected = 0;
+        return taken;
+    }
+
+    RejectReason reason(int row) {
+        RejectReason reason = reasons[row];
+        return reason == null ? RejectReason.ATTRIBUTE_TYPE : reason;
+    }
+
+    String detail(int row) {
+        return details[row];
+    }
+
+    /// Counts the rows of the current request, which has been read without an error.
+    void accept() {
+        for (AttributeKeyUsageCounter keyCounter : keyCounters) {
+            keyCounter.accept();
+        }
+    }
+
+    /// Forgets the rows of a request that was not accepted.
+    void forget() {
+        for (AttributeKeyUsageCounter keyCounter : keyCounters) {
+            keyCounter.forget();
+        }
+        rejected = 0;
+    }
+
+    /// Adds the rows of all accepted requests to the counters of their keys.
+    void publish() {
+        for (AttributeKeyUsageCounter keyCounter : keyCounters) {
+            // What has not been accepted belongs to a request that was rejected, or will be read again.
+            keyCounter.forget();
+            keyCounter.publish();
+            keyCounter.isNoted = false;
+        }
+        keyCounters.clear();
+    }
+}

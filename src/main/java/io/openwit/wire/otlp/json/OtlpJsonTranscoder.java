@@ -1,0 +1,419 @@
+package io.openwit.wire.otlp.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.model.Signal;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.JsonMemberReader;
+import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.encoding.JsonTokenizer.Tokens;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpMessageSchemas;
+import io.openwit.wire.encoding.OtlpMessageSchemas.Field;
+import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
+import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.ValueTag;
+import io.openwit.wire.encoding.UnknownFields;
+import io.openwit.wire.rules.RowContentLimits;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Converts an OTLP request from JSON to protobuf, so that one decoder reads both. Reused; not thread-safe.
+///
+/// It reads the text in one pass, without a tree and without an object for each value. The length of a message is
+/// written when the message is complete, as a padded varint of four bytes. So the result is valid, but not the shortest
+/// protobuf. Only attributes, which are many, get a length of one byte; the few that are longer are moved.
+///
+/// Clients write the fields of a message in the same order each time. So the transcoder first compares the next name
+/// with the one that followed last time, and looks it up only if it differs.
+///
+/// - Names are lowerCamelCase, or as in the `.proto` file. Members with other names are ignored, but their values must
+///   be valid JSON.
+/// - Enums are numbers or names, ids are hex or base64, and other bytes are base64. Integers and floats may be strings.
+///   `null` means unset.
+/// - Text that is not valid UTF-8 is accepted; [JsonTokenizer] says how it is corrected.
+/// - A name that repeats in an object, or two members of the same oneof, make the request malformed, because protobuf
+///   would keep only the last one.
+///
+/// Source: OTLP specification, "JSON Protobuf Encoding"; protobuf's JSON mapping.
+public final class OtlpJsonTranscoder {
+    /// Deepest nesting of attribute values and bodies: a plain value has depth 1.
+    public static final int MAX_DEPTH = RowContentLimits.DEPTH;
+
+    /// The protobuf is less than this many times as long as the JSON. Arrays of fixed-size numbers grow most: a digit
+    /// and a comma, two bytes of text, become eight bytes.
+    public static final int MAX_GROWTH = 4;
+
+    /// Longer than the name of any enum's value.
+    private static final int MAX_ENUM_NAME_BYTES = 100;
+
+    private static final Tokens KEY = Tokens.of("{\"key\":");
+    private static final Tokens STRING_VALUE = Tokens.of(",\"value\":{\"stringValue\":");
+    private static final Tokens INT_VALUE = Tokens.of(",\"value\":{\"intValue\":");
+    private static final Tokens DOUBLE_VALUE = Tokens.of(",\"value\":{\"doubleValue\":");
+    private static final Tokens END = Tokens.of("}}");
+
+    private final JsonTokenizer json = new JsonTokenizer();
+    private final JsonMemberReader members = new JsonMemberReader(json);
+
+    /// For each field and message type, by its place: the field whose name came next last time.
+    private final @Nullable Field[] following = new @Nullable Field[OtlpMessageSchemas.places()];
+
+    private final UnknownFields unknown = new UnknownFields();
+
+    /// Converts a request and appends it to `out`.
+    ///
+    /// @param json borrowed until this returns
+    /// @return number of bytes appended
+    /// @throws LargeRequestException the request is larger than `out` allows
+    /// @throws MalformedRequestException the text is in UTF-16, not JSON, or not OTLP; the content of `out` is then
+    ///     undefined
+    /// @throws NoBufferMemoryException the memory of `out` has no room at the moment
+    public int toProtobuf(Signal signal, byte[] json, int offset, int length, ByteSink out)
+            throws MalformedRequestException {
+        int start = out.length();
+        unknown.clear();
+        this.json.open(json, offset, length);
+        try {
+            this.json.goTo(TextFormatDetector.open(json, offset, offset + length));
+            message(OtlpMessageSchemas.request(signal), 0, out);
+            if (this.json.next() == '{') {
+                throw this.json.malformed("another object follows; send lines of JSON as application/x-ndjson");
+            }
+            this.json.expectEnd();
+        } finally {
+            members.clear();
+            this.json.close();
+        }
+        return out.length() - start;
+    }
+
+    /// Members of the last request with a name that OTLP does not define there. They were ignored.
+    public UnknownFields unknownNames() {
+        return unknown;
+    }
+
+    /// Converts a JSON array of EntityRefs and appends it to `out` as the field `entityRefs` of a Resource.
+    public void entityRefs(byte[] json, int offset, int length, ByteSink out) throws MalformedRequestException {
+        this.json.open(json, offset, length);
+        try {
+            values(OtlpMessageSchemas.ENTITY_REFS, 0, out);
+            this.json.expectEnd();
+        } finally {
+            members.clear();
+            this.json.close();
+        }
+    }
+
+    /// Converts a request that more text may follow.
+    ///
+    /// @return the position after it in the text
+    public int next(Signal signal, byte[] json, int from, int end, ByteSink out) throws MalformedRequestException {
+        this.json.open(json, from, end - from);
+        try {
+            message(OtlpMessageSchemas.request(signal), 0, out);
+            return this.json.position();
+        } finally {
+            members.clear();
+            this.json.close();
+        }
+    }
+
+    private void message(MessageType type, int depth, ByteSink out) throws MalformedRequestException {
+        json.expect('{');
+        int place = type.place();
+        Field field = expected(place);
+        if (field == null && json.take('}')) {
+            return;
+        }
+        long seen = 0;
+        boolean oneofTaken = false;
+        int entered = members.enterObject();
+        while (true) {
+            if (field == null) {
+                field = find(type, place);
+            }
+            if (field == null) {
+                unknown.add(members);
+                members.unknownName(entered);
+                members.skip(out);
+            } else {
+                place = field.place();
+                if ((seen & field.bit()) != 0) {
+                    throw json.malformed(field.name() + " appears twice in an object");
+                }
+                seen |= field.bit();
+                if (!json.takeNull()) {
+                    if (field.oneof()) {
+                        if (oneofTaken) {
+                            throw json.malformed(
+                                    field.name() + " cannot be set together with another field of its object");
+                        }
+                        oneofTaken = true;
+                    }
+                    if (field.repeated()) {
+                        values(field, depth, out);
+                    } else {
+                        tagged(field, depth, out);
+                    }
+                }
+            }
+            if (!json.take(',')) {
+                break;
+            }
+            field = expected(place);
+        }
+        members.leaveObject(entered);
+        json.expect('}');
+    }
+
+    /// Reads the name that came after `place` last time. Returns null, and reads nothing, if another token comes.
+    private @Nullable Field expected(int place) {
+        Field field = following[place];
+        return field != null && json.take(field.nameTokens()) ? field : null;
+    }
+
+    /// Reads any name. Returns null if `type` has no such field.
+    private @Nullable Field find(MessageType type, int place) throws MalformedRequestException {
+        members.name();
+        Field field = type.find(members);
+        if (field != null) {
+            following[place] = field;
+        }
+        return field;
+    }
+
+    private void values(Field field, int depth, ByteSink out) throws MalformedRequestException {
+        json.expect('[');
+        if (json.take(']')) {
+            return;
+        }
+        if (field.kind().wireType == 2) {
+            do {
+                tagged(field, depth, out);
+            } while (json.take(','));
+        } else {
+            int packed = out.openMessage(field.tag());
+            do {
+                value(field, depth, out);
+            } while (json.take(','));
+            out.closeMessage(packed);
+        }
+        json.expect(']');
+    }
+
+    private void tagged(Field field, int depth, ByteSink out) throws MalformedRequestException {
+        out.putTag(field.tag());
+        value(field, depth, out);
+    }
+
+    private void value(Field field, int depth, ByteSink out) throws MalformedRequestException {
+        switch (field.kind()) {
+            case STRING -> string(out);
+            case HEX -> {
+                int start = out.openShort();
+                json.string(out);
+                // Protobuf libraries write ids in base64 too. Then ids of 8 and 16 bytes end with padding.
+                if (out.length() > start && out.array()[out.length() - 1] == '=') {
+                    base64ToBytes(field, start, out);
+                } else {
+                    hexToBytes(field, start, out);
+                }
+                out.closeShort(start);
+            }
+            case BASE64 -> {
+                int start = out.openShort();
+                json.string(out);
+                base64ToBytes(field, start, out);
+                out.closeShort(start);
+            }
+            case MESSAGE -> {
+                MessageType type = Objects.requireNonNull(field.message());
+                int inside = type == OtlpMessageSchemas.ANY_VALUE ? depth + 1 : depth;
+                if (inside > MAX_DEPTH) {
+                    throw json.malformed("a value is nested deeper than " + MAX_DEPTH);
+                }
+                // Only for values that are not nested: otherwise a long value would be moved once for each message
+                // around it.
+                if (depth == 0 && (type == OtlpMessageSchemas.KEY_VALUE || type == OtlpMessageSchemas.ANY_VALUE)) {
+                    int start = out.openShort();
+                    if (type != OtlpMessageSchemas.KEY_VALUE || !plainAttribute(out)) {
+                        message(type, inside, out);
+                    }
+                    out.closeShort(start);
+                } else {
+                    int start = out.openMessage();
+                    message(type, inside, out);
+                    out.closeMessage(start);
+                }
+            }
+            case BOOL -> out.put(json.bool() ? 1 : 0);
+            case ENUM -> out.putVarint(json.next() == '"' ? enumNumber(field, out) : int32(field, out));
+            case INT32 -> out.putVarint(int32(field, out));
+            case INT64 -> out.putVarint(json.integer(true, out));
+            case UINT32 -> out.putVarint(uint32(field, out));
+            case UINT64 -> out.putVarint(json.integer(false, out));
+            case SINT32 -> {
+                int value = (int) int32(field, out);
+                out.putVarint(Integer.toUnsignedLong(value << 1 ^ value >> 31));
+            }
+            case FIXED32 -> out.putFixed32((int) uint32(field, out));
+            case FIXED64 -> out.putFixed64(json.integer(false, out));
+            case SFIXED64 -> out.putFixed64(json.integer(true, out));
+            case DOUBLE -> out.putFixed64(Double.doubleToRawLongBits(json.number(out)));
+        }
+    }
+
+    /// Reads an attribute that has a scalar value and the usual form: compact JSON with the key first. Attributes are
+    /// the most frequent messages, and this takes a third of the time of [#message].
+    ///
+    /// @return false if the attribute has another form; nothing has been read then
+    private boolean plainAttribute(ByteSink out) throws MalformedRequestException {
+        int from = json.position();
+        int start = out.length();
+        if (json.take(KEY) && json.next() == '"') {
+            out.put(KeyValueTag.KEY);
+            string(out);
+            out.put(KeyValueTag.VALUE);
+            int value = out.openShort();
+            if (scalar(out) && json.take(END)) {
+                out.closeShort(value);
+                return true;
+            }
+        }
+        json.goTo(from);
+        out.truncate(start);
+        return false;
+    }
+
+    private boolean scalar(ByteSink out) throws MalformedRequestException {
+        if (json.take(STRING_VALUE)) {
+            if (json.next() != '"') {
+                return false;
+            }
+            out.put(ValueTag.STRING_VALUE);
+            string(out);
+        } else if (json.take(INT_VALUE)) {
+            if (json.next() == 'n') {
+                return false;
+            }
+            out.put(ValueTag.INT_VALUE);
+            out.putVarint(json.integer(true, out));
+        } else if (json.take(DOUBLE_VALUE)) {
+            if (json.next() == 'n') {
+                return false;
+            }
+            out.put(ValueTag.DOUBLE_VALUE);
+            out.putFixed64(Double.doubleToRawLongBits(json.number(out)));
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    private void string(ByteSink out) throws MalformedRequestException {
+        int start = out.openShort();
+        json.string(out);
+        out.closeShort(start);
+    }
+
+    /// Reads the name of an enum's value, or its number as a string.
+    private long enumNumber(Field field, ByteSink scratch) throws MalformedRequestException {
+        int from = json.position();
+        int start = scratch.length();
+        json.string(scratch);
+        int length = Math.min(scratch.length() - start, MAX_ENUM_NAME_BYTES);
+        String name = new String(scratch.array(), start, length, UTF_8);
+        scratch.truncate(start);
+        Integer number = field.enumNumbers().get(name);
+        if (number != null) {
+            return number;
+        }
+        if (name.isEmpty() || Character.isLetter(name.charAt(0))) {
+            throw json.malformed(field.name() + " has no value of that name");
+        }
+        json.goTo(from);
+        return int32(field, scratch);
+    }
+
+    private long int32(Field field, ByteSink scratch) throws MalformedRequestException {
+        long value = json.integer(true, scratch);
+        if (value != (int) value) {
+            throw json.malformed(field.name() + " does not fit in 32 bits");
+        }
+        return value;
+    }
+
+    private long uint32(Field field, ByteSink scratch) throws MalformedRequestException {
+        long value = json.integer(false, scratch);
+        if (value >>> 32 != 0) {
+            throw json.malformed(field.name() + " does not fit in 32 bits");
+        }
+        return value;
+    }
+
+    /// Decodes the hex digits from `start` on, in place.
+    private void hexToBytes(Field field, int start, ByteSink out) throws MalformedRequestException {
+        int digits = out.length() - start;
+        if (digits % 2 != 0) {
+            throw json.malformed(field.name() + " has an odd number of hex digits");
+        }
+        byte[] bytes = out.array();
+        for (int i = 0; i < digits / 2; i++) {
+            int high = JsonTokenizer.hexDigit(bytes[start + 2 * i]);
+            int low = JsonTokenizer.hexDigit(bytes[start + 2 * i + 1]);
+            if (high < 0 || low < 0) {
+                throw json.malformed(field.name() + " is not hex");
+            }
+            bytes[start + i] = (byte) (high << 4 | low);
+        }
+        out.truncate(start + digits / 2);
+    }
+
+    /// Decodes the base64 digits from `start` on, in place. Both alphabets are valid, with or without padding, as in
+    /// protobuf's JSON mapping.
+    private void base64ToBytes(Field field, int start, ByteSink out) throws MalformedRequestException {
+        byte[] bytes = out.array();
+        int end = out.length();
+        if ((end - start) % 4 == 0) {
+            // Padding is valid only where it completes the last group of four.
+            for (int i = 0; i < 2 && end > start && bytes[end - 1] == '='; i++) {
+                end--;
+            }
+        }
+        int digits = end - start;
+        int to = start;
+        int group = 0;
+        for (int i = 0; i < digits; i++) {
+            int sextet = sextet(bytes[start + i]);
+            if (sextet < 0) {
+                throw json.malformed(field.name() + " is not base64");
+            }
+            group = group << 6 | sextet;
+            if (i % 4 != 0) {
+                bytes[to++] = (byte) (group >> 6 - 2 * (i % 4));
+            }
+        }
+        if (digits % 4 == 1) {
+            throw json.malformed(field.name() + " is not base64");
+        }
+        out.truncate(to);
+    }
+
+    private static int sextet(byte letter) {
+        if (letter >= 'A' && letter <= 'Z') {
+            return letter - 'A';
+        }
+        if (letter >= 'a' && letter <= 'z') {
+            return letter - 'a' + 26;
+        }
+        if (letter >= '0' && letter <= '9') {
+            return letter - '0' + 52;
+        }
+        return switch (letter) {
+            case '+', '-' -> 62;
+            case '/', '_' -> 63;
+            default -> -1;
+        };
+    }
+}

@@ -1,0 +1,129 @@
+package io.openwit.wire.redact;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
+import java.util.Arrays;
+
+/// A regular expression of the operator, in the syntax of RE2. Thread-safe.
+public record CustomRedactionPattern(Pattern pattern) {
+    private static final int MAX_CHARS = 1_000;
+    private static final int MAX_INSTRUCTIONS = 2_000;
+
+    /// The library expands repetitions before it can tell their size, so an estimate is limited first.
+    private static final int MAX_ESTIMATE = 300_000;
+    private static final Pattern REPETITION = Pattern.compile("(\\)|\\\\E)?\\{(?:\\d+,)?(\\d+),?}");
+
+    /// RE2/J 1.8 never finishes folding the case of U+1C80 to U+1C88.
+    private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[msU]*i");
+    private static final Pattern UNFOLDABLE = Pattern.compile("-\\\\?[\\x{1C80}-\\x{10FFFF}]|[\\x{1C80}-\\x{1C8F}]"
+            + "|(?i:-\\\\x\\{0*(?:1[c-f]|[2-9a-f]\\w|1\\w\\w)\\w\\w|\\\\x\\{0*1c8)");
+
+    /// One search is linear, but a pattern such as `a.*b|a` reads to the end for each match. After so many reads for
+    /// each character, the rest of the text counts as a match.
+    private static final int MAX_READS = 64;
+
+    /// @throws IllegalArgumentException the message names the mistake
+    public static CustomRedactionPattern of(String written) {
+        boolean hangsCompiler = IGNORES_CASE.matcher(written).find() && UNFOLDABLE.matcher(written).find();
+        if (hangsCompiler) {
+            throw new IllegalArgumentException("(?i) cannot be combined with ranges that end at U+1C80 or above");
+        }
+        try {
+            if (written.length() <= MAX_CHARS && estimate(written) <= MAX_ESTIMATE) {
+                Pattern compiled = Pattern.compile(written);
+                if (compiled.programSize() <= MAX_INSTRUCTIONS) {
+                    return new CustomRedactionPattern(compiled);
+                }
+            }
+        } catch (PatternSyntaxException e) {
+            throw new IllegalArgumentException(e.getDescription() + ": " + e.getPattern(), e);
+        }
+        throw new IllegalArgumentException("it is too large: divide it, or use lower counts in {}");
+    }
+
+    /// Assumes that all repeated groups are nested.
+    private static double estimate(String written) {
+        double groups = 1;
+        double atoms = written.length();
+        for (Matcher repetition = REPETITION.matcher(written); repetition.find();) {
+            double count = Math.max(1, Double.parseDouble(repetition.group(2)));
+            boolean repeatsGroup = repetition.group(1) != null;
+            groups *= repeatsGroup ? count : 1;
+            atoms += count;
+        }
+        return groups * atoms;
+    }
+
+    /// Marks the matches.
+    ///
+    /// @param searched `marked`, or its original
+    void mark(SearchedText searched, SearchedText marked, int kind) {
+        Chars chars = new Chars(searched);
+        Matcher matcher = pattern.matcher(chars);
+        boolean hasReadTooMuch = false;
+        while (!hasReadTooMuch && matcher.find()) {
+            hasReadTooMuch = chars.reads > MAX_READS * (chars.length() + 16L);
+            int from = searched.origin(chars.position(matcher.start()));
+            int to = searched.origin(chars.position(hasReadTooMuch ? chars.length() : matcher.end()));
+            if (from < to) {
+                marked.mark(marked.position(from), marked.position(to - 1) + 1, kind);
+            }
+        }
+    }
+
+    /// The characters of a text, which count how often they are read. Invalid UTF-8 is read as ISO-8859-1.
+    private static final class Chars implements CharSequence {
+        private final String string;
+        private final boolean hasOnlySingleBytes;
+        private long reads;
+
+        /// The last argument and result of [#position].
+        private int index;
+        private int position;
+
+        Chars(SearchedText text) {
+            String decoded = new String(text.bytes, text.offset, text.length(), UTF_8);
+            boolean isValid = decoded.indexOf('\uFFFD') < 0
+                    || Arrays.equals(decoded.getBytes(UTF_8), text.copy(0, text.length()));
+            string = isValid ? decoded : text.string(0, text.length());
+            hasOnlySingleBytes = string.length() == text.length();
+        }
+
+        /// The position in the text of a character that is not before the last one asked for.
+        int position(int wanted) {
+            for (; index < wanted; index++) {
+                position += hasOnlySingleBytes ? 1 : utf8Bytes(string.charAt(index));
+            }
+            return position;
+        }
+
+        /// Each half of a surrogate pair counts for two of the pair's four bytes.
+        private static int utf8Bytes(char c) {
+            return c < 0x80 ? 1 : c < 0x800 || Character.isSurrogate(c) ? 2 : 3;
+        }
+
+        @Override
+        public char charAt(int i) {
+            reads++;
+            return string.charAt(i);
+        }
+
+        @Override
+        public int length() {
+            return string.length();
+        }
+
+        @Override
+        public CharSequence subSequence(int from, int to) {
+            return string.subSequence(from, to);
+        }
+
+        @Override
+        public String toString() {
+            return string;
+        }
+    }
+}

@@ -1,0 +1,263 @@
+package io.openwit.config.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.Config;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.reload.ReloadRequests;
+import io.openwit.base.reload.WatchedConfigFiles;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.rules.RowRuleSet;
+import io.openwit.wire.rules.RowRules;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.logging.Handler;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ReloadedRowRulesTest {
+    private static final TenantId ACME = new TenantId("acme");
+
+    @TempDir
+    private Path directory;
+
+    private final ManualClocks clocks = new ManualClocks();
+    private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+    private Path file;
+    private WatchedConfigFiles<RowRuleSet> rules;
+
+    private static final class ManualClocks implements Clocks {
+        private long nanos;
+
+        @Override
+        public long wallNanos() {
+            return nanos;
+        }
+
+        @Override
+        public long monotonicNanos() {
+            return nanos;
+        }
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        file = directory.resolve("openwit.yaml");
+        Files.writeString(file, "normalisation.drop: [a]\nadmin.port: 1\n");
+        Config config = CrossKeyChecks.read(
+                Optional.of(file), List.of("normalisation.hash=h"), Optional.empty(), _ -> null);
+        rules = new ReloadedRowRules(config).open(file, clocks, telemetry);
+    }
+
+    private RowRules current() {
+        return rules.current().of(ACME, Signal.LOGS);
+    }
+
+    /// Changes the file, and lets the node look at it twice: it waits until the file stays the same.
+    private void change(String yaml) throws IOException {
+        Files.writeString(file, yaml);
+        checkTwice();
+    }
+
+    private void checkTwice() {
+        for (int look = 0; look < 2; look++) {
+            clocks.nanos += WatchedConfigFiles.CHECK_NANOS;
+            rules.step();
+        }
+    }
+
+    @Test
+    void aRequestFindsAChangeThatKeptTheSizeAndTimeOfTheFile() throws Exception {
+        FileTime modified = Files.getLastModifiedTime(file);
+        Files.setLastModifiedTime(Files.writeString(file, "normalisation.drop: [b]\nadmin.port: 1\n"), modified);
+
+        ReloadRequests.add();
+        checkTwice();
+
+        assertThat(current().normalisation().drop()).containsExactly("b");
+    }
+
+    @Test
+    void aShortKeyOrAFileThatIsCutOffBeforeRedactLeavesTheOldRulesInForce() throws Exception {
+        change("normalisation:\n  drop: [a]\n  redact:\n    find: [ip]\n");
+
+        change("normalisation:\n  drop: [a]\n  redact:\n");
+        assertThat(telemetry.alarms().standing().get("config-file")).contains("redacts less");
+        change("normalisation.hash_key_file: " + Files.writeString(directory.resolve("key"), "short") + "\n");
+        assertThat(telemetry.alarms().standing().get("config-file")).contains(":1: ", "fewer than 16 bytes");
+        assertThat(current().normalisation().redaction().isOn()).isTrue();
+    }
+
+    @Test
+    void changedRulesTakeEffectWithoutARestart() throws Exception {
+        assertThat(current().normalisation().drop()).containsExactly("a");
+
+        change("normalisation.drop: [a, b]\nadmin.port: 1\n");
+
+        assertThat(current().normalisation().drop()).containsExactly("a", "b");
+        assertThat(current().normalisation().hash()).as("set on the command line").containsExactly("h");
+    }
+
+    @Test
+    void aFileWithAnyMistakeLeavesTheOldRulesInForceAndRaisesAnAlarm() throws Exception {
+        RowRules before = current();
+
+        change("normalisation.drop: [a, b]\nadmin.prot: 1\n");
+
+        assertThat(current()).isSameAs(before);
+        assertThat(telemetry.alarms().standing().get("config-file"))
+                .startsWith(file + ":2: unknown key admin.prot")
+                .endsWith("what was read before stays in force");
+
+        change("normalisation.drop: [a, b, c]\nadmin.port: 1\n");
+
+        assertThat(current().normalisation().drop()).hasSize(3);
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\n \n", "# written by the deployment\n", "---\n", "{}", "normalisation:\n"})
+    void aFileWithoutKeysLeavesTheOldRulesInForceAndRaisesAnAlarm(String emptied) throws Exception {
+        RowRules before = current();
+
+        change(emptied);
+
+        assertThat(current()).isSameAs(before);
+        assertThat(telemetry.alarms().standing().get("config-file")).startsWith(file + ": the file has no keys");
+
+        change("normalisation.drop: []\n");
+
+        assertThat(current().normalisation().drop()).isEmpty();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aFileThatIsCutOffAtAnyByteLetsNoSecretThrough() throws Exception {
+        String whole = """
+                archive.enabled: false
+                normalisation:
+                  drop:
+                    - a
+                    - password # of the shop
+                  nested: true
+                admin.port: 9600 # the default
+                """;
+        change(whole);
+        RowRules before = current();
+
+        for (int length = 0; length < whole.length(); length++) {
+            change(whole.substring(0, length));
+
+            assertThat(current()).as(whole.substring(0, length)).isSameAs(before);
+            change(whole);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"normalisation.drop:\n", "admin.port: 2\nnormalisation: # rules\n\n", "admin.port: 1"})
+    void aFileThatSeemsCutOffRaisesAnAlarmUntilItHasTheEndOfADocument(String cut) throws Exception {
+        change(cut);
+
+        assertThat(current().normalisation().drop()).containsExactly("a");
+        assertThat(telemetry.alarms().standing().get("config-file"))
+                .startsWith(file + ": the file seems to be cut off");
+
+        change(cut + "\n...\n");
+
+        assertThat(current().normalisation().drop()).isEmpty();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aFileWithTheEndOfADocumentHasToKeepIt() throws Exception {
+        change("normalisation.drop:\n- a\n- b\n...\n");
+
+        change("normalisation.drop:\n- a\n");
+
+        assertThat(current().normalisation().drop()).containsExactly("a", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"admin.port: 1\n", "admin.port: 1\nnormalisation.drop:\n- a\n", "normalisation.drop: [a]"})
+    void anOperatorCanDeleteTheLastRules(String edited) throws Exception {
+        change("admin.port: 1\nnormalisation.drop:\n- a\n- b\n");
+
+        change(edited);
+
+        assertThat(current().normalisation().drop()).doesNotContain("b");
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aFileThatIsGoneLeavesTheOldRulesInForceAndRaisesAnAlarm() throws Exception {
+        RowRules before = current();
+
+        Files.delete(file);
+        clocks.nanos += WatchedConfigFiles.CHECK_NANOS;
+        rules.step();
+
+        assertThat(current()).isSameAs(before);
+        assertThat(telemetry.alarms().standing().get("config-file")).contains("does not exist");
+    }
+
+    @Test
+    void theRulesStayTheSameObjectsIfOnlyOtherKeysChangeAndTheLogNamesThose() throws Exception {
+        RowRules before = current();
+
+        List<String> lines = logOfChange("normalisation.drop: [a]\nadmin.port: 2\narchive.enabled: false\n");
+
+        assertThat(current()).isSameAs(before);
+        assertThat(lines).containsExactly("changed keys take effect after a restart: admin.port, archive.enabled");
+    }
+
+    @Test
+    void aChangedOutputNeedsARestartAndOneThatHasOnlyMovedDoesNot() throws Exception {
+        String yaml = "outputs: [{name: a, otlp: {endpoint: 'http://a.example', headers: {Key: one}}}]\n";
+        Files.writeString(file, yaml);
+        rules = new ReloadedRowRules(
+                CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), _ -> null))
+                .open(file, clocks, telemetry);
+
+        assertThat(logOfChange("# moved\n" + yaml)).isEmpty();
+        assertThat(logOfChange(yaml.replace("one", "other")))
+                .containsExactly("changed keys take effect after a restart: outputs");
+    }
+
+    private List<String> logOfChange(String yaml) throws IOException {
+        List<String> lines = new ArrayList<>();
+        Handler handler = new Handler() {
+            @Override
+            public void publish(LogRecord line) {
+                lines.add(new SimpleFormatter().formatMessage(line));
+            }
+
+            @Override
+            public void flush() {}
+
+            @Override
+            public void close() {}
+        };
+        Logger log = Logger.getLogger(ReloadedRowRules.class.getName());
+        log.addHandler(handler);
+        try {
+            change(yaml);
+        } finally {
+            log.removeHandler(handler);
+        }
+        return lines;
+    }
+}

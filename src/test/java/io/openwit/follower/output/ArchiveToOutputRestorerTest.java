@@ -1,0 +1,432 @@
+package io.openwit.follower.output;
+
+import static java.util.Collections.disjoint;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.FileSystemDisk;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.config.ConfigOverrides;
+import io.openwit.config.rules.SingleOutputConfigReader;
+import io.openwit.follower.archive.ArchiveConfig;
+import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.handoff.FakeStorage;
+import io.openwit.follower.handoff.FollowedWal;
+import io.openwit.follower.handoff.TestBatches;
+import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.WalRange;
+import io.openwit.follower.handoff.otlp.FakeBackend;
+import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.pipeline.Ended;
+import io.openwit.wal.WalPosition;
+import io.openwit.wal.WalVerifier;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.apache.arrow.flight.CallStatus;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `archive restore --output` on the files of a real WAL and archive.
+class ArchiveToOutputRestorerTest {
+    private static final TenantId ACME = new TenantId("acme");
+    private static final TenantId BETA = new TenantId("beta");
+    private static final long DAY_MILLIS = 86_400_000;
+
+    @TempDir
+    Path dir;
+
+    private final Disk disk = new FileSystemDisk();
+    private final TestClocks clocks =
+            new TestClocks(Instant.parse("2026-11-24T10:00:00Z").getEpochSecond() * 1_000_000_000L);
+    private final FakeBackend backend = FakeBackend.of(OtlpEndpoint.Protocol.HTTP);
+
+    /// Where each row's batch stands in the WAL.
+    private final Map<String, WalRange> places = new HashMap<>();
+
+    private Path data;
+    private FollowedWal wal;
+    private ArchiveWriter archive;
+    private String entry = "otlp: {endpoint: \"" + backend.url() + "\"}";
+
+    @BeforeEach
+    void open() throws IOException {
+        data = dir.resolve("data");
+        wal = new FollowedWal(data, clocks);
+        openArchive();
+        Files.createDirectories(directory().path());
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        archive.close();
+        wal.close();
+        backend.close();
+    }
+
+    @Test
+    void selectedBatchesArriveOldestFirstAndOtherFilesAreNotRead() throws Exception {
+        append(ACME, "a");
+        append(BETA, "b");
+        append(ACME, "c");
+        append(new TenantId("other"), "x");
+        wal.append(TestBatches.of(Signal.TRACES, ACME, "span"));
+        archive();
+        try (Stream<Path> files = Files.walk(data.resolve("archive"))) {
+            for (Path file : files.filter(path -> path.toString().matches(".*(other|traces).*arrows")).toList()) {
+                Files.delete(file);
+            }
+        }
+        entry += ", signals: [logs], tenants: [acme, beta]";
+
+        Ended ended = restore(0);
+
+        assertThat(backend.takenBodies()).containsExactly("a", "b", "c");
+        assertThat(ended.out().lines().findFirst().orElseThrow()).contains("stores again", "0 gaps", "--gaps");
+        assertThat(ended.out()).contains("rows: 3 taken, 0 refused, 0 rejected");
+        assertThat(stateFiles()).isEmpty();
+    }
+
+    @Test
+    void allRowsIgnoresSelect() throws Exception {
+        append(ACME, "a");
+        archive();
+        entry += ", select: {services: [checkout]}";
+
+        assertThat(restore(0).out()).contains("rows: 0 taken");
+        restore(0, "--all-rows");
+
+        assertThat(backend.takenBodies()).containsExactly("a");
+    }
+
+    @Test
+    void gapsSendsExactlyTheSkippedBatchesAlsoAcrossARestart() throws Exception {
+        append(ACME, "before", "first", "delivered", "copied");
+        archive.close();
+        openArchive();
+        append(ACME, "last", "after");
+        archive();
+        leaveGap(range("first", "first"), range("copied", "last"));
+
+        restore(0, "--gaps");
+        restore(0, "--gaps");
+
+        assertThat(backend.takenBodies()).containsExactly("first", "copied", "last");
+        assertThat(OutputGap.list(directory())).isEmpty();
+        assertThat(stateFiles()).isEmpty();
+    }
+
+    @Test
+    void runsWithFiltersFillAGapTogether() throws Exception {
+        append(ACME, "a");
+        append(BETA, "b");
+        append(new TenantId("gamma"), "c");
+        archive();
+        leaveGap(range("a", "c"));
+
+        restore(0, "--tenant", "unknown");
+        assertThat(restore(1, "--tenant", "acme").errors()).contains("gap stays", "the options leave out");
+        restore(1, "--gaps", "--tenant", "beta");
+        assertThat(OutputGap.list(directory())).hasSize(1);
+        restore(0, "--gaps");
+
+        assertThat(backend.takenBodies()).containsExactly("a", "b", "c");
+        assertThat(OutputGap.list(directory())).isEmpty();
+    }
+
+    @Test
+    void gapStaysUntilTheArchiveHasReachedItsEnd() throws Exception {
+        append(ACME, "a");
+        archive();
+        append(ACME, "b");
+        leaveGap(range("a", "b"));
+
+        assertThat(restore(1, "--gaps").errors()).contains("has not reached the end yet").containsOnlyOnce("gap stays");
+        archive();
+        restore(0, "--gaps");
+
+        assertThat(backend.takenBodies()).containsExactly("a", "b");
+    }
+
+    @Test
+    void gapOfARemovedOutputIsFilledWithoutAnyLaterBatch() throws Exception {
+        wal.wal().followers().begin(directory().follower(), WalPosition.BEGINNING);
+        append(ACME, "a", "b");
+        archive();
+        archive.close();
+        openArchive();
+        new OutputChangeDetector(disk, data, wal.wal()).apply(List.of(), true);
+
+        assertThat(restore(0).out()).contains("1 gaps are recorded", "gaps: 1 of 1 filled");
+
+        assertThat(backend.takenBodies()).containsExactly("a", "b");
+    }
+
+    @Test
+    void gapStaysIfTheArchiveHasDeletedItsBeginningOrSkippedAPart() throws Exception {
+        append(ACME, "expired");
+        archive();
+        clocks.advanceMillis(DAY_MILLIS);
+        append(ACME, "a", "b", "c");
+        archive();
+        Files.move(data.resolve("archive/day=2026-11-24"), dir.resolve("expired"));
+        WalRange skipped = range("b", "b");
+        Files.createDirectories(data.resolve("archive/gaps"));
+        Files.createFile(data.resolve("archive/gaps/" + skipped.first() + "-" + skipped.end() + ".json"));
+        OutputGap expired = leaveGap(range("expired", "a"));
+        OutputGap holed = leaveGap(skipped);
+        leaveGap(range("c", "c"));
+
+        Ended ended = restore(1, "--gaps");
+
+        assertThat(ended.errors()).contains(
+                expired.file() + ": the archive begins later",
+                holed.file() + ": the archive has skipped this part too");
+        assertThat(OutputGap.list(directory())).containsExactly(expired, holed);
+    }
+
+    @Test
+    void gapNamesOnlyTheBatchesOfItsOwnWal() throws Exception {
+        append(ACME, "old1", "old2", "old3", "old4");
+        archive();
+        leaveGap(range("old1", "old1"));
+        archive.close();
+        wal.lose();
+        openArchive();
+        append(ACME, "new1", "new2", "new3");
+        archive();
+        leaveGap(range("new2", "new3"));
+        assertThat(range("new2", "new3")).isEqualTo(range("old2", "old3"));
+
+        restore(0, "--gaps");
+
+        assertThat(backend.takenBodies()).containsExactly("old1", "new2", "new3");
+    }
+
+    @Test
+    void gapStaysIfItsWalWasLostBeforeTheArchiveHadItsEnd() throws Exception {
+        append(ACME, "archived");
+        archive();
+        append(ACME, "lost");
+        leaveGap(range("archived", "lost"));
+        archive.close();
+        wal.lose();
+        openArchive();
+
+        assertThat(restore(1, "--gaps").errors()).contains("does not follow that WAL any more");
+    }
+
+    @Test
+    void refusedAndRejectedRowsKeepTheGapAndOnlyTheirBatchesAreSentAgain() throws Exception {
+        append(ACME, "good", "bad");
+        wal.append(TestBatches.of(Signal.TRACES, ACME, "old span", "young span"));
+        append(ACME, "fine");
+        archive();
+        leaveGap(range("good", "fine"));
+        backend.answerWith(request -> request.signal() == Signal.TRACES
+                ? Answer.partial(1, "too old")
+                : request.bodies().contains("bad") ? Answer.invalid("bad row") : Answer.ok());
+
+        Ended ended = restore(1, "--gaps");
+        assertThat(ended.out()).contains("rows: 3 taken, 1 refused, 1 rejected", "gaps: 0 of 1 filled");
+        assertThat(ended.errors()).contains("bad row", "too old", "not all batches have arrived");
+
+        backend.answerWith(_ -> Answer.ok());
+        assertThat(restore(0, "--gaps").out()).contains("continuing: 2 batches", "rows: 3 taken");
+        assertThat(backend.takenBodies()).containsExactlyInAnyOrder("good", "bad", "fine");
+    }
+
+    @Test
+    void repeatedRestoreSendsOnlyTheRefusedRowsOfABatch() throws Exception {
+        wal.append(TestBatches.logs(ACME, "a", "bad", "b", "worse", "c"));
+        archive();
+        List<String> refused = new ArrayList<>(List.of("bad", "worse"));
+        backend.answerWith(request -> disjoint(request.bodies(), refused) ? Answer.ok() : Answer.invalid("bad row"));
+
+        assertThat(restore(1).out()).contains("rows: 3 taken, 2 refused");
+        assertThat(restore(1).out()).contains("rows: 0 taken, 2 refused");
+        refused.remove("bad");
+        assertThat(restore(1).out()).contains("rows: 1 taken, 1 refused");
+        refused.clear();
+        restore(0);
+
+        assertThat(backend.takenBodies()).containsExactlyInAnyOrder("a", "bad", "b", "worse", "c");
+    }
+
+    @Test
+    void gapStaysAfterARestoreWithAnotherSelectionOrAddress() throws Exception {
+        wal.wal().followers().begin(directory().follower(), WalPosition.BEGINNING);
+        append(ACME, "a");
+        archive();
+        String own = entry;
+        ConfigOverrides none = new ConfigOverrides(List.of(), Optional.empty(), Optional.empty());
+        directory().use(SingleOutputConfigReader.read("vendor", Optional.of(config()), none, _ -> null).identity());
+        OutputGap gap = leaveGap(range("a", "a"));
+
+        entry = own + ", signals: [traces]";
+        assertThat(restore(1, "--gaps").errors()).contains("another address or selects other rows");
+        directory().retire();
+        try (FakeBackend other = FakeBackend.of(OtlpEndpoint.Protocol.HTTP)) {
+            entry = "otlp: {endpoint: \"" + other.url() + "\"}";
+            assertThat(restore(0).out()).contains("gaps: 0 of 1 filled");
+            assertThat(other.takenBodies()).containsExactly("a");
+        }
+        assertThat(OutputGap.list(directory())).containsExactly(gap);
+        assertThat(OutputDirectory.withGaps(disk, data)).containsExactly("vendor");
+
+        entry = own.replace("}", ", headers: {x-api-key: rotated}}");
+        assertThat(restore(0, "--gaps").out()).contains("gaps: 1 of 1 filled");
+        assertThat(backend.takenBodies()).containsExactly("a");
+    }
+
+    @Test
+    void secondRestoreAtTheSameTimeSendsNothing() throws Exception {
+        append(ACME, "a");
+        archive();
+        leaveGap(range("a", "a"));
+        backend.answerWith(_ -> Answer.invalid("not yet"));
+        restore(1, "--gaps");
+        int requests = backend.requests().size();
+
+        try (Closeable _ = disk.lock(stateFiles().getFirst()).orElseThrow()) {
+            assertThat(restore(1, "--gaps").errors()).contains("another command is sending");
+            assertThat(restore(1).errors()).contains("another command is sending");
+        }
+
+        assertThat(backend.requests()).hasSize(requests);
+    }
+
+    @Test
+    void gapFromTheBeginningOfTheWalIsFilled() throws Exception {
+        archive.close();
+        openArchive();
+        append(ACME, "a");
+        archive();
+        List<WalRange> skipped = List.of(new WalRange(WalPosition.BEGINNING.bytes(), wal.endBytes()));
+        leaveGap(OutputGap.fromFirstBatch(new WalVerifier(disk, data), skipped).getFirst());
+
+        assertThat(restore(0, "--gaps").out()).contains("gaps: 1 of 1 filled");
+    }
+
+    @Test
+    void interruptedRestoreContinuesOnlyWithTheSameOptions() throws Exception {
+        append(ACME, "a", "b", "c");
+        archive();
+        try (FakeStorage storage = new FakeStorage(0)) {
+            entry = "flight: {endpoint: \"grpc://127.0.0.1:" + storage.port() + "\"}";
+            storage.react((id, answers) -> {
+                if (answers.before() == 2) {
+                    throw CallStatus.UNAVAILABLE.withDescription("going away").toRuntimeException();
+                }
+                answers.answer(id);
+            });
+            assertThat(restore(1).errors()).contains("going away", "the same command continues it");
+            storage.react((id, answers) -> answers.answer(id));
+
+            String state = stateFiles().getFirst().toString();
+            assertThat(restore(1, "--tenant", "acme", "--state", state).errors()).contains("is not the state of");
+            assertThat(restore(0, "--tenant", "acme").out()).contains("3 answered, 0 answered before");
+            assertThat(restore(0).out()).contains("1 answered, 2 answered before", "rows: 1 taken");
+        }
+    }
+
+    @Test
+    void messagesHaveNoSecrets() throws Exception {
+        append(ACME, "a");
+        archive();
+        backend.answerWith(_ -> Answer.invalid("no"));
+        String url = backend.url().toString().replace("//", "//user:hunter2@") + "?key=hunter2";
+
+        Ended ended = Ended.openwit(dir, "archive", "restore", data.toString(), "--forward", url);
+
+        assertThat(ended.code()).isEqualTo(1);
+        assertThat(ended.out() + ended.errors()).contains("output forward", "rejects 1 rows").doesNotContain("hunter2");
+        assertThat(stateFiles()).singleElement()
+                .satisfies(file -> assertThat(file).content().doesNotContain("hunter2"));
+    }
+
+    @Test
+    void mistakesInTheOptionsAreNamed() throws Exception {
+        append(ACME, "a");
+        archive();
+
+        assertThat(restore(2, "--all").errors()).contains("--all does not apply to an output");
+        assertThat(Ended.openwit(dir, "archive", "restore", data.toString(), "--gaps").errors())
+                .contains("--gaps needs --output");
+        assertThat(Ended.openwit(dir, "archive", "restore", data.toString(), "--output", "typo").errors())
+                .contains("has no output typo");
+        Files.delete(directory().path());
+        assertThat(restore(2, "--gaps").errors()).contains("no skipped rows are known");
+        assertThat(backend.requests()).isEmpty();
+    }
+
+    /// A second call starts the node again.
+    private void openArchive() throws IOException {
+        archive = new ArchiveWriter(
+                ArchiveConfig.at(data.resolve("archive"), 1 << 30), wal.follower(ArchiveWriter.NAME, true), disk,
+                clocks,
+                new Random(1), new Telemetry(clocks, OpenTelemetry.noop()));
+    }
+
+    /// Appends one batch for each row.
+    private void append(TenantId tenant, String... rows) throws IOException {
+        for (String row : rows) {
+            wal.append(TestBatches.logs(tenant, row));
+            places.put(row, new WalRange(wal.frames().getLast().position().bytes(), wal.endBytes()));
+        }
+    }
+
+    private void archive() {
+        for (int round = 0; round < 3; round++) {
+            archive.step();
+            clocks.advanceMillis(1_000);
+        }
+        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(wal.endBytes());
+    }
+
+    private WalRange range(String first, String last) {
+        return new WalRange(places.get(first).first(), places.get(last).end());
+    }
+
+    private OutputGap leaveGap(WalRange... ranges) throws IOException {
+        return OutputGap.leave(directory(), wal.wal().start(), List.of(ranges));
+    }
+
+    private OutputDirectory directory() {
+        return OutputDirectory.of(disk, data, "vendor");
+    }
+
+    private List<Path> stateFiles() throws IOException {
+        try (Stream<Path> files = Files.list(data.resolve("archive"))) {
+            return files.filter(path -> path.toString().endsWith(".state")).toList();
+        }
+    }
+
+    private Path config() throws IOException {
+        return Files.writeString(dir.resolve("node.yaml"), "outputs: [{name: vendor, " + entry + "}]\n");
+    }
+
+    private Ended restore(int exitCode, String... options) throws Exception {
+        Path config = config();
+        Ended ended = Ended.openwit(dir, Stream.concat(
+                Stream.of("archive", "restore", data.toString(), "--output", "vendor", "--config", config.toString()),
+                Stream.of(options)).toArray(String[]::new));
+        assertThat(ended.code()).as(ended.out() + ended.errors()).isEqualTo(exitCode);
+        return ended;
+    }
+}

@@ -1,0 +1,50 @@
+package io.openwit.source.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+class PartitionReadStateTest {
+    private final PartitionReadState reader = new PartitionReadState(
+            new KafkaPartition("otlp_logs", 0),
+            new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, true), 0,
+            new CommittedPartitionProgress(0, ""),
+            true);
+
+    private String whyItPauses() {
+        return reader.status(OptionalLong.empty()).pause().orElseThrow().why();
+    }
+
+    @Test
+    void thePauseThatLastsLongestIsTheOneThatIsShown() {
+        reader.pauseUntil(1_000, "the node is busy", 0);
+        reader.pauseUntil(10, "others are under way", 0);
+
+        assertThat(whyItPauses()).isEqualTo("the node is busy");
+        assertThat(reader.isDue(999)).isFalse();
+        assertThat(reader.isDue(1_000)).isTrue();
+    }
+
+    @Test
+    void aRecordThatIsTriedAgainIsShownToHoldThePartitionUpUntilItIsSettled() {
+        reader.came(0);
+        reader.waits(0);
+        reader.pauseUntil(1_000, "the node is busy", 0);
+        reader.resumed(reader.toRead(), 1_000);
+
+        assertThat(whyItPauses()).isEqualTo("the node is busy");
+        reader.came(0);
+        reader.settled(0);
+        assertThat(reader.status(OptionalLong.empty()).pause()).isEmpty();
+    }
+
+    @Test
+    void aPartitionThatWasStoppedStaysSoWhateverElsePauses() {
+        reader.stop("poison", 0);
+        reader.pauseUntil(10, "others are under way", 0);
+
+        assertThat(whyItPauses()).isEqualTo("poison");
+        assertThat(reader.isDue(1L << 62)).isFalse();
+    }
+}
