@@ -7,7 +7,7 @@
 # Sizes are written as 4096, 64KiB, 64MiB or 1GiB, and times as 200ms, 30s, 5m, 1h or 7d. ${VAR} and ${VAR:-default}
 # insert environment variables. "" means that the key is not set.
 #
-# In the repository, this file is generated from ConfigKeys.java and OutputKeys.java.
+# In the repository, this file is generated from ConfigKeys.java and OutputEntryKeys.java.
 
 deployment:
   # standalone or distributed; by default it follows from deployment.role, which it must not contradict

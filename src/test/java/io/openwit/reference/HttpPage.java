@@ -38,7 +38,8 @@ final class HttpPage implements Page {
 
     @Override
     public String text() {
-        PageText page = new PageText("HTTP paths and gRPC methods", "Dialect.java, AdminPath.java and GrpcMethod.java")
+        PageText page = new PageText("HTTP paths and gRPC methods",
+                "HttpIngestProtocol.java, AdminPath.java and GrpcMethod.java")
                 .paragraph(
                         """
                                 A client sends its token as `Authorization: Bearer TOKEN`, as `ApiKey TOKEN`, or as the password of Basic authentication.

@@ -9,7 +9,7 @@ import java.net.URISyntaxException;
 import java.util.Optional;
 import java.util.Set;
 
-/// The server to which a [OtlpClientSender] connects, and the credentials for it.
+/// The server to which an [OtlpClientSender] connects, and the credentials for it.
 ///
 /// @param token sent as a bearer token
 /// @param tls empty for the certificates that the JVM trusts

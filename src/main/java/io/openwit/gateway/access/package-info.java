@@ -1,6 +1,6 @@
 /// Decides which client sends a request, and for which tenant.
 ///
-/// 1. [Authenticator] turns what a source knows of a [UnauthenticatedClient] into an [AuthenticationResult], which
+/// 1. [Authenticator] turns what a source knows of an [UnauthenticatedClient] into an [AuthenticationResult], which
 ///    names the [Caller].
 /// 2. [TokenLookup] finds a [Token]. [TokenFile] reads the operator's file into a [TokensAndQuotas], and again when it
 ///    changes.

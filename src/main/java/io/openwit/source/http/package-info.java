@@ -1,5 +1,5 @@
 /// The HTTP source. It passes bodies to the gateway as raw bytes, and turns outcomes into HTTP answers. Each protocol
-/// is a [HttpIngestProtocol].
+/// is an [HttpIngestProtocol].
 @NullMarked
 package io.openwit.source.http;
 

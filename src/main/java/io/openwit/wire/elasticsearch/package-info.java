@@ -1,4 +1,5 @@
-/// Converts the bulk requests and single documents of Elasticsearch's clients to OTLP. Read [ElasticsearchTranscoder] first.
+/// Converts the bulk requests and single documents of Elasticsearch's clients to OTLP. Read [ElasticsearchTranscoder]
+/// first.
 @NullMarked
 package io.openwit.wire.elasticsearch;
 

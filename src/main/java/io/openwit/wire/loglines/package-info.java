@@ -8,7 +8,7 @@
 ///    like to the resource.
 /// 4. [LogTimeParser] and [LogSeverities] read the forms in which loggers write times and levels.
 /// 5. [LinePrefixParser] and [ImportLineDefaults] give the lines of a file their time, level and service, for `import`.
-///    [LineTimeFinder] finds the time, and a [ImportTimeWarning] says why it may be wrong.
+///    [LineTimeFinder] finds the time, and an [ImportTimeWarning] says why it may be wrong.
 @NullMarked
 package io.openwit.wire.loglines;
 

@@ -10,7 +10,7 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Fills the next request with the oldest rows of a [OutputRowQueue]. Owned by the sender's thread.
+/// Fills the next request with the oldest rows of an [OutputRowQueue]. Owned by the sender's thread.
 final class OtlpRequestFiller implements AutoCloseable {
     /// Batches that are opened for one request. It limits a step if the selection leaves out most rows.
     private static final int MAX_BATCHES = 1024;

@@ -23,7 +23,7 @@ import org.apache.iceberg.util.SnapshotUtil;
 
 /// Expires the snapshots of a table, and deletes the objects that only they have named.
 ///
-/// Design note: a [UnreferencedObjectSweep] deletes, and not Iceberg. Iceberg holds all names in memory, knows nothing
+/// Design note: an [UnreferencedObjectSweep] deletes, and not Iceberg. Iceberg holds all names in memory, knows nothing
 /// of the ledger, and deletes a file that another engine has removed and added again.
 final class SnapshotExpiry {
     /// A reader may use a snapshot for this long after the next one has replaced it.

@@ -139,7 +139,7 @@ final class UnreferencedObjectSweep {
     /// Checks that the files which a table names exist. Used by one thread.
     ///
     /// A missing file may be one whose name is damaged in a manifest without a checksum. Its object then looks like an
-    /// orphan, and it may be any object, so a [UnreferencedObjectSweep] deletes none.
+    /// orphan, and it may be any object, so an [UnreferencedObjectSweep] deletes none.
     private static final class MissingFileCheck {
         private final LakeMaintenanceContext context;
         private final ObjectUrl directory;

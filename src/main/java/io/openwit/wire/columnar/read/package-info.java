@@ -3,7 +3,7 @@
 /// 1. [SealedArrowMessages] finds the messages of a batch, and [ArrowIpcBoundsChecker] checks the sizes that they
 ///    declare.
 /// 2. [SealedColumnReader] reads single columns. [SealedBatchDecoder] opens all of them as [DecodedBatchRows], each as
-///    an [DecodedColumn]. [SealedBatchArrowOpener] gives a batch to Arrow's reader, for code that needs Arrow's
+///    a [DecodedColumn]. [SealedBatchArrowOpener] gives a batch to Arrow's reader, for code that needs Arrow's
 ///    vectors.
 /// 3. [SelectedRowsBatchBuilder] copies a batch without some of its rows, and [SealedBatchDecompressor] copies it
 ///    without compression.
