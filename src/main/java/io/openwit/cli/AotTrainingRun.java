@@ -5,10 +5,10 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.BenchNode;
 import io.openwit.cli.bench.DiscardingFlightServer;
-import io.openwit.cli.demo.DemoLoad;
+import io.openwit.cli.demo.DemoLoadStarter;
+import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -100,11 +100,11 @@ final class AotTrainingRun {
                 .maxRequests(round.requests())
                 .connections(round.connections())
                 .duration(ROUND_LIMIT);
-        return DemoLoad.start(round.more().apply(options));
+        return DemoLoadStarter.start(round.more().apply(options));
     }
 
     private static void awaitAcknowledged(LoadRun load, Round round) throws CommandException, InterruptedException {
-        LoadReport report = load.awaitReport();
+        LoadGeneratorReport report = load.awaitReport();
         long rows = report.total().rowsAcknowledged();
         LOG.info("round ended: rows=" + rows + " seconds=" + report.elapsed().toMillis() / 1e3);
         if (rows < (long) round.rowsPerRequest() * round.requests()) {

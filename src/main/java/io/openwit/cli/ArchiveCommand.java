@@ -91,7 +91,7 @@ final class ArchiveCommand extends CommandGroup {
     /// A command that prints the files of an archive, and any damage.
     private abstract static class Listing extends Subcommand {
         @Mixin
-        ArchiveOptions archiveOptions = new ArchiveOptions();
+        ArchiveSelectionOptions archiveOptions = new ArchiveSelectionOptions();
 
         @Mixin
         OutputResendOptions.Configuration configuration = new OutputResendOptions.Configuration();

@@ -15,7 +15,7 @@ import io.openwit.follower.archive.ArchiveBatchSource;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.RestoreEndpointFilter;
+import io.openwit.follower.archive.RestoreBatchFilter;
 import io.openwit.follower.archive.bucket.ArchiveBucketBatchSource;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;
 import io.openwit.follower.handoff.FlightEndpoint;
@@ -57,7 +57,7 @@ import picocli.CommandLine.Option;
         })
 final class ArchiveRestoreCommand extends Subcommand {
     @Mixin
-    private ArchiveOptions archiveOptions = new ArchiveOptions();
+    private ArchiveSelectionOptions archiveOptions = new ArchiveSelectionOptions();
 
     @Option(
             names = "--endpoint",
@@ -78,7 +78,7 @@ final class ArchiveRestoreCommand extends Subcommand {
     private @Nullable String assumed;
 
     @Mixin
-    private FlightOptions flight = new FlightOptions();
+    private FlightSenderOptions flight = new FlightSenderOptions();
 
     @Mixin
     private OutputResendOptions outputOptions = new OutputResendOptions();
@@ -118,7 +118,8 @@ final class ArchiveRestoreCommand extends Subcommand {
                 archiveOptions.selection(nanos("--from", from, Long.MIN_VALUE), nanos("--to", to, Long.MAX_VALUE));
         Optional<OutputConfig> output = outputOptions.read(spec, archiveOptions.isBucket(), "--gaps", "--all-rows");
         try (ProgressBar bar = openBar("restoring", Unit.ROWS)) {
-            ResendReport report = new ResendReport(ResendReport.Source.ARCHIVE, spec.commandLine(), Optional.of(bar));
+            ResendProgressPrinter report = new ResendProgressPrinter(ResendProgressPrinter.Source.ARCHIVE,
+                    spec.commandLine(), Optional.of(bar));
             Optional<Request> request = output.map(config -> new Request(config, selection, allRows, gaps));
             boolean hasEverything;
             if (archiveOptions.isBucket()) {
@@ -149,7 +150,7 @@ final class ArchiveRestoreCommand extends Subcommand {
 
     // --- from a bucket
 
-    private boolean fromBucket(Optional<Request> request, ArchiveSelection selection, ResendReport report)
+    private boolean fromBucket(Optional<Request> request, ArchiveSelection selection, ResendProgressPrinter report)
             throws CommandException, ConfigException, IOException, InterruptedException {
         if (gaps) {
             throw CommandException.usage("--gaps needs the data directory of the node, because only that records the"
@@ -162,9 +163,9 @@ final class ArchiveRestoreCommand extends Subcommand {
             }
             HandoffConfig config = config();
             FlightEndpoint address = config.endpoint();
-            Map<ObjectUrl, RestoreEndpointFilter> shares = new LinkedHashMap<>();
+            Map<ObjectUrl, RestoreBatchFilter> shares = new LinkedHashMap<>();
             for (Map.Entry<ObjectUrl, StorageEndpointHistory> node : reader.endpoints().entrySet()) {
-                shares.put(node.getKey(), all ? RestoreEndpointFilter.all() : share(node.getValue(), address));
+                shares.put(node.getKey(), all ? RestoreBatchFilter.all() : share(node.getValue(), address));
             }
             BatchSource source = new ArchiveBucketBatchSource(
                     reader, selection, node -> Objects.requireNonNull(shares.get(node)),
@@ -174,11 +175,11 @@ final class ArchiveRestoreCommand extends Subcommand {
             shares.forEach((node, filter) -> filter.leftOut()
                     .forEach(line -> say("left out of " + node.name() + ": " + line)));
             report.printSum(counts, true);
-            return counts.complete() && shares.values().stream().noneMatch(RestoreEndpointFilter::hasLeftOutUnknown);
+            return counts.complete() && shares.values().stream().noneMatch(RestoreBatchFilter::hasLeftOutUnknown);
         }
     }
 
-    private boolean toOutput(ArchiveBucketReader reader, Request request, ResendReport report)
+    private boolean toOutput(ArchiveBucketReader reader, Request request, ResendProgressPrinter report)
             throws CommandException, IOException, InterruptedException {
         String key = "output " + request.output().keyOf(request.selection(), request.part().toString());
         BatchSource source = new ArchiveBucketBatchSource(
@@ -205,7 +206,7 @@ final class ArchiveRestoreCommand extends Subcommand {
 
     // --- to an output
 
-    private boolean toOutput(ArchiveReader reader, Request request, ResendReport report)
+    private boolean toOutput(ArchiveReader reader, Request request, ResendProgressPrinter report)
             throws CommandException, IOException, InterruptedException {
         ArchiveToOutputRestorer restore = new ArchiveToOutputRestorer(disk, reader, request);
         if (gaps && !disk.exists(restore.directory())) {
@@ -245,10 +246,10 @@ final class ArchiveRestoreCommand extends Subcommand {
     // --- to storage
 
     private boolean toStorage(
-            HandoffConfig config, ArchiveReader reader, ArchiveSelection selection, ResendReport report)
+            HandoffConfig config, ArchiveReader reader, ArchiveSelection selection, ResendProgressPrinter report)
             throws CommandException, IOException, InterruptedException {
         FlightEndpoint address = config.endpoint();
-        RestoreEndpointFilter filter = all ? RestoreEndpointFilter.all() : share(reader, address);
+        RestoreBatchFilter filter = all ? RestoreBatchFilter.all() : share(reader, address);
         BatchSource source =
                 new ArchiveBatchSource(reader, selection, filter, ResendTarget.storage(config, clocks).checked());
         Path usual = reader.directory().resolve("restore-" + address.host() + "-" + address.port() + ".state");
@@ -258,7 +259,7 @@ final class ArchiveRestoreCommand extends Subcommand {
         return counts.complete() && !filter.hasLeftOutUnknown();
     }
 
-    private RestoreEndpointFilter share(ArchiveReader reader, FlightEndpoint to) throws CommandException {
+    private RestoreBatchFilter share(ArchiveReader reader, FlightEndpoint to) throws CommandException {
         try {
             return share(StorageEndpointHistory.read(disk, reader.directory(), this::warn), to);
         } catch (IOException e) {
@@ -266,13 +267,13 @@ final class ArchiveRestoreCommand extends Subcommand {
         }
     }
 
-    private RestoreEndpointFilter share(StorageEndpointHistory recorded, FlightEndpoint to) throws CommandException {
+    private RestoreBatchFilter share(StorageEndpointHistory recorded, FlightEndpoint to) throws CommandException {
         StorageEndpointHistory history = checked(() -> assumed == null
                 ? recorded
                 : recorded.assuming(
                         Stream.of(assumed.split(",", -1)).map(String::strip).map(NamedStorageEndpoint::parse)
                                 .toList()));
-        return checked(() -> RestoreEndpointFilter.of(history, name(), to, this::warn));
+        return checked(() -> RestoreBatchFilter.of(history, name(), to, this::warn));
     }
 
     private Optional<String> name() {

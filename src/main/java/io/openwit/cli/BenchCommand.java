@@ -16,7 +16,7 @@ import io.openwit.cli.bench.KafkaBench;
 import io.openwit.cli.bench.NoisyTenantBench;
 import io.openwit.cli.bench.PipelineBench;
 import io.openwit.cli.bench.ProtocolsBench;
-import io.openwit.cli.bench.SteadyLoad;
+import io.openwit.cli.bench.SustainedLoadTarget;
 import io.openwit.cli.bench.WalBench;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -224,7 +224,8 @@ final class BenchCommand extends Subcommand {
         @Override
         void measure(Setup setup) throws CommandException, ConfigException, IOException, InterruptedException {
             Duration sustained = sustained();
-            SteadyLoad steady = checked(() -> new SteadyLoad(RateOption.rowsPerSecond(rate), tenants));
+            SustainedLoadTarget steady =
+                    checked(() -> new SustainedLoadTarget(RateOption.rowsPerSecond(rate), tenants));
             if (querySeconds < 0) {
                 throw CommandException.usage("--query-every must be 0 or more, not " + querySeconds);
             }

@@ -5,7 +5,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.config.rules.OutputConfigs;
+import io.openwit.config.rules.OutputConfigFactory;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.RowCondition;
 import io.openwit.follower.output.OutputConfigEntry;
@@ -39,7 +39,7 @@ final class DryRunOutputReport {
     DryRunOutputReport(List<OutputConfigEntry> entries, TenantId tenant) {
         this.tenant = tenant;
         outputs = entries.stream()
-                .map(entry -> new Tally(entry.name(), OutputConfigs.selection(entry), new LinkedHashMap<>()))
+                .map(entry -> new Tally(entry.name(), OutputConfigFactory.selection(entry), new LinkedHashMap<>()))
                 .toList();
     }
 

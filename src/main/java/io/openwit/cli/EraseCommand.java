@@ -89,7 +89,7 @@ final class EraseCommand extends AdminClientCommand {
     private void showPlan(ErasureNodeCoverage scope) {
         say("Tenant " + name + " has:");
         boolean isKnown = false;
-        for (NodeErasureProgress node : scope.nodes()) {
+        for (NodeErasureClient node : scope.nodes()) {
             for (Map.Entry<?, ?> place : node.plan().places().entrySet()) {
                 if (place.getValue() != null) {
                     say("  " + node.name() + ": " + place.getKey() + ": " + place.getValue());
@@ -125,7 +125,7 @@ final class EraseCommand extends AdminClientCommand {
     /// storage would get later rows first and reject the order, or a former owner would take later rows for duplicates
     /// of erased ones.
     private void erase(ErasureNodeCoverage scope) throws InterruptedException {
-        List<NodeErasureProgress> held = new ArrayList<>();
+        List<NodeErasureClient> held = new ArrayList<>();
         long began;
         try (ExecutorService holders = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
@@ -140,19 +140,19 @@ final class EraseCommand extends AdminClientCommand {
                 holders.shutdownNow();
             }
         }
-        for (NodeErasureProgress node : held) {
+        for (NodeErasureClient node : held) {
             node.hold(false);
         }
-        await(scope, began + TimeUnit.SECONDS.toNanos(waitSeconds), NodeErasureProgress::hasDoneItsPart);
+        await(scope, began + TimeUnit.SECONDS.toNanos(waitSeconds), NodeErasureClient::hasDoneItsPart);
     }
 
     /// @param onHeld takes each node that has begun a pause for the other nodes
-    private static void order(ErasureNodeCoverage scope, Consumer<NodeErasureProgress> onHeld)
+    private static void order(ErasureNodeCoverage scope, Consumer<NodeErasureClient> onHeld)
             throws InterruptedException {
-        List<NodeErasureProgress> nodes = scope.nodes();
-        List<NodeErasureProgress> ingestNodes = nodes.stream().filter(node -> node.has(ErasurePlace.WAL)).toList();
+        List<NodeErasureClient> nodes = scope.nodes();
+        List<NodeErasureClient> ingestNodes = nodes.stream().filter(node -> node.has(ErasurePlace.WAL)).toList();
         String id = UUID.randomUUID().toString();
-        for (NodeErasureProgress node : nodes) {
+        for (NodeErasureClient node : nodes) {
             String cuts = ingestNodes.stream()
                     .map(each -> each.name() + each.cut().map(cut -> " " + cut).orElse(""))
                     .collect(Collectors.joining("\n"));
@@ -171,7 +171,7 @@ final class EraseCommand extends AdminClientCommand {
     }
 
     /// Runs on a thread for each node, so that no other node's delay ends the pause.
-    private static void keepPaused(NodeErasureProgress node) {
+    private static void keepPaused(NodeErasureClient node) {
         try {
             for (long began = System.nanoTime(); System.nanoTime() - began < MAX_HOLD.toNanos();) {
                 TimeUnit.MILLISECONDS.sleep(RENEW_MILLIS);
@@ -182,11 +182,11 @@ final class EraseCommand extends AdminClientCommand {
         }
     }
 
-    private static void await(ErasureNodeCoverage scope, long endNanos, Predicate<NodeErasureProgress> isDone)
+    private static void await(ErasureNodeCoverage scope, long endNanos, Predicate<NodeErasureClient> isDone)
             throws InterruptedException {
         while (!scope.nodes().stream().allMatch(isDone) && System.nanoTime() - endNanos < 0) {
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-            for (NodeErasureProgress node : scope.nodes()) {
+            for (NodeErasureClient node : scope.nodes()) {
                 if (!node.isFinished()) {
                     node.look();
                 }
@@ -195,7 +195,7 @@ final class EraseCommand extends AdminClientCommand {
     }
 
     private int report(ErasureNodeCoverage scope) throws CommandException {
-        List<NodeErasureProgress> nodes = scope.nodes();
+        List<NodeErasureClient> nodes = scope.nodes();
         nodes.forEach(node -> node.report().forEach(line -> say(node.name() + ": " + line)));
         scope.missing().forEach((other, why) -> say(other + ": NOT ERASED: " + why));
         List<String> beyond = new ArrayList<>(without);
@@ -210,12 +210,12 @@ final class EraseCommand extends AdminClientCommand {
                     + String.join(", ", scope.missing().keySet()) + ": run the command again when it can reach them,"
                     + " which erases the tenant's later rows too; --without names one that is gone");
         }
-        if (!nodes.stream().allMatch(NodeErasureProgress::isFinished)) {
+        if (!nodes.stream().allMatch(NodeErasureClient::isFinished)) {
             throw CommandException.failed("tenant " + name + " is not erased yet; a node that has the order goes on by"
                     + " itself, and `openwit erase --tenant " + name + " --status` shows how far it has come");
         }
         say("Tenant " + name + " is erased on "
-                + nodes.stream().map(NodeErasureProgress::name).collect(Collectors.joining(", ")) + ".");
+                + nodes.stream().map(NodeErasureClient::name).collect(Collectors.joining(", ")) + ".");
         return ExitCode.DONE;
     }
 }

@@ -26,7 +26,7 @@ final class ErasureNodeCoverage implements AutoCloseable {
     private final TenantId tenant;
     private final Connector connector;
     private final List<AdminClient> opened = new ArrayList<>();
-    private final Map<String, NodeErasureProgress> reached = new LinkedHashMap<>();
+    private final Map<String, NodeErasureClient> reached = new LinkedHashMap<>();
 
     /// Why each node or endpoint is not reached, by the name that `--without` takes.
     private final Map<String, String> missing = new TreeMap<>();
@@ -52,7 +52,7 @@ final class ErasureNodeCoverage implements AutoCloseable {
             given.add(open(url));
         }
         for (AdminClient admin : given) {
-            add(new NodeErasureProgress(admin, tenant));
+            add(new NodeErasureClient(admin, tenant));
         }
         for (AdminClient admin : given) {
             for (ClusterPage.Shown member : admin.get(ClusterCommand.PATH, ClusterPage.Members.class).members()) {
@@ -78,7 +78,7 @@ final class ErasureNodeCoverage implements AutoCloseable {
         }
     }
 
-    private void add(NodeErasureProgress node) {
+    private void add(NodeErasureClient node) {
         if (!node.plan().places().isEmpty()) {
             reached.putIfAbsent(node.name(), node);
         }
@@ -98,7 +98,7 @@ final class ErasureNodeCoverage implements AutoCloseable {
             return;
         }
         try {
-            NodeErasureProgress node = new NodeErasureProgress(open(listing.getScheme() + "://" + address), tenant);
+            NodeErasureClient node = new NodeErasureClient(open(listing.getScheme() + "://" + address), tenant);
             if (name.equals(node.name())) {
                 add(node);
             } else {
@@ -109,7 +109,7 @@ final class ErasureNodeCoverage implements AutoCloseable {
         }
     }
 
-    private void noteNeighbours(NodeErasureProgress node) {
+    private void noteNeighbours(NodeErasureClient node) {
         for (String sender : node.plan().senders()) {
             if (!reached.containsKey(sender)) {
                 missing.putIfAbsent(sender, "it has sent rows to " + node.name() + HINT);
@@ -136,9 +136,9 @@ final class ErasureNodeCoverage implements AutoCloseable {
     }
 
     /// In the order in which they get the order: a storage needs the cuts of the nodes that send to it.
-    List<NodeErasureProgress> nodes() {
+    List<NodeErasureClient> nodes() {
         return reached.values().stream()
-                .sorted(Comparator.comparing((NodeErasureProgress node) -> node.has(ErasurePlace.STORAGE))
+                .sorted(Comparator.comparing((NodeErasureClient node) -> node.has(ErasurePlace.STORAGE))
                         .thenComparing(node -> !node.has(ErasurePlace.WAL)))
                 .toList();
     }
@@ -150,15 +150,15 @@ final class ErasureNodeCoverage implements AutoCloseable {
     /// Reads the state of each node. One that has finished an earlier erasure of the tenant, but has missed the last
     /// order, counts as missing.
     void look() throws InterruptedException {
-        for (NodeErasureProgress node : nodes()) {
+        for (NodeErasureClient node : nodes()) {
             node.look();
         }
-        List<NodeErasureProgress> ordered = nodes().stream()
+        List<NodeErasureClient> ordered = nodes().stream()
                 .filter(node -> node.ordered().isPresent())
                 .sorted(Comparator.comparing(node -> node.ordered().orElseThrow()))
                 .toList();
-        for (NodeErasureProgress node : ordered) {
-            NodeErasureProgress last = ordered.getLast();
+        for (NodeErasureClient node : ordered) {
+            NodeErasureClient last = ordered.getLast();
             if (!node.hasOrderOf(last)) {
                 lose(node, "it has missed the order that " + last.name() + " got at " + last.ordered().orElseThrow());
             }
@@ -166,7 +166,7 @@ final class ErasureNodeCoverage implements AutoCloseable {
     }
 
     /// Notes that a node has not confirmed the order.
-    void lose(NodeErasureProgress node, String why) {
+    void lose(NodeErasureClient node, String why) {
         reached.remove(node.name());
         missing.put(node.name(), why);
     }

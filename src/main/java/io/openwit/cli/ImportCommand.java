@@ -9,8 +9,8 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.client.OtlpClientSender;
+import io.openwit.cli.client.OtlpClientTarget;
 import io.openwit.cli.client.OtlpHttpClientSender;
-import io.openwit.cli.client.SendTarget;
 import io.openwit.cli.client.TokenOptions;
 import io.openwit.cli.files.ImportFileReader;
 import io.openwit.cli.files.ImportInput;
@@ -133,7 +133,7 @@ final class ImportCommand extends Subcommand {
         return inputs;
     }
 
-    private SendTarget target() throws CommandException {
+    private OtlpClientTarget target() throws CommandException {
         Matcher parts = URL.matcher(url);
         if (!parts.matches()) {
             throw CommandException.usage("--url must be http://HOST:PORT or https://HOST:PORT, and may have a path");
@@ -141,7 +141,7 @@ final class ImportCommand extends Subcommand {
         String scheme = Objects.toString(parts.group(1), "http://");
         String port = Objects.toString(parts.group(3), scheme.equals("http://") ? ":80" : ":443");
         String address = scheme + parts.group(2) + port + Objects.toString(parts.group(4), "");
-        SendTarget target = checked("--url: ", () -> SendTarget.of(address, "http"));
+        OtlpClientTarget target = checked("--url: ", () -> OtlpClientTarget.of(address, "http"));
         Optional<String> secret = token.read();
         return checked(() -> secret.map(target::withToken).orElse(target)).withTls(tls.read());
     }

@@ -9,12 +9,12 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.TokenOptions;
-import io.openwit.cli.demo.DemoLoad;
+import io.openwit.cli.demo.DemoLoadStarter;
 import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadGeneratorProgress;
+import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.cli.load.LoadProgress;
-import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
 import java.io.IOException;
 import java.io.Writer;
@@ -103,7 +103,7 @@ final class LoadCommand extends Subcommand {
     @Override
     public Integer call() throws CommandException, InterruptedException {
         CountDownLatch reported = new CountDownLatch(1);
-        LoadReport report;
+        LoadGeneratorReport report;
         try (LoadRun run = start()) {
             // Ctrl-C ends the run early, but the report is printed anyway.
             Runtime.getRuntime()
@@ -142,13 +142,13 @@ final class LoadCommand extends Subcommand {
                     .duplicates(duplicates)
                     .tls(tls.read());
             token.read().ifPresent(options::token);
-            return DemoLoad.start(options);
+            return DemoLoadStarter.start(options);
         } catch (IllegalArgumentException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
     }
 
-    private static void showProgress(LoadProgress progress) {
+    private static void showProgress(LoadGeneratorProgress progress) {
         if (System.console() == null || !System.console().isTerminal()) {
             return;
         }
@@ -163,7 +163,7 @@ final class LoadCommand extends Subcommand {
                 progress.trouble()));
     }
 
-    private void write(LoadReport report) throws CommandException {
+    private void write(LoadGeneratorReport report) throws CommandException {
         if (out == null) {
             return;
         }

@@ -23,8 +23,8 @@ import io.openwit.gateway.DryRunTooLargeException;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.rules.SeenAttributeTypes;
-import io.openwit.source.Compression;
 import io.openwit.source.CorruptBodyException;
+import io.openwit.source.RequestBodyCompression;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import java.io.IOException;
 import java.io.InputStream;
@@ -108,8 +108,8 @@ final class NormalizeCommand extends Subcommand {
         if (request.length > maxBytes) {
             throw CommandException.failed("the request has more than " + maxBytes + " bytes, the limit of the gateway");
         }
-        Compression compression = Compression.ofStart(request, request.length);
-        if (compression == Compression.IDENTITY || layers == Compression.MAX_LAYERS) {
+        RequestBodyCompression compression = RequestBodyCompression.ofStart(request, request.length);
+        if (compression == RequestBodyCompression.IDENTITY || layers == RequestBodyCompression.MAX_LAYERS) {
             return request;
         }
         try (InputStream content = compression.decompress(request, request.length)) {

@@ -15,7 +15,7 @@ import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.config.rules.SingleOutputConfigReader;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.flight.FlightResender;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.otlp.client.BackendClient;
 import io.openwit.follower.handoff.select.OutputRowSelection;
@@ -121,7 +121,7 @@ final class OutputResendOptions {
             Optional<ClientTls> tls = output.usesTls() ? Optional.of(ClientTls.of(output.tls())) : Optional.empty();
             Clocks clocks = new SystemClocks();
             return new ResendTarget(selection, () -> switch (output.backend()) {
-                case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> new OtlpResender(
+                case OutputConfig.Backend.Otlp(OtlpBackendConfig endpoint) -> new OtlpResender(
                         endpoint, BackendClient.to(endpoint, tls, clocks), OtlpResender.PATIENCE, clocks,
                         new SplittableRandom());
                 case OutputConfig.Backend.Flight(HandoffConfig flight) ->

@@ -69,7 +69,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     private List<String> endpoints;
 
     @Mixin
-    private FlightOptions flight = new FlightOptions();
+    private FlightSenderOptions flight = new FlightSenderOptions();
 
     @Mixin
     private OutputResendOptions outputOptions = new OutputResendOptions();
@@ -128,7 +128,8 @@ final class WalReplayCommand extends WalCommand.Reading {
         Map<String, Boolean> known = copy.outputs();
         List<String> undelivered =
                 known.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
-        ResendReport report = new ResendReport(ResendReport.Source.WAL_COPY, spec.commandLine(), Optional.empty());
+        ResendProgressPrinter report =
+                new ResendProgressPrinter(ResendProgressPrinter.Source.WAL_COPY, spec.commandLine(), Optional.empty());
         boolean isComplete;
         if (output.isPresent()) {
             // Without any head, nothing is known about the outputs, and nothing counts as undelivered.
@@ -215,7 +216,8 @@ final class WalReplayCommand extends WalCommand.Reading {
         try (ResendCheckpoint before = answeredBefore(output, storage);
                 ProgressBar bar = openBar("replaying", Unit.BYTES)) {
             bar.expect(replay::backlogBytes);
-            ResendReport report = new ResendReport(ResendReport.Source.WAL, spec.commandLine(), Optional.of(bar));
+            ResendProgressPrinter report =
+                    new ResendProgressPrinter(ResendProgressPrinter.Source.WAL, spec.commandLine(), Optional.of(bar));
             ResendProgress counts = send(replay, output, before, report);
             // An OTLP backend stores a duplicate, so the answers of an output stay until it has everything.
             if (before != null && (output.isPresent() ? counts.complete() : counts.failures() == 0)) {
@@ -258,7 +260,8 @@ final class WalReplayCommand extends WalCommand.Reading {
     // --- from both
 
     private static ResendProgress send(
-            BatchSource batches, Optional<OutputConfig> output, @Nullable ResendCheckpoint before, ResendReport report)
+            BatchSource batches, Optional<OutputConfig> output, @Nullable ResendCheckpoint before,
+            ResendProgressPrinter report)
             throws IOException, InterruptedException {
         ResendProgress counts = report.begin(before).run(batches);
         report.printSum(counts, output.isEmpty());
@@ -322,7 +325,7 @@ final class WalReplayCommand extends WalCommand.Reading {
                         .collect(Collectors.joining(" ")));
         try {
             ResendCheckpoint before = ResendCheckpoint.open(disk, state, to);
-            ResendReport.printResumed(before, out());
+            ResendProgressPrinter.printResumed(before, out());
             return before;
         } catch (IOException e) {
             throw CommandException.failed("--state: " + FailureText.of(e), e);

@@ -4,7 +4,7 @@ import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.RowMask;
-import io.openwit.cluster.ClusterRoutes.Connection;
+import io.openwit.cluster.IngestNodeRouteUpdater.Connection;
 import io.openwit.wal.ingest.IngestNode;
 import java.util.Optional;
 import java.util.concurrent.Future;

@@ -7,7 +7,7 @@ import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.RowMask;
-import io.openwit.cluster.ClusterRoutes.Connection;
+import io.openwit.cluster.IngestNodeRouteUpdater.Connection;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;

@@ -10,7 +10,7 @@ import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.cluster.ClusterRoutes.Connection;
+import io.openwit.cluster.IngestNodeRouteUpdater.Connection;
 import io.openwit.cluster.control.RoutingPlanner.Fitness;
 import java.time.Duration;
 import java.util.ArrayList;

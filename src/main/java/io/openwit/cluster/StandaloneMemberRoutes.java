@@ -12,8 +12,8 @@ import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.cluster.ClusterRoutes.Connection;
-import io.openwit.cluster.ClusterRoutes.Connector;
+import io.openwit.cluster.IngestNodeRouteUpdater.Connection;
+import io.openwit.cluster.IngestNodeRouteUpdater.Connector;
 import io.openwit.cluster.PeerIngestConnection.Reach;
 import io.openwit.cluster.control.RoutingPlanner;
 import io.openwit.cluster.control.RoutingPlanner.Fitness;
@@ -36,8 +36,8 @@ import java.util.function.Supplier;
 /// its own ingest node directly, and it uses another node only after it has reached that node. So a member whose
 /// neighbours are not set up for it keeps its rows, and no batch waits for them.
 ///
-/// Design note: [ClusterRoutes] makes the table, so that members and gateways agree. This class only corrects what it
-/// sees of the cluster.
+/// Design note: [IngestNodeRouteUpdater] makes the table, so that members and gateways agree. This class only corrects
+/// what it sees of the cluster.
 ///
 /// The thread `routing` steps it. The other public methods are thread-safe.
 public final class StandaloneMemberRoutes implements Stepper {
@@ -47,7 +47,7 @@ public final class StandaloneMemberRoutes implements Stepper {
     private final Own own;
     private final Connector connector;
     private final Supplier<ClusterView> cluster;
-    private final ClusterRoutes routes;
+    private final IngestNodeRouteUpdater routes;
     private final UnreachableMemberAlarm unreached;
     private final Map<NodeId, PeerIngestConnection> peers = new HashMap<>();
 
@@ -71,7 +71,7 @@ public final class StandaloneMemberRoutes implements Stepper {
         this.connector = connector;
         this.cluster = cluster;
         unreached = new UnreachableMemberAlarm(telemetry.alarms());
-        routes = new ClusterRoutes(this::open, () -> corrected, clocks, telemetry);
+        routes = new IngestNodeRouteUpdater(this::open, () -> corrected, clocks, telemetry);
         step();
     }
 
@@ -116,7 +116,7 @@ public final class StandaloneMemberRoutes implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        LockSupport.parkNanos(this, hasTriedAll ? ClusterRoutes.LOOK_NANOS : HELLO_LOOK_NANOS);
+        LockSupport.parkNanos(this, hasTriedAll ? IngestNodeRouteUpdater.LOOK_NANOS : HELLO_LOOK_NANOS);
     }
 
     private Reach reach(Member member) {

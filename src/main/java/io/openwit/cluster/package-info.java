@@ -1,7 +1,7 @@
 /// One node's side of the cluster: routing, drain and fencing. The classes create no threads and open no connections,
 /// so tests run them without a process.
 ///
-/// - Routing: [ClusterRoutes] keeps a gateway's routes up to date.
+/// - Routing: [IngestNodeRouteUpdater] keeps a gateway's routes up to date.
 /// - Drain: [DrainState] follows the operator's commands. [LocalMemberState] and [LocalMemberDescription] say what the
 ///   node announces.
 /// - Fencing: [StartEpochFinder] finds the epoch of a start, and [DuplicateNodeCheck] refuses a second process of a

@@ -29,7 +29,7 @@ import io.openwit.wire.otlp.answer.BinaryBodyDetector;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
 import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import io.openwit.wire.otlp.json.TextFormatDetector;
@@ -78,7 +78,7 @@ final class GatewayWorker implements Stepper {
     private final Wakeup wakeup = new Wakeup();
     private volatile boolean hurry;
 
-    private final RequestReadResult result = new RequestReadResult();
+    private final RequestRowOutcomes result = new RequestRowOutcomes();
     private final RequestToColumnsReader reader;
     private final OtlpJsonTranscoder transcoder = new OtlpJsonTranscoder();
     private final NdjsonTranscoder lines = new NdjsonTranscoder();

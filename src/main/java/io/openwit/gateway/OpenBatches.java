@@ -6,7 +6,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.base.telemetry.SpanSampler;
+import io.openwit.base.telemetry.OwnSpanSampler;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
@@ -224,7 +224,7 @@ final class OpenBatches {
         linger.sealed(batch, clocks.monotonicNanos());
         Batch sealed;
         try (var timing = batch.timing()) {
-            SpanSampler spans = telemetry.spans();
+            OwnSpanSampler spans = telemetry.spans();
             BatchId origin = origins.next(spans.mark(!batch.traces().isEmpty()));
             timing.rootOf(spans.batch(Optional.of(origin), null, batch.key().signal()), batch.traces())
                     .with(StageSpanAttribute.TENANT, batch.key().tenant().value())

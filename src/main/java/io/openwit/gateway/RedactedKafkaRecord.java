@@ -9,10 +9,10 @@ import io.openwit.wire.encoding.OtlpTags;
 import io.openwit.wire.otlp.RejectedRowCopier;
 import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
 import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.rules.DamagedProtobufRedactor;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.SecretKeyRules;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -101,7 +101,8 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
         }
         copies.rules(secrets.forLines(), keepsHashes);
         byte[] lines =
-                copies.text(DamagedProtobufRedactor.withoutSecrets(value, new SecretKeyRules(secrets)), MAX_BYTES);
+                copies.text(DamagedProtobufRedactor.withoutSecrets(value, new AttributeDropAndHashRules(secrets)),
+                        MAX_BYTES);
         return Arrays.equals(lines, value)
                 ? Optional.empty()
                 : Optional.of(new RedactedKafkaRecord(RequestEncoding.NDJSON_REDACTED, lines));

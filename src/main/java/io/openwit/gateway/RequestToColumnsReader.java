@@ -7,7 +7,7 @@ import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.OtlpReader;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
@@ -23,7 +23,7 @@ final class RequestToColumnsReader {
 
     private final RowContentLimits limits;
     private final GatewayDependencies shared;
-    private final RequestReadResult result;
+    private final RequestRowOutcomes result;
     private OtlpReader usual;
 
     /// The reader that has read the request.
@@ -33,7 +33,7 @@ final class RequestToColumnsReader {
     private SeenAttributeKeys seen = SeenAttributeKeys.NONE;
 
     /// @param result receives the counts of each request
-    RequestToColumnsReader(GatewayDependencies shared, RequestReadResult result) {
+    RequestToColumnsReader(GatewayDependencies shared, RequestRowOutcomes result) {
         this.shared = shared;
         limits = shared.config().reader();
         this.result = result;

@@ -13,7 +13,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.cluster.StartEpochFinder;
 import io.openwit.config.rules.LakeConfigCheck;
-import io.openwit.config.rules.OutputConfigs;
+import io.openwit.config.rules.OutputConfigFactory;
 import io.openwit.config.rules.ReloadedOutputHeaders;
 import io.openwit.config.rules.ResendConnectionOptions;
 import io.openwit.config.rules.StorageEndpointConfigReader;
@@ -23,7 +23,7 @@ import io.openwit.follower.ReportedFollowerPosition;
 import io.openwit.follower.SuspendedFollowerService;
 import io.openwit.follower.archive.run.ArchiveService;
 import io.openwit.follower.copy.WalCopyService;
-import io.openwit.follower.deadletter.DeadLetterService;
+import io.openwit.follower.deadletter.RecipientDeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.loss.LossWatchService;
@@ -112,8 +112,9 @@ final class FollowerWiring {
     Open open(IngestNode node, IngestConfig config, boolean hadWal, TaskMailbox writer, ErasureComponent erasure)
             throws IOException, CommandException {
         Wal wal = node.wal();
-        List<OutputConfig> configs = OutputConfigs.of(wiring.config());
-        DeadLetterService deadLetters = new DeadLetterService(wiring, disk, configs.size(), erasure.erasures());
+        List<OutputConfig> configs = OutputConfigFactory.of(wiring.config());
+        RecipientDeadLetterService deadLetters =
+                new RecipientDeadLetterService(wiring, disk, configs.size(), erasure.erasures());
         OutputService outputs = new OutputService(
                 wiring, disk, node, config.maxBytes(), configs,
                 (name, started) -> ReloadedOutputHeaders.open(

@@ -7,7 +7,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
-import io.openwit.cluster.ClusterRoutes;
+import io.openwit.cluster.IngestNodeRouteUpdater;
 import io.openwit.cluster.LocalIngestConnection;
 import io.openwit.cluster.StandaloneMemberRoutes;
 import io.openwit.cluster.control.RoutingPlanner;
@@ -87,7 +87,8 @@ record GatewayIngestNodes(
         IngestConnections links = new IngestConnections(wiring);
         links.checkToken();
         if (listed.isEmpty()) {
-            ClusterRoutes routes = new ClusterRoutes(links, cluster.get(), wiring.clocks(), wiring.telemetry());
+            IngestNodeRouteUpdater routes =
+                    new IngestNodeRouteUpdater(links, cluster.get(), wiring.clocks(), wiring.telemetry());
             links.follow(routes);
             return await(links, routes::current, () -> Optional.ofNullable(routes.key()), " of the cluster");
         }

@@ -12,7 +12,7 @@ import io.openwit.base.process.ShutdownDeadline;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.stepper.Stepper;
-import io.openwit.cluster.ClusterRoutes;
+import io.openwit.cluster.IngestNodeRouteUpdater;
 import io.openwit.wire.bulk.IngestClient;
 import io.openwit.wire.bulk.IngestClientConfig;
 import io.openwit.wire.bulk.IngestLinkSettings;
@@ -29,7 +29,7 @@ import java.util.function.BooleanSupplier;
 
 /// The connections of a gateway to its ingest nodes, each with a thread that keeps it open, and the thread that follows
 /// the cluster. Called by one thread at a time.
-final class IngestConnections implements ClusterRoutes.Connector {
+final class IngestConnections implements IngestNodeRouteUpdater.Connector {
     private static final long LOOK_MILLIS = 20;
 
     private final Wiring wiring;
@@ -71,7 +71,7 @@ final class IngestConnections implements ClusterRoutes.Connector {
     }
 
     @Override
-    public ClusterRoutes.Connection open(HostPort address, NodeId expected) {
+    public IngestNodeRouteUpdater.Connection open(HostPort address, NodeId expected) {
         return new Link(address, Optional.of(expected));
     }
 
@@ -101,7 +101,7 @@ final class IngestConnections implements ClusterRoutes.Connector {
         List.copyOf(open).forEach(Link::close);
     }
 
-    private final class Link implements ClusterRoutes.Connection {
+    private final class Link implements IngestNodeRouteUpdater.Connection {
         private final IngestClient client;
         private final ShutdownDeadline.Peer peer;
         private final StepperThreads.Group thread = wiring.threads();

@@ -8,7 +8,7 @@ import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeConfig;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.ledger.PostgresLedger;
+import io.openwit.storage.lake.ledger.PostgresLakeLedger;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Optional;
@@ -37,7 +37,7 @@ final class LakeOpener {
         return lake;
     }
 
-    private static void checkLedger(PostgresLedger ledger) throws CommandException {
+    private static void checkLedger(PostgresLakeLedger ledger) throws CommandException {
         try {
             ledger.prepare();
         } catch (MetastoreConfigException e) {

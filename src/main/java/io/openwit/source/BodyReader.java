@@ -30,11 +30,11 @@ public final class BodyReader {
     ///
     /// @param mayBeBlock whether the body may be a [SnappyBlock] instead
     /// @param wrapsBlock whether the content is a [SnappyBlock] in turn, unless it is a JSON object
-    public record Packing(Compression compression, boolean mayBeBlock, boolean wrapsBlock) {
-        public static final Packing PLAIN = new Packing(Compression.IDENTITY, false);
-        public static final Packing SNAPPY = new Packing(Compression.SNAPPY_FRAMED, true);
+    public record Packing(RequestBodyCompression compression, boolean mayBeBlock, boolean wrapsBlock) {
+        public static final Packing PLAIN = new Packing(RequestBodyCompression.IDENTITY, false);
+        public static final Packing SNAPPY = new Packing(RequestBodyCompression.SNAPPY_FRAMED, true);
 
-        public Packing(Compression compression, boolean mayBeBlock) {
+        public Packing(RequestBodyCompression compression, boolean mayBeBlock) {
             this(compression, mayBeBlock, false);
         }
     }
@@ -65,10 +65,10 @@ public final class BodyReader {
     /// @throws LargeBodyException the content is too large
     /// @throws CorruptBodyException the body does not match its encoding
     public boolean decompressQuickly(Packing packing, RequestBody body) throws IOException, BodyRejectedException {
-        if (packing.compression == Compression.IDENTITY) {
+        if (packing.compression == RequestBodyCompression.IDENTITY) {
             return !hasBlock(packing, body) || decompressQuickly(Packing.SNAPPY, body);
         }
-        if (packing.compression == Compression.LZ4
+        if (packing.compression == RequestBodyCompression.LZ4
                 || packing.wrapsBlock
                 || body.length() > Math.min(MAX_QUICK_PACKED_BYTES, body.maxReplaceableBytes())) {
             return false;
@@ -86,7 +86,7 @@ public final class BodyReader {
 
     /// As [#decompressQuickly], for any body. Blocks like [#rewrite].
     public void decompress(Packing packing, RequestBody body) throws IOException, BodyRejectedException {
-        if (packing.compression != Compression.IDENTITY) {
+        if (packing.compression != RequestBodyCompression.IDENTITY) {
             rewrite(body, (packed, length) -> {
                 if (!fill(body, packing, packed, length, maxBytes)) {
                     throw new LargeBodyException();
@@ -104,16 +104,16 @@ public final class BodyReader {
 
     /// Whether the first bytes of a body show a compression that [#unpack] undoes.
     public static boolean isPacked(RequestBody body) {
-        return Compression.ofStart(body.array(), body.length()) != Compression.IDENTITY;
+        return RequestBodyCompression.ofStart(body.array(), body.length()) != RequestBodyCompression.IDENTITY;
     }
 
     /// As [#decompress], for the compressions that a body has without declaring them.
     public void unpack(RequestBody body) throws IOException, BodyRejectedException {
         for (int layers = 0; isPacked(body); layers++) {
-            if (layers == Compression.MAX_LAYERS) {
+            if (layers == RequestBodyCompression.MAX_LAYERS) {
                 throw new CorruptBodyException("the body is compressed more than " + layers + " times");
             }
-            decompress(new Packing(Compression.ofStart(body.array(), body.length()), false), body);
+            decompress(new Packing(RequestBodyCompression.ofStart(body.array(), body.length()), false), body);
         }
     }
 
@@ -155,8 +155,8 @@ public final class BodyReader {
     private boolean fill(RequestBody body, Packing packing, byte[] packed, int length, int limit)
             throws IOException, BodyRejectedException {
         // Older versions of vmagent label zstd as snappy. No valid block begins like zstd.
-        if (packing.mayBeBlock && Compression.ofStart(packed, length) == Compression.ZSTD) {
-            return fill(body, new Packing(Compression.ZSTD, false), packed, length, limit);
+        if (packing.mayBeBlock && RequestBodyCompression.ofStart(packed, length) == RequestBodyCompression.ZSTD) {
+            return fill(body, new Packing(RequestBodyCompression.ZSTD, false), packed, length, limit);
         }
         SnappyBlock block = new SnappyBlock(packed, length);
         if (packing.mayBeBlock && !block.isFramed()) {

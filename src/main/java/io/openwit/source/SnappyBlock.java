@@ -8,7 +8,7 @@ import org.xerial.snappy.Snappy;
 ///
 /// @param bytes contains the body from 0 to `length`
 public record SnappyBlock(byte[] bytes, int length) {
-    /// The name in `Content-Encoding`. Older Collectors send [Compression#SNAPPY_FRAMED] under this name.
+    /// The name in `Content-Encoding`. Older Collectors send [RequestBodyCompression#SNAPPY_FRAMED] under this name.
     public static final String LABEL = "snappy";
 
     /// Three bytes become 64 at most, so a body that claims more is corrupt. Source: google/snappy,

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// Design note: that call only ever accepts a body. In every other case (several members, a wrong length, damage) the
 /// stream of the compression reads the body from its start, so that one class decides on refusals and their messages.
 final class WholeBodyDecompressor extends BulkReadInputStream {
-    private final Compression compression;
+    private final RequestBodyCompression compression;
     private final byte[] packed;
     private final int length;
     private final int neededBytes;
@@ -30,9 +30,10 @@ final class WholeBodyDecompressor extends BulkReadInputStream {
         int decompress(byte[] packed, int length, byte[] out, int offset, int room);
     }
 
-    /// @param length at most [Compression#MAX_WHOLE_BYTES]
+    /// @param length at most [RequestBodyCompression#MAX_WHOLE_BYTES]
     /// @param neededBytes the room that `step` needs, as the body claims it; 0 to leave the body to the stream
-    WholeBodyDecompressor(Compression compression, byte[] packed, int length, int neededBytes, OneStep step) {
+    WholeBodyDecompressor(RequestBodyCompression compression, byte[] packed, int length, int neededBytes,
+            OneStep step) {
         this.compression = compression;
         this.packed = packed;
         this.length = length;

@@ -7,8 +7,8 @@ import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeCommitter;
-import io.openwit.storage.lake.erase.DataFileRewriter;
-import io.openwit.storage.lake.erase.ErasureAwareStepper;
+import io.openwit.storage.lake.erase.ErasureBlockingStepper;
+import io.openwit.storage.lake.erase.LakeDataFileRewriter;
 import io.openwit.storage.lake.erase.LakeErasure;
 import io.openwit.storage.lake.erase.LakeTenantRetention;
 import io.openwit.storage.lake.maintenance.LakeMaintenance;
@@ -42,10 +42,10 @@ public final class LakeThreads {
         boolean isExternal = wiring.get(LakeSettings.LAKE_MAINTENANCE) == LakeMaintenanceMode.EXTERNAL;
         LakeMaintenance maintenance =
                 new LakeMaintenance(lake, store, isExternal, committer::holdsLease, wiring.random());
-        DataFileRewriter rewriter = new DataFileRewriter(lake, committer, store, wiring.random());
-        ErasureAwareStepper tasks = new ErasureAwareStepper(maintenance);
-        ErasureAwareStepper days =
-                new ErasureAwareStepper(
+        LakeDataFileRewriter rewriter = new LakeDataFileRewriter(lake, committer, store, wiring.random());
+        ErasureBlockingStepper tasks = new ErasureBlockingStepper(maintenance);
+        ErasureBlockingStepper days =
+                new ErasureBlockingStepper(
                         new LakeTenantRetention(rewriter, committer::holdsLease, store.retention::dropped));
         erasure.accept(new LakeErasure.Parts(rewriter, store, List.of(tasks, days)));
         StepperThreads.Group threads = wiring.threads();

@@ -25,17 +25,17 @@ import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.maintenance.ParquetHousekeeper;
 import io.openwit.storage.maintenance.ParquetScrubber;
 import io.openwit.storage.peers.LakeQueryInputFinder;
-import io.openwit.storage.peers.PeerAnnouncer;
 import io.openwit.storage.peers.StagedRowService;
+import io.openwit.storage.peers.StoragePeerAnnouncer;
 import io.openwit.storage.publish.LakeLedgerWatch;
 import io.openwit.storage.publish.StagedBatchPublisher;
 import io.openwit.storage.publish.move.LakeImport;
 import io.openwit.storage.publish.move.LakeImportRoundLimits;
-import io.openwit.storage.receive.FlightServers;
 import io.openwit.storage.receive.IncomingBatchValidator;
-import io.openwit.storage.receive.SharedSenderEndpoints;
+import io.openwit.storage.receive.OtherStorageEndpointsFile;
 import io.openwit.storage.receive.StagingWriter;
-import io.openwit.storage.sql.ForeignFileBatchReader;
+import io.openwit.storage.receive.StorageFlightServers;
+import io.openwit.storage.sql.ForeignParquetBatchIdReader;
 import io.openwit.storage.sql.SqlQueryRunner;
 import io.openwit.storage.sql.StagedRowCopies;
 import io.openwit.storage.sql.StorageQueryRunner;
@@ -69,13 +69,14 @@ public final class StorageNode implements AutoCloseable {
     private final TaskMailbox housekeeper;
     private final StorageOnDisk store;
     private final Optional<LakeParts> inLake;
-    private final SharedSenderEndpoints shared;
-    private final FlightServers servers;
+    private final OtherStorageEndpointsFile shared;
+    private final StorageFlightServers servers;
     private final Executor executor;
 
     /// The parts that only a storage with a lake has.
     private record LakeParts(
-            LakeQueryInputFinder reader, StagedBatchPublisher publisher, LakeLedgerWatch watch, PeerAnnouncer announcer,
+            LakeQueryInputFinder reader, StagedBatchPublisher publisher, LakeLedgerWatch watch,
+            StoragePeerAnnouncer announcer,
             LakeImport importer) {
         static LakeParts open(
                 StorageOnDisk store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random,
@@ -86,7 +87,7 @@ public final class StorageNode implements AutoCloseable {
             LakeLedgerWatch watch = new LakeLedgerWatch(store, lake, publisher);
             store.known.publishTo(watch);
             LakeImportRoundLimits limits = LakeImportRoundLimits.ofHeap(Runtime.getRuntime().maxMemory());
-            return new LakeParts(reader, publisher, watch, new PeerAnnouncer(store, lake, random, threads),
+            return new LakeParts(reader, publisher, watch, new StoragePeerAnnouncer(store, lake, random, threads),
                     new LakeImport(store, lake, publisher, limits, random, housekeeper));
         }
     }
@@ -126,9 +127,9 @@ public final class StorageNode implements AutoCloseable {
             stagingWriter = new StagingWriter(store, random);
             opened.push(stagingWriter);
             inLake.ifPresent(its -> its.watch.afterEachReport(stagingWriter::checkSettledInLake));
-            shared = new SharedSenderEndpoints(store);
+            shared = new OtherStorageEndpointsFile(store);
             IncomingBatchValidator check = new IncomingBatchValidator(allocator, config.limits().batchBytes());
-            servers = new FlightServers(store, tokens, check, stagingWriter, shared);
+            servers = new StorageFlightServers(store, tokens, check, stagingWriter, shared);
             ConversionTarget conversion =
                     inLake.isPresent() ? inLake.get().publisher : new LocalParquetConversion(store);
             converter = new ParquetConverter(store, conversion, converted -> {
@@ -193,7 +194,7 @@ public final class StorageNode implements AutoCloseable {
     ///
     /// @throws IOException the server cannot bind its address
     public void start() throws IOException {
-        Optional<PeerAnnouncer> announcer = inLake.map(LakeParts::announcer);
+        Optional<StoragePeerAnnouncer> announcer = inLake.map(LakeParts::announcer);
         announcer.ifPresent(its -> its.open(store.config.get(StorageSettings.STORAGE_BIND).port()));
         servers.start(executor, announcer.map(its -> new StagedRowService(store, sql, its, executor)));
         announcer.ifPresent(its -> its.open(servers.port()));
@@ -248,8 +249,8 @@ public final class StorageNode implements AutoCloseable {
     }
 
     /// For a repair of the lake.
-    public ForeignFileBatchReader foreignBatches() {
-        return new ForeignFileBatchReader(store.layout.temporary());
+    public ForeignParquetBatchIdReader foreignBatches() {
+        return new ForeignParquetBatchIdReader(store.layout.temporary());
     }
 
     public boolean hasLake() {

@@ -131,9 +131,9 @@ public final class Frame {
         return WalGroupReader.copyOf(lentRows());
     }
 
-    /// Like [#rows], but in the follower's read buffer or in the [TailCache]: valid until the follower is used again,
-    /// or longer after [FollowerCursor#leaveRows]. Other followers may share the bytes, so the caller must not change
-    /// them.
+    /// Like [#rows], but in the follower's read buffer or in the [WalTailCache]: valid until the follower is used
+    /// again, or longer after [FollowerCursor#leaveRows]. Other followers may share the bytes, so the caller must not
+    /// change them.
     public ByteBuffer lentRows() throws IOException {
         return cursor.rows(segment, head);
     }

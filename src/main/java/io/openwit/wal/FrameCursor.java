@@ -23,7 +23,7 @@ final class FrameCursor implements Closeable {
     private final boolean withRows;
     private final long bornAt;
     private final RecopiedBatchFilter copies;
-    private final TailCache.Loan loan;
+    private final WalTailCache.Loan loan;
 
     /// All frames before this position have been delivered or skipped.
     private volatile long position;

@@ -12,7 +12,7 @@ final class HeadersOnlySegmentWriter {
     private final WalGroupWriter writer;
     private final WalGroupWriter.Target out;
     private final long nonce;
-    private final RequestFingerprintSection matching = new RequestFingerprintSection();
+    private final HeadsFileFingerprintSection matching = new HeadsFileFingerprintSection();
     private long outAt = SegmentHeader.BLOCK_BYTES;
     private int previousCrc;
 

@@ -41,7 +41,7 @@ final class PendingWriteGroup {
     /// Begins an empty group, and drops what is laid out.
     ///
     /// @param first position of the group
-    /// @param memory for the whole group, if it enters the [TailCache]
+    /// @param memory for the whole group, if it enters the [WalTailCache]
     void begin(long first, WalClock.Stamp newStamp, @Nullable ByteBuffer memory) {
         long before = stamp == null ? 0 : stamp.logAgeNanos();
         long age = newStamp.logAgeNanos();

@@ -145,7 +145,7 @@ final class SegmentVerifier {
                     name, at, positionOf(at), "the last group is not the one that the next segment names"));
         }
         boolean partsFollow = header.heads() && everything && fileBytes > limit;
-        if (partsFollow && RequestFingerprintSection.read(file, limit, header.nonce()) == null) {
+        if (partsFollow && HeadsFileFingerprintSection.read(file, limit, header.nonce()) == null) {
             damages.add(Damage.ofUnknownRows(
                     name, limit, -1, "the parts behind the groups do not match their checksum"));
         }

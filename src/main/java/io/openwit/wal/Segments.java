@@ -16,7 +16,7 @@ final class Segments {
     private final WalConfig config;
     private final Disk disk;
     private final DamagedWalRanges quarantine;
-    private final TailCache tail;
+    private final WalTailCache tail;
     private final WalClock clock;
 
     /// Signalled when a segment was closed, and when a follower has stored a new position.
@@ -31,7 +31,7 @@ final class Segments {
 
     private volatile ErasedTenants erased = ErasedTenants.NOTHING;
 
-    Segments(WalConfig config, Disk disk, DamagedWalRanges quarantine, TailCache tail, WalClock clock) {
+    Segments(WalConfig config, Disk disk, DamagedWalRanges quarantine, WalTailCache tail, WalClock clock) {
         this.config = config;
         this.disk = disk;
         this.quarantine = quarantine;
@@ -68,7 +68,7 @@ final class Segments {
         return clock;
     }
 
-    TailCache tail() {
+    WalTailCache tail() {
         return tail;
     }
 

@@ -130,7 +130,7 @@ public final class Wal implements AutoCloseable {
             Closeable lock)
             throws IOException {
         this.lock = lock;
-        TailCache tail = new TailCache(config.tailBytes(), config.segmentBytes(), telemetry.metrics());
+        WalTailCache tail = new WalTailCache(config.tailBytes(), config.segmentBytes(), telemetry.metrics());
         DamagedWalRanges quarantine = new DamagedWalRanges(disk, config.directory(), telemetry);
         spares = new SpareSegments(disk, config, telemetry);
         WalRecovery found = new WalRecovery(disk, config, quarantine, telemetry);

@@ -14,7 +14,7 @@ import java.time.Duration;
 /// @param syncOnWrite `false` skips only the force before a batch is acknowledged
 /// @param headsAge how long heads files are kept at least, by the age of the WAL: the length of the longest dedup
 ///     window
-/// @param tailBytes limit for the memory of the [TailCache]; with 0, followers read everything from the files
+/// @param tailBytes limit for the memory of the [WalTailCache]; with 0, followers read everything from the files
 public record WalConfig(
         Path directory,
         NodeId node,

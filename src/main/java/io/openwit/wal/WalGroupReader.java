@@ -49,7 +49,7 @@ final class WalGroupReader implements Closeable {
     private boolean isLeft;
 
     /// Null if all bytes are read from the file.
-    private TailCache.@Nullable Loan tail;
+    private WalTailCache.@Nullable Loan tail;
 
     /// Offset of the rows whose checksum was verified last and which were not read again since; -1 for none.
     private long wholeRowsAt = -1;
@@ -86,7 +86,7 @@ final class WalGroupReader implements Closeable {
     }
 
     /// Lets this reader of a segment take bytes from the tail, if they are there.
-    void prefer(TailCache.Loan loan) {
+    void prefer(WalTailCache.Loan loan) {
         tail = loan;
     }
 

@@ -59,7 +59,7 @@ public final class WalStartupReplay {
                 boolean mayBeErased = segments.erased().coversAnyOf(segment.header().node(), segment.header().epoch());
                 if (partsAreEnough && segment.hasHeads() && !mayBeErased) {
                     replay(cursor, segment.first(), listener);
-                    if (RequestFingerprintSection.read(disk, segment, listener)) {
+                    if (HeadsFileFingerprintSection.read(disk, segment, listener)) {
                         cursor.move(segment.end());
                     }
                 }

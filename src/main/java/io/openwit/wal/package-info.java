@@ -3,11 +3,11 @@
 ///
 /// Read it from the bottom up:
 ///
-/// - format: [SegmentHeader], [WalGroupHeader], [FrameHeader], [RequestFingerprintSection], [FollowerPositionFile]
+/// - format: [SegmentHeader], [WalGroupHeader], [FrameHeader], [HeadsFileFingerprintSection], [FollowerPositionFile]
 /// - reading a file: [WalGroupReader], [FrameIterator]
 /// - writing: [WalGroupWriter], [PendingWriteGroup], [SegmentWriter], and [HeadersOnlySegment] for the heads of a
 ///   closed segment
-/// - what an open WAL shares: [Segments], [TailCache], [WalCapacity], [SpareSegments], [WalClock]
+/// - what an open WAL shares: [Segments], [WalTailCache], [WalCapacity], [SpareSegments], [WalClock]
 /// - on top: [WalRecovery], [FollowerCursorRegistry], [WalHousekeeper], and [Wal], which puts all of them together
 ///
 /// [WalVerifier] shares only the format, so that it finds mistakes in the rest.

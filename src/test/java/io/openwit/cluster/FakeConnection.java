@@ -7,7 +7,7 @@ import io.openwit.base.model.Outcome;
 import java.util.Optional;
 
 /// A connection to an ingest node whose state the test sets. It takes no batches.
-final class FakeConnection implements ClusterRoutes.Connection, BatchConsumer {
+final class FakeConnection implements IngestNodeRouteUpdater.Connection, BatchConsumer {
     Optional<FingerprintKey> key = Optional.empty();
     boolean isFailing;
     boolean isClosed;

@@ -58,7 +58,7 @@ class MovedResourcesTest {
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private final Map<String, Node> nodes = new HashMap<>();
     private ClusterView cluster = view();
-    private ClusterRoutes gateway = newGateway();
+    private IngestNodeRouteUpdater gateway = newGateway();
 
     @AfterEach
     void closeNodes() throws IOException {
@@ -192,8 +192,8 @@ class MovedResourcesTest {
         assertThat(node("n1").lastAsked.encoded()).isEqualTo(SPANS.header().encoded());
     }
 
-    private ClusterRoutes newGateway() {
-        return new ClusterRoutes((_, name) -> node(name.value()), () -> cluster, clocks, telemetry);
+    private IngestNodeRouteUpdater newGateway() {
+        return new IngestNodeRouteUpdater((_, name) -> node(name.value()), () -> cluster, clocks, telemetry);
     }
 
     private void see(SeenMember... members) {
@@ -240,7 +240,7 @@ class MovedResourcesTest {
     }
 
     /// An ingest node whose writer runs on the thread of the caller.
-    private final class Node implements ClusterRoutes.Connection {
+    private final class Node implements IngestNodeRouteUpdater.Connection {
         final SteppedNode stepped;
         Outcome refusal;
         LateAnswer late;

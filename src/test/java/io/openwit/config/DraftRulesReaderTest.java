@@ -55,16 +55,16 @@ class DraftRulesReaderTest {
                         : new.name
                     """.formatted(key, value), config());
 
-            Config again = DraftRulesReader.apply(RulesYamlWriter.of(rules), config());
+            Config again = DraftRulesReader.apply(RowRulesYamlWriter.of(rules), config());
 
             assertThat(rules.get(RowRuleSettings.HASH)).containsExactly(text, "*");
-            assertThat(again.differences(rules)).as(RulesYamlWriter.of(rules)).isEmpty();
+            assertThat(again.differences(rules)).as(RowRulesYamlWriter.of(rules)).isEmpty();
         }
     }
 
     @Test
     void emptyRulesHaveExamplesThatWorkWithoutTheirCommentSigns() throws ConfigException {
-        String yaml = RulesYamlWriter.of(config());
+        String yaml = RowRulesYamlWriter.of(config());
 
         assertThat(DraftRulesReader.apply(yaml, config()).differences(config())).isEmpty();
         assertThat(DraftRulesReader.apply(yaml.replace("# ", ""), config()).differences(config()))

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.cli.load.LoadCounts;
-import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Account;
@@ -52,7 +52,7 @@ class SlowDiskTest {
             Map<String, String> settings = outside.settings(directory.resolve("data"));
             settings.put("processing.buffer.max_size_bytes", BUFFER_MIB + "MiB");
             settings.put("processing.wal.segment_bytes", "32MiB");
-            LoadReport report;
+            LoadGeneratorReport report;
             LoadCounts slow;
             long peak;
             String errors;

@@ -2,7 +2,7 @@ package io.openwit.pipeline;
 
 import io.openwit.base.model.Signal;
 import io.openwit.cli.load.GeneratedRowRange;
-import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryResultSink;
@@ -24,17 +24,18 @@ import java.util.TreeMap;
 /// @param holes batches that are missing although storage has a later one of the same epoch. Valid only if no request
 ///     was sent twice, because a batch of only duplicates is never sent to storage
 public record Account(long acknowledged, long stored, long lost, long twice, long foreign, long holes) {
-    public static Account of(List<LoadReport> reports, RunningStorage storage) throws IOException {
+    public static Account of(List<LoadGeneratorReport> reports, RunningStorage storage) throws IOException {
         Account all = new Account(0, 0, 0, 0, 0, holes(storage));
-        for (LoadReport report : reports) {
-            for (Map.Entry<Signal, LoadReport.SignalReport> entry : report.signals().entrySet()) {
+        for (LoadGeneratorReport report : reports) {
+            for (Map.Entry<Signal, LoadGeneratorReport.SignalReport> entry : report.signals().entrySet()) {
                 all = all.plus(of(report.runId(), entry.getKey(), entry.getValue(), storage));
             }
         }
         return all;
     }
 
-    private static Account of(String run, Signal signal, LoadReport.SignalReport report, RunningStorage storage)
+    private static Account of(String run, Signal signal, LoadGeneratorReport.SignalReport report,
+            RunningStorage storage)
             throws IOException {
         BitSet acknowledged = bits(List.of(report.acknowledged()));
         BitSet sent = bits(List.of(

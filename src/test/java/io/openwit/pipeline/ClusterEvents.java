@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
@@ -38,9 +38,9 @@ final class ClusterEvents {
     private static final int MAX_BATCHES_IN_VAIN = 3 + CONNECTIONS;
 
     /// @param mayRetry whether clients may have to send requests again
-    private record Seen(String event, boolean mayRetry, List<LoadReport> reports) {
+    private record Seen(String event, boolean mayRetry, List<LoadGeneratorReport> reports) {
         private LoadCounts counts() {
-            return reports.stream().map(LoadReport::total).reduce(LoadCounts.NONE, LoadCounts::plus);
+            return reports.stream().map(LoadGeneratorReport::total).reduce(LoadCounts.NONE, LoadCounts::plus);
         }
 
         private long p99Millis() {
@@ -146,7 +146,8 @@ final class ClusterEvents {
                                 + " max_ms=%d %s%n",
                         one.event, account.acknowledged(), account.lost(), account.twice(),
                         counts.requestsRetried(), counts.requestsThrottled(), one.p99Millis(), one.longestMillis(),
-                        one.reports.stream().map(LoadReport::lastTrouble).filter(why -> !why.isEmpty()).toList());
+                        one.reports.stream().map(LoadGeneratorReport::lastTrouble).filter(why -> !why.isEmpty())
+                                .toList());
             }
             for (int i = 0; i < seen.size(); i++) {
                 check(seen.get(i), accounts.get(i));

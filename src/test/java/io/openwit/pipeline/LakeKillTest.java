@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.SharedS3;
+import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
-import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
 import io.openwit.storage.lake.TestLake;
@@ -138,7 +138,7 @@ class LakeKillTest {
         }
     }
 
-    private static List<Long> rowsOf(LoadReport.SignalReport report) {
+    private static List<Long> rowsOf(LoadGeneratorReport.SignalReport report) {
         assertThat(List.of(report.partlyAcknowledged(), report.refused(), report.unacknowledged()))
                 .allMatch(List::isEmpty);
         assertThat(report.acknowledged()).isNotEmpty();

@@ -3,8 +3,8 @@ package io.openwit.pipeline;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
-import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StorageSetup;
@@ -64,7 +64,7 @@ public final class Loads implements AutoCloseable {
 
     /// Compares the acknowledged rows with the stored rows.
     public Account account(RunningStorage storage) throws IOException {
-        List<LoadReport> reports = runs.stream().map(LoadRun::report).toList();
+        List<LoadGeneratorReport> reports = runs.stream().map(LoadRun::report).toList();
         return Account.of(reports, storage);
     }
 

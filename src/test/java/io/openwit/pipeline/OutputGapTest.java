@@ -9,7 +9,7 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.otlp.FakeBackend;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.guards.Effort;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
@@ -52,8 +52,8 @@ class OutputGapTest {
     @Test
     void clientsAreNeverRefusedAndEachRowArrivesOnce() throws Exception {
         data = directory.resolve("data");
-        try (FakeBackend healthy = FakeBackend.of(OtlpEndpoint.Protocol.HTTP);
-                FakeBackend vendor = FakeBackend.of(OtlpEndpoint.Protocol.GRPC);
+        try (FakeBackend healthy = FakeBackend.of(OtlpBackendConfig.Protocol.HTTP);
+                FakeBackend vendor = FakeBackend.of(OtlpBackendConfig.Protocol.GRPC);
                 FakeStorage warehouse = new FakeStorage(0)) {
             vendor.answerWith(_ -> FakeBackend.Answer.unavailable());
             warehouse.react((_, _) -> {

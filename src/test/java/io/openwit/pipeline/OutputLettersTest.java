@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;

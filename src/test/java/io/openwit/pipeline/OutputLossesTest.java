@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.cli.load.LoadRequestFormat;
 import io.openwit.cli.load.LoadRequestTemplate;
-import io.openwit.cli.load.RequestFormat;
 import io.openwit.guards.Effort;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -20,7 +20,7 @@ class SourceBodiesTest {
         Instant start = Instant.now();
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"))) {
             int serial = 0;
-            for (RequestFormat format : RequestFormat.values()) {
+            for (LoadRequestFormat format : LoadRequestFormat.values()) {
                 LoadRequestTemplate body = new LoadRequestTemplate(format, 1, start);
                 for (int copy = 0; copy < 2; copy++) {
                     var answer = Otlp.post(node.url("http", format.path), format.contentType, body.copy(serial++),

@@ -6,8 +6,8 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.BatchDeadLetterCodec;
 import io.openwit.follower.handoff.BatchEndpointRouter;
-import io.openwit.follower.handoff.DeadLetterCodec;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.flight.SteppedHandoff;
@@ -195,7 +195,7 @@ final class WayToStorage {
 
     private void checkLetter(BatchDeadLetter letter) {
         try {
-            ByteBuffer kept = DeadLetterCodec.messages(letters.orElseThrow().rows(letter));
+            ByteBuffer kept = BatchDeadLetterCodec.messages(letters.orElseThrow().rows(letter));
             if (!kept.equals(received(letter.batch()).sealed())) {
                 violations.add(new Violation(Invariant.I2_INTEGRITY, "the letter is not what was refused: " + letter));
             }

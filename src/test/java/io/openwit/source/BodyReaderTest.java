@@ -23,10 +23,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the limits and permits of gzip bodies, for each way in which a body can arrive.
 class BodyReaderTest {
-    private static final int MAX_BYTES = Compression.MAX_WHOLE_BYTES + (1 << 18);
+    private static final int MAX_BYTES = RequestBodyCompression.MAX_WHOLE_BYTES + (1 << 18);
     private static final int CHUNK_BYTES = 10_000;
 
-    private static final BodyReader.Packing GZIP = new BodyReader.Packing(Compression.GZIP, false);
+    private static final BodyReader.Packing GZIP = new BodyReader.Packing(RequestBodyCompression.GZIP, false);
 
     enum Arrival {
         COMPLETE,

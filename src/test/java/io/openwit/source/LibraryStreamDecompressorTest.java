@@ -10,8 +10,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LibraryStreamDecompressorTest {
     /// A client does not send a body again that was called corrupt.
     @ParameterizedTest
-    @EnumSource(Compression.class)
-    void anUncheckedFailureOfTheTransportIsNotACorruptBody(Compression compression) throws IOException {
+    @EnumSource(RequestBodyCompression.class)
+    void anUncheckedFailureOfTheTransportIsNotACorruptBody(RequestBodyCompression compression) throws IOException {
         RuntimeException failure = new IllegalStateException("the buffer was released");
         InputStream broken = new InputStream() {
             @Override

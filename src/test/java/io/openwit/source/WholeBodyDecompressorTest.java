@@ -1,6 +1,6 @@
 package io.openwit.source;
 
-import static io.openwit.source.CompressionTest.joined;
+import static io.openwit.source.RequestBodyCompressionTest.joined;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.luben.zstd.ZstdCompressCtx;
@@ -35,7 +35,8 @@ class WholeBodyDecompressorTest {
                 byte[] packed = gzip(content, level);
                 byte[] out = new byte[3 + size + 64];
 
-                try (InputStream in = Compression.GZIP.decompress(Arrays.copyOf(packed, ROOM), packed.length)) {
+                try (InputStream in =
+                        RequestBodyCompression.GZIP.decompress(Arrays.copyOf(packed, ROOM), packed.length)) {
                     assertThat(in.available()).isEqualTo(size);
                     assertThat(in.read(out, 3, size + 64)).isEqualTo(size);
                     assertThat(in.read()).isEqualTo(-1);
@@ -52,7 +53,7 @@ class WholeBodyDecompressorTest {
         byte[] content = content(100_000);
         byte[] packed = gzip(content, 6);
 
-        try (InputStream in = Compression.GZIP.decompress(packed, packed.length)) {
+        try (InputStream in = RequestBodyCompression.GZIP.decompress(packed, packed.length)) {
             assertThat(in.readAllBytes()).isEqualTo(content);
         }
     }
@@ -81,7 +82,7 @@ class WholeBodyDecompressorTest {
             ByteBuffer.wrap(packed).order(ByteOrder.LITTLE_ENDIAN).putInt(packed.length - 4, claim);
 
             assertThat(alike(packed)).contains("checksum or length does not match");
-            try (InputStream in = Compression.GZIP.decompress(packed, packed.length)) {
+            try (InputStream in = RequestBodyCompression.GZIP.decompress(packed, packed.length)) {
                 assertThat(in.available()).isBetween(0, 1032 * packed.length);
             }
         }
@@ -114,9 +115,9 @@ class WholeBodyDecompressorTest {
                 } else {
                     assertThat(needed).isBetween(0, 32 * packed.length);
                 }
-                assertThat(alike(Compression.ZSTD, packed)).isEqualTo(HexFormat.of().formatHex(content));
+                assertThat(alike(RequestBodyCompression.ZSTD, packed)).isEqualTo(HexFormat.of().formatHex(content));
                 byte[] twoFrames = joined(packed, zstd(new byte[1], true, true));
-                assertThat(alike(Compression.ZSTD, twoFrames)).hasSize(2 * (size + 1));
+                assertThat(alike(RequestBodyCompression.ZSTD, twoFrames)).hasSize(2 * (size + 1));
             }
         }
     }
@@ -129,7 +130,7 @@ class WholeBodyDecompressorTest {
             zstd.write(content(200_000));
         }
 
-        assertThat(alike(Compression.ZSTD, packed.toByteArray())).startsWith("the body is not valid zstd");
+        assertThat(alike(RequestBodyCompression.ZSTD, packed.toByteArray())).startsWith("the body is not valid zstd");
     }
 
     @Test
@@ -137,7 +138,7 @@ class WholeBodyDecompressorTest {
         for (int round = 0; round < Effort.of(40, 5_000); round++) {
             byte[] good = zstd(content(20 + random.nextInt(1 << random.nextInt(15))), random.nextBoolean(), true);
             for (int i = 0; i < 50; i++) {
-                alike(Compression.ZSTD, damaged(good));
+                alike(RequestBodyCompression.ZSTD, damaged(good));
             }
         }
     }
@@ -156,11 +157,11 @@ class WholeBodyDecompressorTest {
     }
 
     private String alike(byte[] gzip) throws IOException {
-        return alike(Compression.GZIP, gzip);
+        return alike(RequestBodyCompression.GZIP, gzip);
     }
 
     /// Asserts that both ways agree, and returns the content in hex or the reason of the refusal.
-    private String alike(Compression compression, byte[] packed) throws IOException {
+    private String alike(RequestBodyCompression compression, byte[] packed) throws IOException {
         String ofStream = verdict(compression.decompress(new ByteArrayInputStream(packed)));
         assertThat(verdict(compression.decompress(packed, packed.length)))
                 .as(() -> "seed " + SEED + ", body " + HexFormat.of().formatHex(packed))

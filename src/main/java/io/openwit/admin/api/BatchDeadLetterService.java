@@ -106,7 +106,7 @@ public final class BatchDeadLetterService implements DeadLettersOfKind {
     public void count(AdminCaller caller, DeadLetterGroups groups) {
         String source = output.map(name -> "output:" + name).orElse("handoff");
         if (caller.maySee(null)) {
-            DeadLetterCause damage = new DeadLetterCause("damaged", null, source, null);
+            DeadLetterGroupKey damage = new DeadLetterGroupKey("damaged", null, source, null);
             deadLetters.damaged()
                     .forEach((batch, what) -> groups.add(damage, what, 1, 0, Instant.EPOCH, Stream.of(batch + suffix)));
         }
@@ -119,8 +119,9 @@ public final class BatchDeadLetterService implements DeadLettersOfKind {
         }
         Map<String, String> patterns = new HashMap<>();
         for (BatchDeadLetter deadLetter : visible) {
-            String pattern = patterns.computeIfAbsent(deadLetter.reason(), DeadLetterCause::patternOf);
-            DeadLetterCause cause = new DeadLetterCause(pattern, deadLetter.tenant(), source, deadLetter.signal());
+            String pattern = patterns.computeIfAbsent(deadLetter.reason(), DeadLetterGroupKey::patternOf);
+            DeadLetterGroupKey cause =
+                    new DeadLetterGroupKey(pattern, deadLetter.tenant(), source, deadLetter.signal());
             groups.add(cause, deadLetter.reason(), 1, deadLetter.rows(), deadLetter.at(),
                     Stream.of(deadLetter.batch() + suffix));
         }

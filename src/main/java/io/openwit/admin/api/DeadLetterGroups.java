@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Dead letters of all kinds, added up by their [DeadLetterCause]. Not thread-safe.
+/// Dead letters of all kinds, added up by their [DeadLetterGroupKey]. Not thread-safe.
 public final class DeadLetterGroups {
     /// Most ids that a group lists. They fit in the body of a redrive.
     static final int MAX_IDS = 1000;
@@ -19,20 +19,20 @@ public final class DeadLetterGroups {
     /// Only so many groups are listed, the largest ones.
     private static final int MAX_GROUPS = 50;
 
-    private final Map<DeadLetterCause, Group> groups = new HashMap<>();
+    private final Map<DeadLetterGroupKey, Group> groups = new HashMap<>();
     private boolean isComplete = true;
 
     private static final class Group {
-        final DeadLetterCause cause;
+        final DeadLetterGroupKey cause;
         final String reason;
         final List<String> ids = new ArrayList<>();
         long letters;
         long rows;
         Instant newest = Instant.EPOCH;
 
-        Group(DeadLetterCause cause, String reason) {
+        Group(DeadLetterGroupKey cause, String reason) {
             this.cause = cause;
-            this.reason = DeadLetterCause.shortened(reason);
+            this.reason = DeadLetterGroupKey.shortened(reason);
         }
 
         Shown shown() {
@@ -54,7 +54,7 @@ public final class DeadLetterGroups {
     /// @param rows 0 if unknown
     /// @param newest [Instant#EPOCH] if unknown
     /// @param ids of at least one of the dead letters
-    void add(DeadLetterCause cause, String reason, long letters, long rows, Instant newest, Stream<String> ids) {
+    void add(DeadLetterGroupKey cause, String reason, long letters, long rows, Instant newest, Stream<String> ids) {
         Group group = groups.computeIfAbsent(cause, _ -> new Group(cause, reason));
         group.letters += letters;
         group.rows += rows;

@@ -37,7 +37,7 @@ final class InputDeadLetterCounter {
     /// @param reason of the newest dead letter
     /// @param places where the dead letters begin in the file, the newest first
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Tally(DeadLetterCause cause, String reason, long rows, Instant newest, int[] places) {}
+    private record Tally(DeadLetterGroupKey cause, String reason, long rows, Instant newest, int[] places) {}
 
     InputDeadLetterCounter(InputDeadLetterStore deadLetters) {
         this.deadLetters = deadLetters;
@@ -72,11 +72,11 @@ final class InputDeadLetterCounter {
 
     private List<Tally> tallies(long file) throws IOException {
         Map<String, String> patterns = new HashMap<>();
-        Map<DeadLetterCause, List<Kept>> byCause = new HashMap<>();
+        Map<DeadLetterGroupKey, List<Kept>> byCause = new HashMap<>();
         for (Kept kept : deadLetters.read(file, false).reversed()) {
             InputDeadLetter deadLetter = kept.letter();
-            DeadLetterCause cause = new DeadLetterCause(
-                    patterns.computeIfAbsent(deadLetter.reason(), DeadLetterCause::patternOf),
+            DeadLetterGroupKey cause = new DeadLetterGroupKey(
+                    patterns.computeIfAbsent(deadLetter.reason(), DeadLetterGroupKey::patternOf),
                     deadLetter.tenant(),
                     deadLetter.source().isEmpty() ? null : deadLetter.source(),
                     deadLetter.signal());
@@ -85,11 +85,11 @@ final class InputDeadLetterCounter {
         return byCause.entrySet().stream().map(same -> tally(same.getKey(), same.getValue())).toList();
     }
 
-    private static Tally tally(DeadLetterCause cause, List<Kept> newestFirst) {
+    private static Tally tally(DeadLetterGroupKey cause, List<Kept> newestFirst) {
         InputDeadLetter newest = newestFirst.getFirst().letter();
         return new Tally(
                 cause,
-                DeadLetterCause.shortened(newest.reason()),
+                DeadLetterGroupKey.shortened(newest.reason()),
                 newestFirst.stream().mapToLong(kept -> kept.letter().rows()).sum(),
                 newest.at(),
                 newestFirst.stream().mapToInt(Kept::at).toArray());

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.follower.handoff.DeadLetterCodec;
+import io.openwit.follower.handoff.BatchDeadLetterCodec;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import io.openwit.wire.encoding.ByteSink;
@@ -70,7 +70,7 @@ public final class RejectedBatchPrinter {
         try {
             reader.read(
                     new SealedBatchDecoder(MAX_OPENED_BYTES).open(deadLetter.signal(),
-                            DeadLetterCodec.messages(deadLetters.rows(deadLetter))));
+                            BatchDeadLetterCodec.messages(deadLetters.rows(deadLetter))));
         } catch (MalformedBatchException | MalformedRequestException e) {
             throw new IOException("batch " + deadLetter.batch() + " cannot be opened: " + e.getMessage(), e);
         } finally {

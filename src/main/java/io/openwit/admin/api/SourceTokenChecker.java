@@ -17,8 +17,8 @@ import io.openwit.config.rules.TlsConfigCheck;
 import io.openwit.config.rules.TokenConfigCheck;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.access.PresentedToken;
+import io.openwit.gateway.access.ReloadedTokensFile;
 import io.openwit.gateway.access.Token;
-import io.openwit.gateway.access.TokenFile;
 import io.openwit.gateway.access.TokenLookup;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.storage.config.StorageSettings;
@@ -45,7 +45,7 @@ public final class SourceTokenChecker {
 
     private final Config config;
     private final Wiring wiring;
-    private final Map<Path, TokenFile> files = new HashMap<>();
+    private final Map<Path, ReloadedTokensFile> files = new HashMap<>();
 
     public SourceTokenChecker(Wiring wiring) {
         this.wiring = wiring;
@@ -188,13 +188,13 @@ public final class SourceTokenChecker {
                 .map(name -> new AdminCaller(Optional.of(new TenantId(name))));
     }
 
-    private TokenFile watch(ConfigKey<?> key, Path file) throws CommandException {
-        TokenFile known = files.get(file);
+    private ReloadedTokensFile watch(ConfigKey<?> key, Path file) throws CommandException {
+        ReloadedTokensFile known = files.get(file);
         if (known != null) {
             return known;
         }
         try {
-            TokenFile opened = TokenFile.open(file, wiring.clocks(), wiring.telemetry());
+            ReloadedTokensFile opened = ReloadedTokensFile.open(file, wiring.clocks(), wiring.telemetry());
             files.put(file, opened);
             wiring.loops().start("tokens-" + files.size(), opened.watcher());
             return opened;

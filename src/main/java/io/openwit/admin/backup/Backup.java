@@ -113,7 +113,7 @@ public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpe
 
     /// Changes with each start of a node, which writes its process id to the lock file.
     private static Optional<String> lastStart(Path data) throws IOException {
-        return SourceFileAttributes.of(data.resolve(DataDirectory.LOCK)).map(SourceFileAttributes::stamp);
+        return BackupSourceFileStat.of(data.resolve(DataDirectory.LOCK)).map(BackupSourceFileStat::stamp);
     }
 
     private void refuseWrongDirectories(Path data, Path backup) throws IOException {

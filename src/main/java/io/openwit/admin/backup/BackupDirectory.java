@@ -116,7 +116,7 @@ final class BackupDirectory {
     /// Prepares for [#staged] files.
     void begin() throws IOException {
         disk.createDirectories(staging);
-        SourceFileAttributes.setMode(staging, OWNER_ONLY);
+        BackupSourceFileStat.setMode(staging, OWNER_ONLY);
     }
 
     /// Where a file of the next backup waits for the [#commit].
@@ -160,7 +160,7 @@ final class BackupDirectory {
                     || !disk.exists(root.resolve(directory.getKey()))) {
                 Path path = changing(directory.getKey(), changed);
                 disk.createUnsyncedDirectories(path);
-                SourceFileAttributes.setMode(path, directory.getValue() | OWNER_ONLY);
+                BackupSourceFileStat.setMode(path, directory.getValue() | OWNER_ONLY);
             }
         }
         for (Map.Entry<String, Entry> file : next.files().entrySet()) {

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Collects the files of the next backup. All paths are those of the node.
 ///
-/// To *take* a file is quick: either the present backup has it, or it is pinned ([PinnedSourceFile]). The pinned files
-/// are copied by [#flush], and earlier if too many are open. Used by one thread.
+/// To *take* a file is quick: either the present backup has it, or it is pinned ([PinnedBackupSourceFile]). The pinned
+/// files are copied by [#flush], and earlier if too many are open. Used by one thread.
 final class BackupFileCollector implements Closeable {
     /// Limits how often the backup looks again at something that the node has just changed. Then the backup fails.
     static final int MAX_ATTEMPTS = 1_000;
@@ -54,7 +54,7 @@ final class BackupFileCollector implements Closeable {
 
     private long bytesKept;
 
-    private record Waiting(PinnedSourceFile file, String stamp, int mode, boolean isAppendOnly,
+    private record Waiting(PinnedBackupSourceFile file, String stamp, int mode, boolean isAppendOnly,
             CopiedFileVerifier check) {}
 
     /// Creates and forces a file.
@@ -110,7 +110,7 @@ final class BackupFileCollector implements Closeable {
     /// @return false if there is no such file, or if it is shorter
     boolean takePrefix(Path file, long length, boolean isAppendOnly, CopiedFileVerifier check) throws IOException {
         forget(file);
-        return SourceFileAttributes.of(file).filter(status -> status.size() >= length).isPresent()
+        return BackupSourceFileStat.of(file).filter(status -> status.size() >= length).isPresent()
                 && take(file, length, isAppendOnly, check);
     }
 
@@ -118,7 +118,7 @@ final class BackupFileCollector implements Closeable {
             throws IOException {
         // The stamp is read before the bytes. If the file changes in between, the next backup finds another stamp.
         long now = clocks.wallNanos();
-        SourceFileAttributes status = SourceFileAttributes.of(file).filter(SourceFileAttributes::isFile).orElse(null);
+        BackupSourceFileStat status = BackupSourceFileStat.of(file).filter(BackupSourceFileStat::isFile).orElse(null);
         if (status == null) {
             return false;
         }
@@ -131,7 +131,7 @@ final class BackupFileCollector implements Closeable {
         }
         String stamp = now - status.changedNanos() < STAMP_TICK_NANOS ? Entry.NO_STAMP : status.stamp();
         try {
-            PinnedSourceFile open = PinnedSourceFile.open(disk, file, maxLength);
+            PinnedBackupSourceFile open = PinnedBackupSourceFile.open(disk, file, maxLength);
             pinned.put(name, new Waiting(open, stamp, status.mode(), isAppendOnly, check));
         } catch (NoSuchFileException _) {
             return false;
@@ -161,14 +161,14 @@ final class BackupFileCollector implements Closeable {
 
     /// Whether the path is a directory, or a link to one.
     static boolean isDirectory(Path path) throws IOException {
-        return SourceFileAttributes.of(path).filter(SourceFileAttributes::isDirectory).isPresent();
+        return BackupSourceFileStat.of(path).filter(BackupSourceFileStat::isDirectory).isPresent();
     }
 
     /// Takes a directory, which the backup then has even if it is empty.
     void takeDirectory(Path directory) throws IOException {
         String name = nameOf(directory);
         if (!directory.equals(data) && !next.directories().containsKey(name)) {
-            next.directories().put(name, SourceFileAttributes.of(directory).map(SourceFileAttributes::mode).orElse(0));
+            next.directories().put(name, BackupSourceFileStat.of(directory).map(BackupSourceFileStat::mode).orElse(0));
             takeDirectory(requireNonNull(directory.getParent()));
         }
     }
@@ -222,7 +222,7 @@ final class BackupFileCollector implements Closeable {
     void flush() throws IOException {
         while (!pinned.isEmpty()) {
             Map.Entry<String, Waiting> first = pinned.pollFirstEntry();
-            try (PinnedSourceFile _ = first.getValue().file) {
+            try (PinnedBackupSourceFile _ = first.getValue().file) {
                 copy(first.getKey(), first.getValue());
             }
         }
@@ -240,15 +240,15 @@ final class BackupFileCollector implements Closeable {
         } else {
             Path staged = backup.staged(name);
             next.files().put(name, bytes.copy(source.file, staged, source.stamp));
-            SourceFileAttributes.setMode(staged, source.mode | OWNER_WRITES);
+            BackupSourceFileStat.setMode(staged, source.mode | OWNER_WRITES);
             verify(name, source.check, staged, 0);
         }
     }
 
     /// A copy with a second name is not continued, because that name may belong to an older backup.
-    private boolean canContinue(PinnedSourceFile source, Path copy, long length) throws IOException {
+    private boolean canContinue(PinnedBackupSourceFile source, Path copy, long length) throws IOException {
         return length <= source.length()
-                && SourceFileAttributes.of(copy).filter(status -> status.links() == 1).isPresent()
+                && BackupSourceFileStat.of(copy).filter(status -> status.links() == 1).isPresent()
                 && bytes.isEqual(source, copy, 0, Math.min(length, COMPARED_BYTES))
                 && bytes.isEqual(source, copy, Math.max(0, length - COMPARED_BYTES), length);
     }
@@ -264,8 +264,8 @@ final class BackupFileCollector implements Closeable {
     /// Null if the present backup does not have the file, or has lost it.
     private @Nullable Entry presentCopy(String name) throws IOException {
         Entry entry = present.files().get(name);
-        Optional<SourceFileAttributes> copy =
-                entry == null ? Optional.empty() : SourceFileAttributes.of(backup.root().resolve(name));
+        Optional<BackupSourceFileStat> copy =
+                entry == null ? Optional.empty() : BackupSourceFileStat.of(backup.root().resolve(name));
         return entry != null && copy.isPresent() && copy.get().size() >= entry.length() ? entry : null;
     }
 

@@ -43,21 +43,22 @@ final class BackupFileCopier implements Closeable {
     }
 
     /// Creates `to` with the bytes of the source.
-    Entry copy(PinnedSourceFile source, Path to, String stamp) throws IOException {
+    Entry copy(PinnedBackupSourceFile source, Path to, String stamp) throws IOException {
         try (DiskFile out = disk.create(to)) {
             return transfer(source, out, new Entry(0, 0, stamp), stamp);
         }
     }
 
     /// Adds the rest of the source to `to`, which has its first bytes.
-    Entry append(PinnedSourceFile source, Path to, Entry present, String stamp) throws IOException {
+    Entry append(PinnedBackupSourceFile source, Path to, Entry present, String stamp) throws IOException {
         try (DiskFile out = disk.open(to)) {
             out.truncate(present.length());
             return transfer(source, out, present, stamp);
         }
     }
 
-    private Entry transfer(PinnedSourceFile source, DiskFile out, Entry present, String stamp) throws IOException {
+    private Entry transfer(PinnedBackupSourceFile source, DiskFile out, Entry present, String stamp)
+            throws IOException {
         long at = present.length();
         long forced = at;
         int crc = present.crc();
@@ -86,7 +87,7 @@ final class BackupFileCopier implements Closeable {
     }
 
     /// Whether both files have the same bytes in a range.
-    boolean isEqual(PinnedSourceFile source, Path copy, long from, long end) throws IOException {
+    boolean isEqual(PinnedBackupSourceFile source, Path copy, long from, long end) throws IOException {
         try (DiskFile in = disk.openForReading(copy)) {
             for (long at = from; at < end; at += CHUNK_BYTES) {
                 in.read(other.clear().limit((int) Math.min(CHUNK_BYTES, end - at)), at);

@@ -40,7 +40,7 @@ record BackupManifest(String source, Instant began, NavigableMap<String, Integer
     private static final int PIECE_LINES = 500;
     private static final HexFormat HEX = HexFormat.of();
 
-    /// @param stamp the [SourceFileAttributes#stamp] of the original when it was copied, or [#NO_STAMP]
+    /// @param stamp the [BackupSourceFileStat#stamp] of the original when it was copied, or [#NO_STAMP]
     record Entry(long length, int crc, String stamp) {
         /// Equals no stamp of a file, so the next backup compares the bytes.
         static final String NO_STAMP = "-";

@@ -90,8 +90,8 @@ record PostgresBackup(Disk disk, BackupFileCollector collector, Path cluster,
     private void addStamps(Path parent, Map<Path, String> stamps) throws IOException {
         for (String name : collector.list(parent)) {
             Path path = parent.resolve(name);
-            Optional<SourceFileAttributes> status =
-                    LEFT_OUT.contains(name) ? Optional.empty() : SourceFileAttributes.of(path);
+            Optional<BackupSourceFileStat> status =
+                    LEFT_OUT.contains(name) ? Optional.empty() : BackupSourceFileStat.of(path);
             if (status.isPresent()) {
                 stamps.put(path, status.get().stamp());
                 if (status.get().isDirectory() && (session.isEmpty() || !EMPTY_IN_BASE_BACKUP.contains(name))) {

@@ -7,8 +7,8 @@ import io.openwit.base.erase.BucketErasureRecords;
 import io.openwit.base.erase.BucketErasureRecords.Note;
 import io.openwit.base.erase.ErasureBucket;
 import io.openwit.base.erase.ErasureBucket.Kind;
+import io.openwit.base.erase.ErasureBucketHistory;
 import io.openwit.base.erase.ErasureRunner;
-import io.openwit.base.erase.UsedBucketHistory;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
@@ -51,7 +51,7 @@ public final class BucketErasureCoordinator {
     private final Disk disk = new FileSystemDisk();
     private final Path data;
     private final ErasureRunner erasures;
-    private final UsedBucketHistory buckets;
+    private final ErasureBucketHistory buckets;
 
     /// Opens the store that a key names, and probes it.
     public interface Stores {

@@ -17,7 +17,7 @@ import java.util.logging.Logger;
 /// them.
 ///
 /// ```
-/// URL/erasures/ID/TENANT/CUT    a copy of the file of the Erasure, named by UsedBucketHistory.id and the node's own
+/// URL/erasures/ID/TENANT/CUT    a copy of the file of the Erasure, named by ErasureBucketHistory.id and the node's own
 /// cut ```
 ///
 /// @param directory `URL/erasures/ID`

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// An order pauses the tenant, takes the id of the WAL's last batch as its *cut*, and is forced to a file. From then on
 /// all followers, the dead letters and storage drop the tenant's batches up to the cut ([ErasedTenants]). Each [Eraser]
 /// then deletes what its place already has, and the file notes that. A start repeats the places that the file lacks.
-/// An order is also pending for each of the [UsedBucketHistory], until a start that has it turned on has erased it.
+/// An order is also pending for each of the [ErasureBucketHistory], until a start that has it turned on has erased it.
 ///
 /// The pause ends when the file notes all of [ErasurePlace#WITH_PAUSE], and no command holds it for another node.
 public final class ErasureRunner implements ErasedTenants, OnDemandStepper {
@@ -61,7 +61,7 @@ public final class ErasureRunner implements ErasedTenants, OnDemandStepper {
     private static final Logger LOG = Logger.getLogger(ErasureRunner.class.getName());
 
     private final ErasureRecordStore files;
-    private final UsedBucketHistory buckets;
+    private final ErasureBucketHistory buckets;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Wakeup wakeup = new Wakeup();
@@ -128,7 +128,7 @@ public final class ErasureRunner implements ErasedTenants, OnDemandStepper {
     /// Reads the erasures of earlier starts.
     public ErasureRunner(Disk disk, Path directory, Clocks clocks, Telemetry telemetry) throws IOException {
         this.clocks = clocks;
-        buckets = new UsedBucketHistory(disk, directory.resolveSibling("buckets"));
+        buckets = new ErasureBucketHistory(disk, directory.resolveSibling("buckets"));
         this.telemetry = telemetry;
         files = new ErasureRecordStore(disk, directory, telemetry.alarms());
         for (TenantErasureRecord erasure : files.all()) {
@@ -151,7 +151,7 @@ public final class ErasureRunner implements ErasedTenants, OnDemandStepper {
         intake = Optional.of(own);
     }
 
-    public UsedBucketHistory buckets() {
+    public ErasureBucketHistory buckets() {
         return buckets;
     }
 

@@ -31,7 +31,7 @@ import java.util.TreeSet;
 /// @param cuts for each ingest node, the last batch that it accepted before this erasure or an earlier one
 /// @param takingPart the ingest nodes that get the same order
 /// @param absent the other nodes that had sent rows to this node's storage
-/// @param pendingBuckets the names of the [UsedBucketHistory] that are not erased yet
+/// @param pendingBuckets the names of the [ErasureBucketHistory] that are not erased yet
 /// @param done the places that are erased, or that this node does not have
 public record TenantErasureRecord(
         TenantId tenant,

@@ -51,7 +51,7 @@ final class LinuxOperatingSystem implements OperatingSystem {
 
     @Override
     public Optional<FileSystemVolume> volume(Path directory) {
-        return LinuxVolume.of(directory);
+        return LinuxSyncfsVolume.of(directory);
     }
 
     @Override
@@ -131,6 +131,6 @@ final class LinuxOperatingSystem implements OperatingSystem {
 
     @Override
     public void restart(List<String> command) throws IOException, InterruptedException {
-        LinuxRestart.as(command);
+        LinuxJvmRestart.as(command);
     }
 }

@@ -61,7 +61,7 @@ public final class OwnSpanExporter implements AutoCloseable {
 
     /// Switches the tracing of `telemetry` on.
     ///
-    /// @param ratio the share of the requests that are traced, 0 to 1; empty for a [TraceRateLimit]
+    /// @param ratio the share of the requests that are traced, 0 to 1; empty for a [SelfTracingRateLimiter]
     public OwnSpanExporter(Backend backend, NodeId node, Optional<Double> ratio, Telemetry telemetry) {
         URI url = URI.create(tracesUrl(backend.url));
         SpanExporter exporter = new ResolvingExporter(() -> UrlHostParser.resolved(url), to -> exporter(backend, to));
@@ -70,11 +70,11 @@ public final class OwnSpanExporter implements AutoCloseable {
                         AttributeKey.stringKey("service.name"), "openwit",
                         AttributeKey.stringKey("service.instance.id"), node.value())))
                 .setSampler(Sampler.alwaysOn()) // Spans starts only the spans that it has sampled.
-                .setIdGenerator(SpanSampler.IDS)
+                .setIdGenerator(OwnSpanSampler.IDS)
                 .addSpanProcessor(new SpanExportQueue(exporter, MAX_QUEUE, EXPORT_TIMEOUT, telemetry.metrics()))
                 .build();
         sdk = OpenTelemetrySdk.builder().setTracerProvider(provider).build();
-        SpanSampler spans = telemetry.spans();
+        OwnSpanSampler spans = telemetry.spans();
         ratio.ifPresentOrElse(share -> spans.sendTo(sdk, share), () -> spans.sendWithinBudgetTo(sdk));
     }
 
@@ -83,7 +83,7 @@ public final class OwnSpanExporter implements AutoCloseable {
                 .setEndpoint(url.toString())
                 .setComponentLoader(OwnSpanExporter::loadWithJdkSender)
                 .setTimeout(EXPORT_TIMEOUT)
-                .addHeader(SpanSampler.OWN_HEADER, "1");
+                .addHeader(OwnSpanSampler.OWN_HEADER, "1");
         backend.token.ifPresent(token -> {
             exporter.setHeaders(() -> Map.of("Authorization", "Bearer " + token.get()));
             EXPORTER_LOG.setFilter(OwnSpanExporter::cutBackendsWords);

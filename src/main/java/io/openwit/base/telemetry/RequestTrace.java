@@ -27,10 +27,10 @@ public final class RequestTrace {
     /// A longer reason for a failure is cut.
     private static final int MAX_FAILURE_CHARS = 256;
 
-    private static final byte[] OWN_SCOPE = SpanSampler.SCOPE.getBytes(US_ASCII);
+    private static final byte[] OWN_SCOPE = OwnSpanSampler.SCOPE.getBytes(US_ASCII);
 
     final Span span;
-    private final @Nullable SpanSampler spans;
+    private final @Nullable OwnSpanSampler spans;
     private final List<Held> held = new ArrayList<>();
     private volatile boolean isSampled;
     private boolean hasEnded;
@@ -38,7 +38,7 @@ public final class RequestTrace {
 
     private record Held(Span span, long endNanos) {}
 
-    RequestTrace(@Nullable SpanSampler spans, Span span) {
+    RequestTrace(@Nullable OwnSpanSampler spans, Span span) {
         this.spans = spans;
         this.span = span;
         isSampled = spans != null;
@@ -76,9 +76,9 @@ public final class RequestTrace {
         return false;
     }
 
-    /// Links the request to a batch with its rows. Batches after the first [SpanSampler#MAX_LINKS] are left out.
+    /// Links the request to a batch with its rows. Batches after the first [OwnSpanSampler#MAX_LINKS] are left out.
     synchronized void link(BatchTrace batch) {
-        if (links++ < SpanSampler.MAX_LINKS) {
+        if (links++ < OwnSpanSampler.MAX_LINKS) {
             span.addLink(batch.root);
         }
     }

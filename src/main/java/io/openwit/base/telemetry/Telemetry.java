@@ -20,7 +20,7 @@ public final class Telemetry {
     private final Clocks clocks;
     private final Audit audit;
     private final ThreadLoopTimes loopTimes;
-    private final SpanSampler spans;
+    private final OwnSpanSampler spans;
 
     /// Histogram of each stage, by ordinal. Looked up only once, because some stages are recorded hundreds of thousands
     /// of times a second.
@@ -28,13 +28,13 @@ public final class Telemetry {
 
     private final Map<String, Lag> lags = new ConcurrentHashMap<>();
 
-    /// @param receiver gets the spans of all requests; [OpenTelemetry#noop] for none, until [SpanSampler#sendTo] is
+    /// @param receiver gets the spans of all requests; [OpenTelemetry#noop] for none, until [OwnSpanSampler#sendTo] is
     ///     called
     public Telemetry(Clocks clocks, OpenTelemetry receiver) {
         this.clocks = clocks;
         audit = new Audit(clocks, metrics);
         loopTimes = new ThreadLoopTimes(clocks, metrics);
-        spans = new SpanSampler(clocks);
+        spans = new OwnSpanSampler(clocks);
         spans.sendTo(receiver, receiver == OpenTelemetry.noop() ? 0 : 1);
         stages = Arrays.stream(Stage.values())
                 .map(stage -> metrics.stageSeconds.labelValues(stage.label()))
@@ -57,7 +57,7 @@ public final class Telemetry {
         return audit;
     }
 
-    public SpanSampler spans() {
+    public OwnSpanSampler spans() {
         return spans;
     }
 
@@ -151,7 +151,7 @@ public final class Telemetry {
             if (trace.isSampled()) {
                 span = spans.root(stage, startNanos, trace);
                 name(trace);
-                requests.stream().limit(SpanSampler.MAX_LINKS)
+                requests.stream().limit(OwnSpanSampler.MAX_LINKS)
                         .forEach(each -> span.addLink(each.span.getSpanContext()));
                 requests.forEach(each -> each.link(trace));
             }

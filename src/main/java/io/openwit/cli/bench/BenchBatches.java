@@ -12,7 +12,7 @@ import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.OpenBatchProvider;
 import io.openwit.wire.otlp.OtlpReader;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SeenAttributeKeys;
@@ -58,7 +58,7 @@ public final class BenchBatches {
 
         private final Signal signal;
         private final OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, KEY);
-        private final RequestReadResult result = new RequestReadResult();
+        private final RequestRowOutcomes result = new RequestRowOutcomes();
         private final BatchSealer sealer = new BatchSealer();
         private final OpenBatchColumns columns;
         private final OpenBatchProvider target;

@@ -9,7 +9,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.telemetry.JvmMetrics;
-import io.openwit.cli.demo.DemoLoad;
+import io.openwit.cli.demo.DemoLoadStarter;
 import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -181,7 +181,7 @@ public final class KafkaBench extends DiskWritingBench {
                 .connections(CONNECTIONS)
                 .maxRequests(ROWS_IN_TOPIC / ROWS_PER_REQUEST)
                 .duration(LIMIT);
-        try (LoadRun load = DemoLoad.start(options)) {
+        try (LoadRun load = DemoLoadStarter.start(options)) {
             load.await(LIMIT);
         }
     }

@@ -6,9 +6,9 @@ import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.BenchedProcess.CpuTime;
 import io.openwit.cli.bench.BenchedProgram.RowCounter;
 import io.openwit.cli.bench.ComparisonBenchResults.Sample;
-import io.openwit.cli.demo.DemoLoad;
+import io.openwit.cli.demo.DemoLoadStarter;
 import io.openwit.cli.load.LoadCounts;
-import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadRun;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,7 +58,7 @@ final class LoadCostMeter {
     /// @throws CommandException the process has ended, has not acknowledged a request, or has lost rows
     Sample measure(BenchClientKind shape, Duration time) throws CommandException, IOException, InterruptedException {
         CpuTime before = process.cpuTime();
-        LoadReport report = send(shape, time);
+        LoadGeneratorReport report = send(shape, time);
         long rows = report.total().rowsAcknowledged();
         Duration untilArrival = report.elapsed().plus(awaitArrival(shape, rows));
         CpuTime after = awaitRest();
@@ -71,14 +71,14 @@ final class LoadCostMeter {
                 process.peakResidentBytes() / (double) (1 << 20));
     }
 
-    private LoadReport send(BenchClientKind shape, Duration time)
+    private LoadGeneratorReport send(BenchClientKind shape, Duration time)
             throws CommandException, IOException, InterruptedException {
-        try (LoadRun load = DemoLoad.start(
+        try (LoadRun load = DemoLoadStarter.start(
                 shape.applyTo(process.loadOver(plan.protocolOf(shape))).signals(plan.signal()).duration(time))) {
             while (!load.await(LOOK)) {
                 process.requireAlive();
             }
-            LoadReport report = load.report();
+            LoadGeneratorReport report = load.report();
             LoadCounts counts = report.total();
             if (counts.rowsAcknowledged() == 0 || counts.rowsAcknowledged() < counts.rowsSent()) {
                 throw process.failure(format("acknowledged only %,d of %,d rows of the shape %s: %s",

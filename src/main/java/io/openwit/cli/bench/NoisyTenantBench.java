@@ -5,11 +5,11 @@ import static io.openwit.cli.bench.BenchTable.format;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.demo.DemoLoad;
+import io.openwit.cli.demo.DemoLoadStarter;
 import io.openwit.cli.load.LatencyPercentiles;
+import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.gateway.access.Token;
 import java.io.IOException;
@@ -55,7 +55,7 @@ public final class NoisyTenantBench extends DiskWritingBench implements AutoClos
     /// @param untilStored milliseconds until its newest row was in SQL, at regular moments
     /// @param floodRowsPerSecond rows of the other tenant
     private record Result(
-            LoadReport steady, double storedPerSecond, List<Long> untilStored, double floodRowsPerSecond) {}
+            LoadGeneratorReport steady, double storedPerSecond, List<Long> untilStored, double floodRowsPerSecond) {}
 
     /// @param program the class with the command `load`
     public NoisyTenantBench(Setup setup, Class<?> program) throws ConfigException, IOException {
@@ -123,7 +123,7 @@ public final class NoisyTenantBench extends DiskWritingBench implements AutoClos
         long stored = node.runtime().storedRows(STEADY_SIGNAL);
         long began = System.nanoTime();
         try (ExecutorService threads = Executors.newCachedThreadPool();
-                LoadRun load = DemoLoad.start(options, threads)) {
+                LoadRun load = DemoLoadStarter.start(options, threads)) {
             List<Long> untilStored = watch();
             double seconds = (System.nanoTime() - began) / 1e9;
             double floodRowsPerSecond = (node.runtime().acceptedRows(Signal.LOGS) - rows) / seconds;

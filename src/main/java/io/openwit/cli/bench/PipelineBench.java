@@ -5,10 +5,10 @@ import static io.openwit.cli.bench.BenchTable.format;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.demo.DemoLoad;
+import io.openwit.cli.demo.DemoLoadStarter;
+import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.storage.config.StorageSettings;
 import java.io.IOException;
@@ -59,7 +59,7 @@ public final class PipelineBench extends DiskWritingBench implements AutoCloseab
             load(protocol);
             node.awaitFollowers();
             progress("load over " + source);
-            LoadReport report = load(protocol);
+            LoadGeneratorReport report = load(protocol);
             progress("storage");
             Duration behind = node.awaitFollowers();
             double rows = report.total().rowsAcknowledged();
@@ -81,27 +81,27 @@ public final class PipelineBench extends DiskWritingBench implements AutoCloseab
     ///
     /// @param length of the measurement
     /// @param queryInterval from one query to the next; empty for no queries
-    public BenchTable sustain(Duration length, SteadyLoad steady, Optional<Duration> queryInterval)
+    public BenchTable sustain(Duration length, SustainedLoadTarget steady, Optional<Duration> queryInterval)
             throws IOException, InterruptedException {
         progress("load for " + length.toSeconds() + " s, with storage");
         if (queryInterval.isEmpty()) {
             return sustain(length, steady);
         }
         String admin = "http://" + node.runtime().ports().get("admin");
-        try (RepeatedQuery queries = new RepeatedQuery(admin, QUERY, queryInterval.get())) {
+        try (BenchQueryRepeater queries = new BenchQueryRepeater(admin, QUERY, queryInterval.get())) {
             BenchTable table = sustain(length, steady);
             queries.addTo(table);
             return table;
         }
     }
 
-    private BenchTable sustain(Duration length, SteadyLoad steady) throws IOException, InterruptedException {
+    private BenchTable sustain(Duration length, SustainedLoadTarget steady) throws IOException, InterruptedException {
         // The load lasts longer than the measurement, which ends it.
         LoadOptions options =
                 steady.applyTo(node.loadOver(Protocol.HTTP)).signals(Signal.LOGS).duration(length.multipliedBy(2));
         long began = System.nanoTime();
         try (ExecutorService threads = Executors.newCachedThreadPool();
-                LoadRun load = DemoLoad.start(options, threads)) {
+                LoadRun load = DemoLoadStarter.start(options, threads)) {
             Duration settling = length.dividedBy(SETTLING_PART);
             await(load, steady, settling.compareTo(MAX_SETTLING) < 0 ? settling : MAX_SETTLING);
             PipelineBenchReadings readings = new PipelineBenchReadings();
@@ -121,7 +121,7 @@ public final class PipelineBench extends DiskWritingBench implements AutoCloseab
     }
 
     /// Waits. If storage sets the pace, the load pauses meanwhile whenever storage is behind.
-    private void await(LoadRun load, SteadyLoad steady, Duration pause) throws InterruptedException {
+    private void await(LoadRun load, SustainedLoadTarget steady, Duration pause) throws InterruptedException {
         long maxBacklogRows = (long) MAX_FILES_BEHIND * node.config.get(StorageSettings.STORAGE_FLUSH_ROWS);
         long began = System.nanoTime();
         while (System.nanoTime() - began < pause.toNanos()) {
@@ -134,13 +134,13 @@ public final class PipelineBench extends DiskWritingBench implements AutoCloseab
         }
     }
 
-    private LoadReport load(Protocol protocol) throws InterruptedException {
+    private LoadGeneratorReport load(Protocol protocol) throws InterruptedException {
         LoadOptions options = node.loadOver(protocol)
                 .signals(Signal.LOGS)
                 .rowsPerRequest(ROWS_PER_REQUEST)
                 .connections(CONNECTIONS)
                 .duration(time);
-        try (LoadRun load = DemoLoad.start(options)) {
+        try (LoadRun load = DemoLoadStarter.start(options)) {
             return load.awaitReport();
         }
     }

@@ -4,8 +4,8 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.cli.load.LoadRequestFormat;
 import io.openwit.cli.load.LoadRequestTemplate;
-import io.openwit.cli.load.RequestFormat;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -21,8 +21,8 @@ import java.util.Queue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 
-/// The benchmark of `bench doors`: one node gets each [RequestFormat] in turn. The node and its CPU time are those of
-/// [ComparisonBench] with [BenchClientKind#LARGE].
+/// The benchmark of `bench doors`: one node gets each [LoadRequestFormat] in turn. The node and its CPU time are those
+/// of [ComparisonBench] with [BenchClientKind#LARGE].
 public final class ProtocolsBench extends DiskWritingBench {
     private static final int WARM_ROUNDS = 2;
     private static final int ROUNDS = 3;
@@ -36,7 +36,7 @@ public final class ProtocolsBench extends DiskWritingBench {
     private int requests;
 
     /// @param micros the CPU time for a row in each round
-    private record Load(RequestFormat format, List<LoadRequestTemplate> bodies, List<Double> micros) {
+    private record Load(LoadRequestFormat format, List<LoadRequestTemplate> bodies, List<Double> micros) {
         double median() {
             return micros.stream().skip(WARM_ROUNDS).sorted().toList().get(ROUNDS / 2);
         }
@@ -49,7 +49,7 @@ public final class ProtocolsBench extends DiskWritingBench {
     /// @param script see [ComparisonBench#findScript]
     public BenchTable run(Path script) throws CommandException, IOException, InterruptedException {
         List<Load> loads = new ArrayList<>();
-        for (RequestFormat format : RequestFormat.values()) {
+        for (LoadRequestFormat format : LoadRequestFormat.values()) {
             loads.add(new Load(format, new ArrayList<>(), new ArrayList<>()));
             for (int number = 0; number < BODIES; number++) {
                 loads.getLast().bodies.add(new LoadRequestTemplate(format, number, start));
@@ -114,7 +114,7 @@ public final class ProtocolsBench extends DiskWritingBench {
         for (Load load : loads) {
             String what = load.format.label + ", " + load.bodies.getFirst().bytesPerRow() + " bytes";
             double times = load.median() / loads.getFirst().median();
-            if (load.format == RequestFormat.OTLP) {
+            if (load.format == LoadRequestFormat.OTLP) {
                 table.add(what, "%.2f us", load.median());
             } else if (load.format.hasSamples()) {
                 table.add(what, "%.2f us", load.median())

@@ -3,14 +3,15 @@ package io.openwit.cli.bench;
 import static io.openwit.cli.bench.BenchTable.format;
 
 import io.openwit.cli.load.LoadCounts;
-import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadGeneratorReport;
 import java.util.List;
 
 /// Makes the table of [PipelineBench#sustain].
 ///
 /// @param load the load up to the last reading
 /// @param hadRoom whether the volume had room for the whole measurement
-record SustainedLoadTableBuilder(SteadyLoad steady, PipelineBenchReadings readings, LoadReport load, boolean hadRoom) {
+record SustainedLoadTableBuilder(SustainedLoadTarget steady, PipelineBenchReadings readings, LoadGeneratorReport load,
+        boolean hadRoom) {
     /// What a node on two cores should sustain.
     private static final double TARGET_ROWS_PER_SECOND = 200_000;
 

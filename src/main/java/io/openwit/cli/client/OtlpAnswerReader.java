@@ -23,19 +23,19 @@ public final class OtlpAnswerReader {
     /// `{ partial_success = 1 { rejected = 1, error_message = 2 } }`.
     ///
     /// @throws IOException the bytes are not an export response
-    public static SendResult.Acknowledged exportResponse(byte[] bytes) throws IOException {
+    public static ClientSendResult.Acknowledged exportResponse(byte[] bytes) throws IOException {
         List<ByteString> parts = UnknownFieldSet.parseFrom(bytes).getField(1).getLengthDelimitedList();
         UnknownFieldSet partial = UnknownFieldSet.parseFrom(ByteString.copyFrom(parts));
         List<Long> counts = partial.getField(1).getVarintList();
         List<ByteString> messages = partial.getField(2).getLengthDelimitedList();
-        return new SendResult.Acknowledged(
+        return new ClientSendResult.Acknowledged(
                 counts.isEmpty() ? 0 : counts.getLast(), messages.isEmpty() ? "" : messages.getLast().toStringUtf8());
     }
 
     /// Reads the response to log lines.
-    static SendResult.Acknowledged exportResponseInJson(byte[] bytes) throws IOException {
+    static ClientSendResult.Acknowledged exportResponseInJson(byte[] bytes) throws IOException {
         JsonNode part = JSON.readTree(bytes).path("partialSuccess");
-        return new SendResult.Acknowledged(part.path("rejectedLogRecords").asLong(),
+        return new ClientSendResult.Acknowledged(part.path("rejectedLogRecords").asLong(),
                 part.path("errorMessage").asText());
     }
 

@@ -48,7 +48,7 @@ public final class OtlpHttpClientSender implements OtlpClientSender {
     private final Clocks clocks;
 
     /// @param executor runs the callbacks of the HTTP client
-    public OtlpHttpClientSender(SendTarget target, Clocks clocks, Executor executor) {
+    public OtlpHttpClientSender(OtlpClientTarget target, Clocks clocks, Executor executor) {
         URI uri = target.uri();
         String path = uri.getPath() == null ? "" : uri.getPath().replaceAll("/+$", "");
         base = (target.usesTls() ? "https://" : "http://") + uri.getRawAuthority() + path + "/v1/";
@@ -63,12 +63,12 @@ public final class OtlpHttpClientSender implements OtlpClientSender {
     }
 
     @Override
-    public SendResult send(ClientExportRequest request, long timeoutNanos) throws InterruptedException {
+    public ClientSendResult send(ClientExportRequest request, long timeoutNanos) throws InterruptedException {
         URI address;
         try {
             address = UrlHostParser.resolved(URI.create(base + request.signal().label()));
         } catch (UnknownHostException e) {
-            return SendResult.Again.unanswered("unknown host: " + e.getMessage());
+            return ClientSendResult.Again.unanswered("unknown host: " + e.getMessage());
         }
         HttpRequest.Builder builder = HttpRequest.newBuilder(address)
                 .header("Content-Type", request.isLines() ? "application/x-ndjson" : PROTOBUF)
@@ -86,13 +86,13 @@ public final class OtlpHttpClientSender implements OtlpClientSender {
             return answer(response.get(timeoutNanos, NANOSECONDS));
         } catch (TimeoutException e) {
             response.cancel(true);
-            return SendResult.Again.unanswered("no answer within " + timeoutNanos / 1_000_000 + " ms");
+            return ClientSendResult.Again.unanswered("no answer within " + timeoutNanos / 1_000_000 + " ms");
         } catch (InterruptedException e) {
             response.cancel(true);
             throw e;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof IOException cause) {
-                return SendResult.Again
+                return ClientSendResult.Again
                         .unanswered(TlsFailureExplainer.words(cause).orElseGet(() -> FailureText.of(cause)));
             }
             throw new IllegalStateException("cannot send to " + address, e.getCause());
@@ -109,31 +109,33 @@ public final class OtlpHttpClientSender implements OtlpClientSender {
         return ByteBuffer.wrap(packed.toByteArray());
     }
 
-    private SendResult answer(HttpResponse<byte[]> response) {
+    private ClientSendResult answer(HttpResponse<byte[]> response) {
         int code = response.statusCode();
         if (code / 100 == 2) {
             try {
                 return acknowledged(response);
             } catch (IOException e) {
-                return SendResult.Again.unanswered(code + " with an undecodable response: " + FailureText.of(e));
+                return ClientSendResult.Again.unanswered(code + " with an undecodable response: " + FailureText.of(e));
             }
         }
         String why = code + reason(response);
         if (code == 429 || code == 502 || code == 503 || code == 504) {
             String retryAfter = response.headers().firstValue("Retry-After").orElse("");
-            return new SendResult.Again(retryAfterNanos(retryAfter, clocks.wallNanos()), code == 429 || code == 503,
+            return new ClientSendResult.Again(retryAfterNanos(retryAfter, clocks.wallNanos()),
+                    code == 429 || code == 503,
                     why);
         }
-        return new SendResult.Rejected(why, code == 413);
+        return new ClientSendResult.Rejected(why, code == 413);
     }
 
-    private static SendResult acknowledged(HttpResponse<byte[]> response) throws IOException {
-        SendResult.Acknowledged body = hasType(response, JSON)
+    private static ClientSendResult acknowledged(HttpResponse<byte[]> response) throws IOException {
+        ClientSendResult.Acknowledged body = hasType(response, JSON)
                 ? OtlpAnswerReader.exportResponseInJson(response.body())
                 : OtlpAnswerReader.exportResponse(response.body());
-        Optional<SendResult.Taken> taken = rows(response, "Accepted")
-                .flatMap(accepted -> rows(response, "Duplicate").map(known -> new SendResult.Taken(accepted, known)));
-        return new SendResult.Acknowledged(body.rejected(), body.why(), taken,
+        Optional<ClientSendResult.Taken> taken = rows(response, "Accepted")
+                .flatMap(accepted -> rows(response, "Duplicate")
+                        .map(known -> new ClientSendResult.Taken(accepted, known)));
+        return new ClientSendResult.Acknowledged(body.rejected(), body.why(), taken,
                 FirstRejectedRows.ofHeaders(name -> response.headers().firstValue(name).orElse("")));
     }
 
@@ -159,7 +161,7 @@ public final class OtlpHttpClientSender implements OtlpClientSender {
             return Math.clamp(seconds, 0, MAX_RETRY_AFTER_SECONDS) * 1_000_000_000;
         } catch (DateTimeParseException e) {
             // Treated like a missing header, so the backoff decides.
-            return SendResult.Again.NO_DELAY;
+            return ClientSendResult.Again.NO_DELAY;
         }
     }
 

@@ -6,10 +6,10 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadGeneratorReport;
+import io.openwit.cli.load.LoadGeneratorReport.SignalReport;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.cli.load.LoadReport;
-import io.openwit.cli.load.LoadReport.SignalReport;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.node.NodeRuntime;
 import java.io.ByteArrayInputStream;
@@ -119,7 +119,7 @@ public record Demo(
             node.awaitEmbeddedPostgres();
             // The first query waits until the SQL engine is loaded.
             row(admin, "select count(*) as stored from logs");
-            List<LoadReport> warmUp =
+            List<LoadGeneratorReport> warmUp =
                     send(options -> options.maxRequests(WARM_UP_REQUESTS).duration(STORED_LIMIT), false);
             double rowsPerSecond = sustainedRate(warmUp);
             say("sending %,.0f logs, spans and points a second for %d s over %s, %.0f %% of the requests over gRPC"
@@ -128,9 +128,9 @@ public record Demo(
                     traffic.toSeconds(),
                     broker == null ? "gRPC and HTTP" : "gRPC, HTTP and Kafka",
                     DUPLICATES * 100);
-            List<LoadReport> measured =
+            List<LoadGeneratorReport> measured =
                     send(options -> options.rowsPerSecond(rowsPerSecond / warmUp.size()).duration(traffic), true);
-            List<LoadReport> reports = Stream.concat(warmUp.stream(), measured.stream()).toList();
+            List<LoadGeneratorReport> reports = Stream.concat(warmUp.stream(), measured.stream()).toList();
             boolean complete = awaitStored(admin, reports);
             List<Books> books = books(admin, reports);
             print(books, measured);
@@ -153,8 +153,8 @@ public record Demo(
     }
 
     /// Whole thousands of rows a second, for all sources together.
-    private static double sustainedRate(List<LoadReport> warmUp) {
-        double slowest = warmUp.stream().mapToDouble(LoadReport::rowsPerSecond).min().orElseThrow();
+    private static double sustainedRate(List<LoadGeneratorReport> warmUp) {
+        double slowest = warmUp.stream().mapToDouble(LoadGeneratorReport::rowsPerSecond).min().orElseThrow();
         return Math.clamp(Math.floor(slowest * warmUp.size() * SUSTAINED / 1000) * 1000, 1000, MAX_ROWS_PER_SECOND);
     }
 
@@ -162,7 +162,7 @@ public record Demo(
     ///
     /// @param amount sets how much each source gets
     /// @param isShown whether the progress is printed
-    private List<LoadReport> send(UnaryOperator<LoadOptions> amount, boolean isShown)
+    private List<LoadGeneratorReport> send(UnaryOperator<LoadOptions> amount, boolean isShown)
             throws InterruptedException {
         Map<String, String> targets = new HashMap<>(node.ports());
         if (broker != null) {
@@ -172,7 +172,7 @@ public record Demo(
         try {
             for (Protocol protocol : Protocol.values()) {
                 if (targets.get(protocol.label()) instanceof String address) {
-                    runs.add(DemoLoad.start(amount.apply(load(protocol, address))));
+                    runs.add(DemoLoadStarter.start(amount.apply(load(protocol, address))));
                 }
             }
             watch(runs, isShown);
@@ -229,7 +229,7 @@ public record Demo(
     }
 
     /// Waits until storage has all acknowledged rows, and the followers have caught up.
-    private boolean awaitStored(AdminClient admin, List<LoadReport> reports)
+    private boolean awaitStored(AdminClient admin, List<LoadGeneratorReport> reports)
             throws CommandException, IOException, InterruptedException {
         long end = System.nanoTime() + STORED_LIMIT.toNanos();
         while (System.nanoTime() - end < 0) {
@@ -243,7 +243,7 @@ public record Demo(
         return false;
     }
 
-    private List<Books> books(AdminClient admin, List<LoadReport> reports)
+    private List<Books> books(AdminClient admin, List<LoadGeneratorReport> reports)
             throws CommandException, IOException, InterruptedException {
         String runs = reports.stream().map(report -> "'" + report.runId() + "'").collect(Collectors.joining(", "));
         List<Books> books = new ArrayList<>();
@@ -270,7 +270,7 @@ public record Demo(
 
     private record Counted(long stored, long different) {}
 
-    private void print(List<Books> books, List<LoadReport> reports) {
+    private void print(List<Books> books, List<LoadGeneratorReport> reports) {
         String columns = "%-8s %12s %14s %12s %12s %8s %14s";
         String numbers = "%-8s %,12d %,14d %,12d %,12d %,8d %,14d";
         say("");
@@ -279,7 +279,7 @@ public record Demo(
             say(numbers, book.signal().label(), book.sent(),
                     book.acknowledged(), book.stored(), book.dropped(), book.lost(), book.twice());
         }
-        for (LoadReport report : reports) {
+        for (LoadGeneratorReport report : reports) {
             say("%s: %,.0f rows/s acknowledged, %s; p50 %.1f ms, p99 %.1f ms",
                     report.protocol().label(),
                     report.rowsPerSecond(),

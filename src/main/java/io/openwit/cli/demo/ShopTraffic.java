@@ -6,8 +6,8 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.client.ClientExportRequest;
+import io.openwit.cli.client.ClientSendResult;
 import io.openwit.cli.client.OtlpClientSender;
-import io.openwit.cli.client.SendResult;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.rules.RowRuleSettings;
@@ -121,7 +121,7 @@ public final class ShopTraffic implements AutoCloseable {
         ClientExportRequest export = new ClientExportRequest(signal, Optional.of(client.tenant), body, false);
         for (int copies = random.nextDouble() < REPEATED ? 2 : 1; copies > 0; copies--) {
             // A visitor may drain the node in the console, which then shows the throttling.
-            if (!(client.sender.send(export, TIMEOUT_NANOS) instanceof SendResult.Acknowledged)) {
+            if (!(client.sender.send(export, TIMEOUT_NANOS) instanceof ClientSendResult.Acknowledged)) {
                 LOG.log(Level.FINE, "request not acknowledged: tenant={0}", client.tenant);
             }
         }

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.base.process.CommandException;
-import io.openwit.wire.loglines.ImportLineDefaults;
+import io.openwit.wire.loglines.ImportLineDefaultsAdder;
 import io.openwit.wire.loglines.ImportTimeWarning;
 import io.openwit.wire.loglines.LinePrefixParser;
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class ContainerLogReader {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final LinePrefixParser prefixes;
-    private final ImportLineDefaults defaults;
+    private final ImportLineDefaultsAdder defaults;
     private final ImportRequestPacker packer;
     private final ImportFileReader.Target target;
     private final Map<String, Stream> streams = new TreeMap<>();
@@ -49,7 +49,7 @@ final class ContainerLogReader {
         }
     }
 
-    ContainerLogReader(LinePrefixParser prefixes, ImportLineDefaults defaults, ImportRequestPacker packer,
+    ContainerLogReader(LinePrefixParser prefixes, ImportLineDefaultsAdder defaults, ImportRequestPacker packer,
             ImportFileReader.Target target) {
         this.prefixes = prefixes;
         this.defaults = defaults;
@@ -83,7 +83,7 @@ final class ContainerLogReader {
     /// JSON and unfinished lines keep the runtime's form, because the node reads them.
     private void finishLine(Stream stream, boolean isWhole) throws IOException, CommandException {
         String content = stream.pieces.toString();
-        ImportLineDefaults.Line object = isWhole && content.startsWith("{") ? defaults.addTo(content) : null;
+        ImportLineDefaultsAdder.Line object = isWhole && content.startsWith("{") ? defaults.addTo(content) : null;
         if (object != null && object.isValid()) {
             stream.text.finishRow();
             target.doubt(stream.line,

@@ -5,7 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.ClientExportRequest;
 import io.openwit.source.CorruptBodyException;
-import io.openwit.wire.loglines.ImportLineDefaults;
+import io.openwit.wire.loglines.ImportLineDefaultsAdder;
 import io.openwit.wire.loglines.ImportTimeWarning;
 import io.openwit.wire.loglines.LinePrefixParser;
 import io.openwit.wire.loglines.NdjsonTranscoder;
@@ -27,7 +27,7 @@ public final class ImportFileReader {
 
     private final LookaheadReader in;
     private final Target target;
-    private final ImportLineDefaults defaults;
+    private final ImportLineDefaultsAdder defaults;
     private final ImportRequestPacker packer;
     private final TextLineConverter text;
     private final ContainerLogReader containers;
@@ -58,7 +58,7 @@ public final class ImportFileReader {
     private ImportFileReader(InputStream plain, String name, Instant written, Options options, Target target) {
         in = new LookaheadReader(plain);
         this.target = target;
-        defaults = new ImportLineDefaults(options.service, options.zone);
+        defaults = new ImportLineDefaultsAdder(options.service, options.zone);
         packer = new ImportRequestPacker(name, options.signal, target);
         isRaw = options.isRaw;
         LinePrefixParser prefixes = new LinePrefixParser(options.zone, written);
@@ -158,7 +158,7 @@ public final class ImportFileReader {
 
     private void addObject(String object, long line) throws IOException, CommandException {
         if (isRaw || !containers.addDocker(object, line)) {
-            ImportLineDefaults.Line whole = defaults.addTo(object);
+            ImportLineDefaultsAdder.Line whole = defaults.addTo(object);
             containers.finishRows();
             target.doubt(line, whole.doubt());
             packer.addLine(whole.json(), line);

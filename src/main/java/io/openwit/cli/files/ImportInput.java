@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.io.CharSource;
 import io.openwit.base.system.OperatingSystem;
-import io.openwit.source.Compression;
+import io.openwit.source.RequestBodyCompression;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.answer.BinaryBodyDetector;
 import java.io.FileInputStream;
@@ -68,8 +68,8 @@ public record ImportInput(String label, Optional<String> name, long bytes, Insta
             byte[] start = in.readNBytes(SAMPLE_BYTES);
             PushbackInputStream whole = new PushbackInputStream(in, SAMPLE_BYTES);
             whole.unread(start);
-            Compression compression = Compression.ofStart(start, start.length);
-            if (compression == Compression.IDENTITY || layer == Compression.MAX_LAYERS) {
+            RequestBodyCompression compression = RequestBodyCompression.ofStart(start, start.length);
+            if (compression == RequestBodyCompression.IDENTITY || layer == RequestBodyCompression.MAX_LAYERS) {
                 InputStream text =
                         inUtf8(whole, Arrays.copyOf(start, start.length + ByteSink.SLACK_BYTES), start.length);
                 String sample = new String(start, StandardCharsets.ISO_8859_1);

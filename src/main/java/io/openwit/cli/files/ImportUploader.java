@@ -5,8 +5,8 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.cli.client.ClientExportRequest;
+import io.openwit.cli.client.ClientSendResult;
 import io.openwit.cli.client.OtlpClientSender;
-import io.openwit.cli.client.SendResult;
 import io.openwit.wire.loglines.ImportTimeWarning;
 import io.openwit.wire.otlp.answer.FirstRejectedRows;
 import java.time.Duration;
@@ -73,11 +73,11 @@ public final class ImportUploader implements ImportFileReader.Target {
         long start = clocks.monotonicNanos();
         for (int failures = 0;; failures++) {
             switch (attempt(request, line)) {
-                case SendResult.Acknowledged answer -> {
+                case ClientSendResult.Acknowledged answer -> {
                     count(answer, lines, request.isLines() ? "" : "in the OTLP request that begins here: ");
                     return;
                 }
-                case SendResult.Rejected(String why, boolean isTooLarge) -> {
+                case ClientSendResult.Rejected(String why, boolean isTooLarge) -> {
                     // Only a single row makes a request this large.
                     if (!isTooLarge || request.body().remaining() <= 2 * ImportRequestPacker.BYTES) {
                         throw stopped(line, why);
@@ -85,7 +85,7 @@ public final class ImportUploader implements ImportFileReader.Target {
                     reject(line, "a row is larger than the server allows for a request");
                     return;
                 }
-                case SendResult.Again again -> {
+                case ClientSendResult.Again again -> {
                     hasAnswered |= again.throttled();
                     long pause = Math.max(again.delayNanos(), Backoff.USUAL.pauseNanos(failures));
                     Duration limit = hasAnswered ? RETRY_TIME : FIRST_RETRY_TIME;
@@ -99,7 +99,7 @@ public final class ImportUploader implements ImportFileReader.Target {
         }
     }
 
-    private SendResult attempt(ClientExportRequest request, long line) throws CommandException {
+    private ClientSendResult attempt(ClientExportRequest request, long line) throws CommandException {
         try {
             ClientExportRequest own =
                     new ClientExportRequest(request.signal(), tenant, request.body(), false, request.isLines(),
@@ -116,7 +116,7 @@ public final class ImportUploader implements ImportFileReader.Target {
     }
 
     /// @param where precedes the reason of each row that the node names
-    private void count(SendResult.Acknowledged answer, NavigableMap<Integer, Long> lines, String where) {
+    private void count(ClientSendResult.Acknowledged answer, NavigableMap<Integer, Long> lines, String where) {
         hasAnswered = true;
         answer.taken().ifPresentOrElse(rows -> {
             accepted.addAndGet(rows.accepted());

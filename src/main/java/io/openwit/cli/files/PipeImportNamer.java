@@ -9,7 +9,7 @@ import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.transcode.ProtobufFieldCursor;
 import java.io.IOException;
 import java.util.HashSet;
@@ -36,7 +36,7 @@ final class PipeImportNamer {
         Set<Long> times = new HashSet<>();
         try {
             if (isLines) {
-                new NdjsonTranscoder().toProtobuf(first, 0, first.length, request, new RequestReadResult());
+                new NdjsonTranscoder().toProtobuf(first, 0, first.length, request, new RequestRowOutcomes());
             } else {
                 request.put(first, 0, first.length);
             }

@@ -24,10 +24,10 @@ import io.openwit.base.net.UrlHostParser;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailureExplainer;
 import io.openwit.cli.client.ClientExportRequest;
+import io.openwit.cli.client.ClientSendResult;
 import io.openwit.cli.client.OtlpAnswerReader;
 import io.openwit.cli.client.OtlpClientSender;
-import io.openwit.cli.client.SendResult;
-import io.openwit.cli.client.SendTarget;
+import io.openwit.cli.client.OtlpClientTarget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -58,7 +58,7 @@ final class LoadGrpcSender implements OtlpClientSender {
     private final ManagedChannel channel;
     private final Metadata metadata = new Metadata();
 
-    LoadGrpcSender(SendTarget server, Executor executor) {
+    LoadGrpcSender(OtlpClientTarget server, Executor executor) {
         URI target = server.uri();
         server.token().ifPresent(token -> metadata.put(AUTHORIZATION, "Bearer " + token));
         // gRPC must not retry by itself, because [LoadRun] makes and counts every attempt.
@@ -75,7 +75,7 @@ final class LoadGrpcSender implements OtlpClientSender {
     }
 
     @Override
-    public SendResult send(ClientExportRequest request, long timeoutNanos) throws InterruptedException {
+    public ClientSendResult send(ClientExportRequest request, long timeoutNanos) throws InterruptedException {
         MethodDescriptor<ByteBuffer, ByteBuffer> method = MethodDescriptor.newBuilder(UNCHANGED, UNCHANGED)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName(GrpcMethod.export(request.signal()).fullName())
@@ -94,7 +94,7 @@ final class LoadGrpcSender implements OtlpClientSender {
         try {
             return OtlpAnswerReader.exportResponse(response);
         } catch (IOException e) {
-            return SendResult.Again.unanswered("OK with an undecodable response: " + FailureText.of(e));
+            return ClientSendResult.Again.unanswered("OK with an undecodable response: " + FailureText.of(e));
         }
     }
 
@@ -105,11 +105,11 @@ final class LoadGrpcSender implements OtlpClientSender {
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
-    private SendResult answer(Status status, @Nullable Metadata trailers) {
+    private ClientSendResult answer(Status status, @Nullable Metadata trailers) {
         String said = TlsFailureExplainer.words(status.getCause()).orElse(status.getDescription());
         String why = status.getCode() + (said == null ? "" : ": " + said);
         byte[] details = trailers == null ? null : trailers.get(DETAILS);
-        long delay = SendResult.Again.NO_DELAY;
+        long delay = ClientSendResult.Again.NO_DELAY;
         if (details != null) {
             try {
                 delay = OtlpAnswerReader.status(details).retryDelayNanos();
@@ -121,15 +121,15 @@ final class LoadGrpcSender implements OtlpClientSender {
             case UNAVAILABLE -> {
                 // Otherwise the channel waits up to two minutes before it tries to reach the target again.
                 channel.resetConnectBackoff();
-                yield new SendResult.Again(delay, delay >= 0, why);
+                yield new ClientSendResult.Again(delay, delay >= 0, why);
             }
             case RESOURCE_EXHAUSTED ->
-                delay >= 0 ? new SendResult.Again(delay, true, why) : new SendResult.Rejected(why);
+                delay >= 0 ? new ClientSendResult.Again(delay, true, why) : new ClientSendResult.Rejected(why);
             case CANCELLED, DEADLINE_EXCEEDED, ABORTED, OUT_OF_RANGE, DATA_LOSS ->
-                new SendResult.Again(delay, false, why);
+                new ClientSendResult.Again(delay, false, why);
             case OK, UNKNOWN, INVALID_ARGUMENT, NOT_FOUND, ALREADY_EXISTS, PERMISSION_DENIED, FAILED_PRECONDITION,
                     UNIMPLEMENTED, INTERNAL, UNAUTHENTICATED ->
-                new SendResult.Rejected(why);
+                new ClientSendResult.Rejected(why);
         };
     }
 

@@ -5,8 +5,8 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.client.ClientExportRequest;
+import io.openwit.cli.client.ClientSendResult;
 import io.openwit.cli.client.OtlpClientSender;
-import io.openwit.cli.client.SendResult;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
@@ -40,19 +40,19 @@ final class LoadKafkaSender implements OtlpClientSender {
     }
 
     @Override
-    public SendResult send(ClientExportRequest request, long timeoutNanos) throws InterruptedException {
+    public ClientSendResult send(ClientExportRequest request, long timeoutNanos) throws InterruptedException {
         String topic = "otlp_" + request.signal().label() + "_" + request.tenant().orElse(TenantId.DEFAULT);
         byte[] value = new byte[request.body().remaining()];
         request.body().duplicate().get(value);
         try {
             producer.send(new ProducerRecord<>(topic, value)).get(timeoutNanos, NANOSECONDS);
-            return new SendResult.Acknowledged(0, "");
+            return new ClientSendResult.Acknowledged(0, "");
         } catch (TimeoutException e) {
-            return SendResult.Again.unanswered(topic + ": no answer within " + timeoutNanos / 1_000_000 + " ms");
+            return ClientSendResult.Again.unanswered(topic + ": no answer within " + timeoutNanos / 1_000_000 + " ms");
         } catch (ExecutionException e) {
             String why = topic + ": " + FailureText.of(e);
-            return e.getCause() instanceof RetriableException ? SendResult.Again.unanswered(why)
-                    : new SendResult.Rejected(why);
+            return e.getCause() instanceof RetriableException ? ClientSendResult.Again.unanswered(why)
+                    : new ClientSendResult.Rejected(why);
         }
     }
 

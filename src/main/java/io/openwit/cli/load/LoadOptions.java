@@ -7,8 +7,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.cli.client.OtlpClientSender;
+import io.openwit.cli.client.OtlpClientTarget;
 import io.openwit.cli.client.OtlpHttpClientSender;
-import io.openwit.cli.client.SendTarget;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -27,7 +27,7 @@ public final class LoadOptions {
     private static final Duration LONGEST = Duration.ofDays(365);
 
     /// Scheme, host, port, and for HTTP the path before `/v1/logs`.
-    SendTarget target;
+    OtlpClientTarget target;
 
     final Protocol protocol;
     List<Signal> signals = List.of(Signal.values());
@@ -75,7 +75,7 @@ public final class LoadOptions {
         }
     }
 
-    private LoadOptions(SendTarget target, Protocol protocol) {
+    private LoadOptions(OtlpClientTarget target, Protocol protocol) {
         this.target = target;
         this.protocol = protocol;
     }
@@ -83,7 +83,7 @@ public final class LoadOptions {
     /// @param target `http://host:port`, `grpc://host:port`, `kafka://host:port` or `host:port`; with TLS
     ///     `https://host:port` or `grpc+tls://host:port`
     public static LoadOptions to(String target, Protocol protocol) {
-        return new LoadOptions(SendTarget.of(target, protocol.label()), protocol);
+        return new LoadOptions(OtlpClientTarget.of(target, protocol.label()), protocol);
     }
 
     /// The signals take turns.

@@ -15,19 +15,19 @@ public final class LoadRequestTemplate {
     /// The stamps of log records count from this number, whose digits occur nowhere else in a request.
     private static final long FIRST_RUN = 731_590_000_000_000L;
 
-    private final RequestFormat format;
+    private final LoadRequestFormat format;
     private final Instant start;
     private final byte[] plain;
     private final int[] stampOffsets;
 
     /// @param number selects the rows. The formats of one signal have the same rows for the same number
-    public LoadRequestTemplate(RequestFormat format, int number, Instant start) throws IOException {
+    public LoadRequestTemplate(LoadRequestFormat format, int number, Instant start) throws IOException {
         this.format = format;
         this.start = start;
         int rows = format.rowsPerRequest();
         plain = format.hasSamples()
                 ? RemoteWriteRequestWriter.encode(format, number * rows, start)
-                : ShipperRequestWriter.encode(format, number * rows, start, Long.toString(FIRST_RUN));
+                : ShipperRequestGenerator.encode(format, number * rows, start, Long.toString(FIRST_RUN));
         byte[] stamp = stamp(0);
         stampOffsets = IntStream.rangeClosed(0, plain.length - stamp.length)
                 .filter(at -> Arrays.equals(plain, at, at + stamp.length, stamp, 0, stamp.length))

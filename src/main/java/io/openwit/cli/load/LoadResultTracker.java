@@ -66,10 +66,10 @@ final class LoadResultTracker {
                 bytesSent.get());
     }
 
-    synchronized LoadReport.SignalReport report() {
+    synchronized LoadGeneratorReport.SignalReport report() {
         BitSet unknown = (BitSet) begun.clone();
         List.of(acknowledged, partlyAcknowledged, refused).forEach(unknown::andNot);
-        return new LoadReport.SignalReport(
+        return new LoadGeneratorReport.SignalReport(
                 counts(), rows(acknowledged), rows(partlyAcknowledged), rows(refused), rows(unknown));
     }
 

@@ -7,8 +7,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.JvmMetrics;
 import io.openwit.cli.client.ClientExportRequest;
+import io.openwit.cli.client.ClientSendResult;
 import io.openwit.cli.client.OtlpClientSender;
-import io.openwit.cli.client.SendResult;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -175,7 +175,7 @@ public final class LoadRun implements AutoCloseable {
     }
 
     /// Waits for the end of the run, which its options limit.
-    public LoadReport awaitReport() throws InterruptedException {
+    public LoadGeneratorReport awaitReport() throws InterruptedException {
         finished.await();
         return report();
     }
@@ -184,22 +184,22 @@ public final class LoadRun implements AutoCloseable {
         return finished.getCount() == 0;
     }
 
-    public LoadProgress progress() {
+    public LoadGeneratorProgress progress() {
         throwFailure();
         LoadCounts total =
                 tallies.values().stream().map(LoadResultTracker::counts).reduce(LoadCounts.NONE, LoadCounts::plus);
-        return new LoadProgress(elapsed(), total, lastTrouble());
+        return new LoadGeneratorProgress(elapsed(), total, lastTrouble());
     }
 
     /// The report so far. It can be taken at any time, and is final when the run has finished.
     ///
     /// @throws IllegalStateException a bug in this program ended the run
-    public LoadReport report() {
+    public LoadGeneratorReport report() {
         throwFailure();
         boolean over = finished();
-        Map<Signal, LoadReport.SignalReport> signals = new LinkedHashMap<>();
+        Map<Signal, LoadGeneratorReport.SignalReport> signals = new LinkedHashMap<>();
         tallies.forEach((signal, tally) -> signals.put(signal, tally.report()));
-        return new LoadReport(
+        return new LoadGeneratorReport(
                 options.runId(),
                 options.target.uri().toString(),
                 options.protocol,
@@ -323,7 +323,7 @@ public final class LoadRun implements AutoCloseable {
                     new ClientExportRequest(signal, options.tenantOf(inSignal), body, options.gzip);
             tally.begun(request);
             switch (sendUntilAnswered(export, tally)) {
-                case SendResult.Acknowledged acknowledged -> {
+                case ClientSendResult.Acknowledged acknowledged -> {
                     latencies.record(clocks.monotonicNanos() - began);
                     tally.acknowledged(request, acknowledged.rejected(), generator.length());
                     if (acknowledged.rejected() > 0) {
@@ -334,11 +334,11 @@ public final class LoadRun implements AutoCloseable {
                         sendAgain(export, tally);
                     }
                 }
-                case SendResult.Rejected refused -> {
+                case ClientSendResult.Rejected refused -> {
                     tally.refused(request);
                     refusal(signal.label() + " rejected: " + refused.why());
                 }
-                case SendResult.Again _ -> {
+                case ClientSendResult.Again _ -> {
                 }
             }
             return true;
@@ -347,23 +347,23 @@ public final class LoadRun implements AutoCloseable {
         /// Sends an acknowledged request a second time. The result does not change the first acknowledgement.
         private void sendAgain(ClientExportRequest export, LoadResultTracker tally) throws InterruptedException {
             switch (sendUntilAnswered(export, tally)) {
-                case SendResult.Acknowledged acknowledged -> tally.duplicateAcknowledged();
-                case SendResult.Rejected refused ->
+                case ClientSendResult.Acknowledged acknowledged -> tally.duplicateAcknowledged();
+                case ClientSendResult.Rejected refused ->
                     refusal(export.signal().label() + " rejected when sent twice: " + refused.why());
-                case SendResult.Again _ -> {
+                case ClientSendResult.Again _ -> {
                 }
             }
         }
 
         /// Sends a request until it has a final answer, or the run ends.
-        private SendResult sendUntilAnswered(ClientExportRequest export, LoadResultTracker tally)
+        private ClientSendResult sendUntilAnswered(ClientExportRequest export, LoadResultTracker tally)
                 throws InterruptedException {
             for (int failures = 0;; failures++) {
                 long timeout =
                         Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout.toNanos());
                 tally.bytesSent.addAndGet(export.body().remaining());
-                SendResult answer = sender.send(export, timeout);
-                if (!(answer instanceof SendResult.Again again)) {
+                ClientSendResult answer = sender.send(export, timeout);
+                if (!(answer instanceof ClientSendResult.Again again)) {
                     return answer;
                 }
                 if (again.throttled()) {

@@ -19,8 +19,8 @@ final class RemoteWriteRequestWriter {
 
     /// 1.0 is `series = 1 { labels = 1, samples = 2 { value = 1, time = 2 } }`. 2.0 is `symbols = 4, series = 5
     /// { references = 1, samples = 2, metadata = 5 { type = 1 } }`.
-    static byte[] encode(RequestFormat format, int firstSeries, Instant time) {
-        boolean hasSymbols = format == RequestFormat.REMOTE_WRITE_2;
+    static byte[] encode(LoadRequestFormat format, int firstSeries, Instant time) {
+        boolean hasSymbols = format == LoadRequestFormat.REMOTE_WRITE_2;
         SequencedMap<String, Integer> symbols = new LinkedHashMap<>(hasSymbols ? Map.of("", 0) : Map.of());
         ReverseProtobufWriter out = new ReverseProtobufWriter(MAX_BYTES);
         for (int series = firstSeries; series < firstSeries + format.rowsPerRequest(); series++) {

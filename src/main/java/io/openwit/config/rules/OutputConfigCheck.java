@@ -21,7 +21,7 @@ import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.tls.TlsConfigKeys;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.follower.handoff.otlp.OutputHeaderValidator;
 import io.openwit.follower.output.OtlpOutputEndpoint;
 import io.openwit.follower.output.OtlpOutputEndpoint.Scheme;
@@ -53,7 +53,7 @@ final class OutputConfigCheck {
         if (config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() && !config.get(HANDOFF_ENABLED)) {
             withoutHandoff(config, mistakes);
         }
-        OutputConfigs.entries(config).forEach(entry -> mistakes.addAll(mistakes(config, entry)));
+        OutputConfigFactory.entries(config).forEach(entry -> mistakes.addAll(mistakes(config, entry)));
         return mistakes;
     }
 
@@ -87,7 +87,7 @@ final class OutputConfigCheck {
     }
 
     private void otlp(OtlpOutputEndpoint address) {
-        Protocol protocol = OutputConfigs.protocol(entry, address);
+        Protocol protocol = OutputConfigFactory.protocol(entry, address);
         if (protocol == Protocol.HTTP && address.scheme().namesGrpc()) {
             wrong(OTLP_PROTOCOL, " is http, but otlp.endpoint is an address of gRPC: remove the protocol, or begin the"
                     + " endpoint with http:// or https://");
@@ -102,12 +102,13 @@ final class OutputConfigCheck {
             OTLP_PATHS.values().stream().filter(key -> entry.get(key).isPresent()).forEach(
                     key -> wrong(key, " is set, but gRPC cannot use a path: remove it, or use the protocol http"));
         }
-        if (address.scheme() == Scheme.HTTP && OutputConfigs.usesTls(entry)) {
+        if (address.scheme() == Scheme.HTTP && OutputConfigFactory.usesTls(entry)) {
             wrong(OTLP_ACCESS.tls().enabled(), " is true, but otlp.endpoint begins with http://: write https://");
         }
         ownPort(OTLP_ENDPOINT, new HostPort(address.host(), address.port()));
         Optional<Map<String, String>> ofFile =
-                collect(() -> OutputConfigs.headersOfFile(entry), mistake -> wrong(OTLP_HEADERS_FILE, ": " + mistake));
+                collect(() -> OutputConfigFactory.headersOfFile(entry),
+                        mistake -> wrong(OTLP_HEADERS_FILE, ": " + mistake));
         headers(address, ofFile.orElse(Map.of()).keySet());
     }
 
@@ -123,15 +124,15 @@ final class OutputConfigCheck {
 
     /// Each header may come from one key only.
     private void headers(OtlpOutputEndpoint address, Set<String> ofFile) {
-        Protocol protocol = OutputConfigs.protocol(entry, address);
+        Protocol protocol = OutputConfigFactory.protocol(entry, address);
         Map<String, ConfigKey<?>> sources = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         addHeaders(OTLP_HEADERS, entry.get(OTLP_HEADERS).keySet(), protocol, sources);
         addHeaders(OTLP_HEADERS_FILE, ofFile, protocol, sources);
         if (address.credentials().isPresent()) {
-            addHeaders(OTLP_ENDPOINT, Set.of(OutputConfigs.AUTHORIZATION), protocol, sources);
+            addHeaders(OTLP_ENDPOINT, Set.of(OutputConfigFactory.AUTHORIZATION), protocol, sources);
         }
         if (entry.get(OTLP_ACCESS.tokenFile()).isPresent()) {
-            addHeaders(OTLP_ACCESS.tokenFile(), Set.of(OutputConfigs.AUTHORIZATION), protocol, sources);
+            addHeaders(OTLP_ACCESS.tokenFile(), Set.of(OutputConfigFactory.AUTHORIZATION), protocol, sources);
         }
     }
 
@@ -148,7 +149,7 @@ final class OutputConfigCheck {
     }
 
     private void token() {
-        ConfigKey<Optional<Path>> key = OutputConfigs.access(entry).tokenFile();
+        ConfigKey<Optional<Path>> key = OutputConfigFactory.access(entry).tokenFile();
         entry.get(key).ifPresent(file -> collect(() -> WatchedConfigFiles.read(file), why -> wrong(key, ": " + why))
                 .filter(content -> !OutputHeaderValidator
                         .isValue(OutputHeaderValidator.tokenIn(new String(content, UTF_8))))
@@ -157,12 +158,12 @@ final class OutputConfigCheck {
     }
 
     private void tls() {
-        TlsConfigKeys keys = OutputConfigs.access(entry).tls();
+        TlsConfigKeys keys = OutputConfigFactory.access(entry).tls();
         List<ConfigKey<Optional<Path>>> files = List.of(keys.certificate(), keys.key(), keys.authorities());
-        if (!OutputConfigs.usesTls(entry)) {
+        if (!OutputConfigFactory.usesTls(entry)) {
             files.stream().filter(key -> entry.get(key).isPresent()).findFirst().ifPresent(key -> wrong(key,
                     " is set, but the endpoint uses no TLS: begin it with "
-                            + (OutputConfigs.isOtlp(entry) ? "https://" : "grpc+tls://")));
+                            + (OutputConfigFactory.isOtlp(entry) ? "https://" : "grpc+tls://")));
             return;
         }
         if (!entry.get(keys.enabled()).orElse(true)) {

@@ -15,11 +15,11 @@ import io.openwit.base.tls.TlsFiles;
 import io.openwit.config.RenameRuleConfigCheck;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.archive.ArchiveSettings;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.follower.output.OtlpOutputEndpoint;
 import io.openwit.follower.output.OutputConfigEntry;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.RedactionRules;
 import io.openwit.wire.rules.Redactor;
@@ -45,7 +45,7 @@ final class OutputConfigWarnings {
     /// @param now decides which certificates expire soon
     static List<String> of(Config config, Instant now) {
         List<String> warnings = new ArrayList<>();
-        for (OutputConfigEntry entry : OutputConfigs.entries(config)) {
+        for (OutputConfigEntry entry : OutputConfigFactory.entries(config)) {
             entry.get(OTLP_ENDPOINT).flatMap(address -> portOfOtherProtocol(entry, address)).ifPresent(warnings::add);
             if (entry.get(ON_LAG) != OnLag.GAP && entry.get(MAX_LAG).isPresent()) {
                 warnings.add(entry.where(MAX_LAG) + "max_lag_bytes has no effect without on_lag: gap");
@@ -54,8 +54,8 @@ final class OutputConfigWarnings {
                 warnings.add(entry.where(ON_LAG)
                         + "on_lag is gap, and archive.enabled is false: skipped rows are lost for this output");
             }
-            ConfigKey<?> certificate = OutputConfigs.access(entry).tls().certificate();
-            TlsFiles files = OutputConfigs.tlsFiles(entry);
+            ConfigKey<?> certificate = OutputConfigFactory.access(entry).tls().certificate();
+            TlsFiles files = OutputConfigFactory.tlsFiles(entry);
             Stream.concat(files.ending(now).stream(), files.unfitForClients().stream())
                     .forEach(words -> warnings.add(entry.about(certificate) + ": " + words));
             warnings.addAll(exclusions(config, entry));
@@ -90,7 +90,7 @@ final class OutputConfigWarnings {
         redactor.rules(rules);
         byte[] text = values.getBytes(StandardCharsets.UTF_8);
         return RenameRuleConfigCheck.matching(key, rules.except()).isEmpty()
-                && redactor.finds(text, Slice.of(0, text.length), SecretKeyHint.of(key));
+                && redactor.finds(text, Slice.of(0, text.length), FieldNameRedactionHint.of(key));
     }
 
     private static Optional<String> changeOf(String key, AttributeNormalisation rules) {
@@ -105,7 +105,7 @@ final class OutputConfigWarnings {
     }
 
     private static Optional<String> portOfOtherProtocol(OutputConfigEntry entry, OtlpOutputEndpoint address) {
-        boolean isGrpc = OutputConfigs.protocol(entry, address) == Protocol.GRPC;
+        boolean isGrpc = OutputConfigFactory.protocol(entry, address) == Protocol.GRPC;
         if (address.port() != (isGrpc ? OtlpOutputEndpoint.USUAL_HTTP_PORT : OtlpOutputEndpoint.USUAL_GRPC_PORT)) {
             return Optional.empty();
         }
@@ -116,7 +116,7 @@ final class OutputConfigWarnings {
 
     /// Without the handoff, a node still acknowledges the signals and tenants that no output takes.
     private static Optional<String> rowsWithoutOutput(Config config) {
-        List<OutputConfigEntry> entries = OutputConfigs.entries(config);
+        List<OutputConfigEntry> entries = OutputConfigFactory.entries(config);
         if (config.get(HANDOFF_ENABLED) || entries.isEmpty()) {
             return Optional.empty();
         }

@@ -1,7 +1,7 @@
 package io.openwit.config.rules;
 
 import io.openwit.base.keys.Config;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.output.OutputConfigEntry;
 import io.openwit.follower.output.OutputEntryKeys;
 import java.util.List;
@@ -20,17 +20,17 @@ final class OutputMemoryEstimate {
 
     /// 0 without outputs.
     static long heapBytes(Config config) {
-        List<OutputConfigEntry> entries = OutputConfigs.entries(config);
+        List<OutputConfigEntry> entries = OutputConfigFactory.entries(config);
         return entries.isEmpty() ? 0 : WINDOW_BYTES + entries.stream().mapToLong(OutputMemoryEstimate::heapBytes).sum();
     }
 
     private static long heapBytes(OutputConfigEntry entry) {
-        if (!OutputConfigs.isOtlp(entry)) {
+        if (!OutputConfigFactory.isOtlp(entry)) {
             return WORK_BYTES + entry.get(OutputEntryKeys.FLIGHT_MAX_IN_FLIGHT);
         }
         long request = entry.get(OutputEntryKeys.OTLP_MAX_REQUEST);
         // A request exists twice while it is compressed, and one may be in flight whatever its size.
-        long largerRequest = 2 * Math.max(0, request - OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES);
+        long largerRequest = 2 * Math.max(0, request - OtlpBackendConfig.DEFAULT_MAX_REQUEST_BYTES);
         return WORK_BYTES + largerRequest + Math.max(request, entry.get(OutputEntryKeys.OTLP_MAX_IN_FLIGHT));
     }
 }

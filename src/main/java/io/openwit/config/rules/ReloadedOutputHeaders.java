@@ -8,7 +8,7 @@ import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.output.OutputConfigEntry;
 import io.openwit.follower.output.OutputHeadersReader;
 import java.nio.file.Files;
@@ -25,11 +25,11 @@ public final class ReloadedOutputHeaders {
     ///
     /// @param started the settings with which the output of this name was started
     /// @return empty if the output has no such file
-    public static Optional<WatchedConfigFiles<OtlpEndpoint>> open(
-            Config config, String output, OtlpEndpoint started, Clocks clocks, Telemetry telemetry)
+    public static Optional<WatchedConfigFiles<OtlpBackendConfig>> open(
+            Config config, String output, OtlpBackendConfig started, Clocks clocks, Telemetry telemetry)
             throws InvalidConfigFileException {
         OutputConfigEntry entry =
-                OutputConfigs.entries(config).stream().filter(each -> each.name().equals(output)).findFirst()
+                OutputConfigFactory.entries(config).stream().filter(each -> each.name().equals(output)).findFirst()
                         .orElseThrow();
         // A pipe gives its content only once.
         Optional<Path> file = entry.get(OTLP_HEADERS_FILE).filter(Files::isRegularFile);
@@ -41,7 +41,7 @@ public final class ReloadedOutputHeaders {
                 (contents, _) -> load(config, entry, started, file.get(), contents.getFirst()), clocks, telemetry));
     }
 
-    private static OtlpEndpoint load(Config config, OutputConfigEntry entry, OtlpEndpoint started, Path file,
+    private static OtlpBackendConfig load(Config config, OutputConfigEntry entry, OtlpBackendConfig started, Path file,
             byte[] content)
             throws InvalidConfigFileException {
         Map<String, String> ofFile = OutputHeadersReader.ofFile(file, content);
@@ -49,11 +49,11 @@ public final class ReloadedOutputHeaders {
         if (!mistakes.isEmpty()) {
             throw new InvalidConfigFileException(mistakes);
         }
-        OtlpEndpoint changed = started.withHeaders(OutputConfigs.headers(entry, ofFile));
+        OtlpBackendConfig changed = started.withHeaders(OutputConfigFactory.headers(entry, ofFile));
         // The start has decided whether the rows of several tenants share a request.
         if (changed.separatesTenants() != started.separatesTenants()) {
             throw new InvalidConfigFileException(
-                    file + ": to add or remove " + OtlpEndpoint.TENANT + " takes a restart of the node");
+                    file + ": to add or remove " + OtlpBackendConfig.TENANT + " takes a restart of the node");
         }
         return changed;
     }

@@ -25,7 +25,7 @@ public final class SingleOutputConfigReader {
             throws ConfigException {
         Config config = ConfigReader.read(file, overrides, environment,
                 read -> ConfigMistake.allOf(OutputSettings.OUTPUTS.name(), mistakes(read, name)));
-        return OutputConfigs.of(find(config, name).orElseThrow());
+        return OutputConfigFactory.of(find(config, name).orElseThrow());
     }
 
     private static List<String> mistakes(Config config, String name) {

@@ -6,7 +6,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.gateway.access.AccessSettings;
-import io.openwit.gateway.access.TokenFile;
+import io.openwit.gateway.access.ReloadedTokensFile;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.wire.bulk.IngestLinkSettings;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ public final class TokenConfigCheck {
         List<String> mistakes = new ArrayList<>();
         for (ConfigKey<Optional<Path>> key : keys) {
             config.get(key).ifPresent(file -> collect(
-                    () -> TokenFile.read(file), mistake -> mistakes.add(config.about(key) + ": " + mistake)));
+                    () -> ReloadedTokensFile.read(file), mistake -> mistakes.add(config.about(key) + ": " + mistake)));
         }
         return mistakes;
     }

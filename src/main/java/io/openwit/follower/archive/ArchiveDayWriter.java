@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// day=2026-11-24/tenant=acme/signal=logs/n1-5e0f93aa-3-8192.arrows  named by its first batch
 /// ```
 ///
-/// Batches are written to the streams at the next [#force] at the latest ([SmallBatchJoiner] and
+/// Batches are written to the streams at the next [#force] at the latest ([ArchiveSmallBatchJoiner] and
 /// [ArchiveStreamAppender]). Their catalogue entries are written by [#force], after the streams have been forced. At a
 /// start, data beyond the last forced length of the catalogue is truncated, and writing continues from there.
 ///
@@ -92,8 +92,8 @@ final class ArchiveDayWriter implements Closeable {
 
     private final Set<Path> directoriesToSync = new LinkedHashSet<>();
     private final ArchiveStreamAppender writes;
-    private final SmallBatchJoiner small =
-            new SmallBatchJoiner((key, members, rows) -> append(key, members, rows, OptionalInt.empty()));
+    private final ArchiveSmallBatchJoiner small =
+            new ArchiveSmallBatchJoiner((key, members, rows) -> append(key, members, rows, OptionalInt.empty()));
 
     private long appendedBytes;
 

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// Reads the batches of streams or packs, each as if it had been archived alone ([JoinedBatchHeader]). Owned by one
 /// thread.
 public final class JoinedBatchSplitter {
-    /// A restore reads the streams in turns. The batches that overlap in time were held together by [SmallBatchJoiner].
-    private static final int MAX_KEPT_BYTES = 2 * SmallBatchJoiner.MAX_HELD_BYTES;
+    /// A restore reads the streams in turns. The batches that overlap in time were held together by
+    /// [ArchiveSmallBatchJoiner].
+    private static final int MAX_KEPT_BYTES = 2 * ArchiveSmallBatchJoiner.MAX_HELD_BYTES;
 
     /// The members that were cut out and not read yet, the oldest first.
     private final SequencedMap<Archived, Single> members = new LinkedHashMap<>();
@@ -89,7 +90,7 @@ public final class JoinedBatchSplitter {
     private void cut(Signal signal, Archived carrier, JoinedBatchHeader joined, ByteBuffer sealed)
             throws MalformedBatchException {
         DecodedBatchRows rows =
-                new SealedBatchDecoder(2L * JoinedBatchHeader.MAX_MEMBERS * SmallBatchJoiner.MAX_OPENED_BYTES)
+                new SealedBatchDecoder(2L * JoinedBatchHeader.MAX_MEMBERS * ArchiveSmallBatchJoiner.MAX_OPENED_BYTES)
                         .open(signal, sealed);
         Iterator<Archived> entries =
                 joined.entries(carrier.file(), carrier.offset(), (int) carrier.length()).iterator();

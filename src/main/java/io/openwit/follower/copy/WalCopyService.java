@@ -66,7 +66,7 @@ public final class WalCopyService implements FollowerService {
 
     /// What the copy needs from the rest of the process.
     ///
-    /// @param oldestStaging as in [WalCopyGracePeriod]
+    /// @param oldestStaging as in [WalCopyDeletionDelay]
     public record Surroundings(ObjectStore store, Supplier<OptionalLong> oldestStaging) {}
 
     /// The highest epoch of the node that the store knows; 0 if it does not answer. It is ahead of the clock after a
@@ -160,8 +160,8 @@ public final class WalCopyService implements FollowerService {
         LiveEpochProbe.Self self = new LiveEpochProbe.Self(
                 place, recovering.starts(place.node()), node.fencing()::hasEnded, disk, directory.resolve("foreign"));
         liveEpochs = new LiveEpochProbe(around.store, self, alarms);
-        WalCopyGracePeriod grace =
-                new WalCopyGracePeriod(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)),
+        WalCopyDeletionDelay grace =
+                new WalCopyDeletionDelay(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)),
                         around.oldestStaging);
         sweeper = new WalCopySweeper(
                 around.store, copy, recovery, liveEpochs, wal.durable(), grace, wiring.virtualThreads(),

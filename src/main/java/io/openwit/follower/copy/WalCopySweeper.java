@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// Lists the node's objects, and deletes those that no recipient can need after their [WalCopyGracePeriod].
+/// Lists the node's objects, and deletes those that no recipient can need after their [WalCopyDeletionDelay].
 ///
 /// A mark is stored before the objects below it are deleted, so that a replay can tell them from missing ones. An
 /// earlier start goes as a whole, when the [WalCopyRecovery] has delivered it, the recipients have passed the batches
@@ -52,7 +52,7 @@ public final class WalCopySweeper implements Stepper {
     private final WalCopyRecovery recovery;
     private final LiveEpochProbe liveEpochs;
     private final WalPosition walEnd;
-    private final WalCopyGracePeriod grace;
+    private final WalCopyDeletionDelay grace;
     private final Executor executor;
     private final Clocks clocks;
     private final Telemetry telemetry;
@@ -92,7 +92,7 @@ public final class WalCopySweeper implements Stepper {
             WalCopyRecovery recovery,
             LiveEpochProbe liveEpochs,
             WalPosition walEnd,
-            WalCopyGracePeriod grace,
+            WalCopyDeletionDelay grace,
             Executor executor,
             Clocks clocks,
             Telemetry telemetry) {

@@ -6,8 +6,8 @@ import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.handoff.BatchDeadLetterCodec;
 import io.openwit.follower.handoff.BatchToResend;
-import io.openwit.follower.handoff.DeadLetterCodec;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.select.OutputRowSelection;
@@ -82,7 +82,7 @@ public final class DeadLetterResender implements Resend.Listener {
         if (deadLetter.stage().equals(BatchDeadLetter.READ)) {
             throw new MalformedBatchException(deadLetter.reason());
         }
-        return DeadLetterCodec.messages(deadLetters.rows(deadLetter));
+        return BatchDeadLetterCodec.messages(deadLetters.rows(deadLetter));
     }
 
     @Override
@@ -124,7 +124,7 @@ public final class DeadLetterResender implements Resend.Listener {
             BatchToResend rest = batch.without(taken);
             deadLetters.shrink(
                     requireNonNull(sent.get(batch.id())), rest.rows(),
-                    DeadLetterCodec.of(rest.signal(), rest.sealed()));
+                    BatchDeadLetterCodec.of(rest.signal(), rest.sealed()));
         } catch (IOException e) {
             throw new IOException("the dead letter of batch " + batch.id() + " may still hold " + taken.cardinality()
                     + " rows that were taken, and another redrive would duplicate them: " + e.getMessage(), e);

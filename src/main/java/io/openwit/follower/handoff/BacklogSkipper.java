@@ -19,7 +19,7 @@ public final class BacklogSkipper {
     /// The pause after a gap could not be recorded.
     private static final long PAUSE_NANOS = 5_000_000_000L;
 
-    private final DeliveryBacklog<?> backlog;
+    private final HandoffDeliveryContext<?> backlog;
     private final BacklogSkipPolicy policy;
     private final Recorder recorder;
     private long retryAtNanos;
@@ -32,7 +32,7 @@ public final class BacklogSkipper {
     }
 
     /// @param maxLagBytes as in [BacklogSkipPolicy]
-    BacklogSkipper(DeliveryBacklog<?> backlog, long maxLagBytes, Recorder recorder) {
+    BacklogSkipper(HandoffDeliveryContext<?> backlog, long maxLagBytes, Recorder recorder) {
         this.backlog = backlog;
         this.recorder = recorder;
         HandoffRecipient recipient = backlog.recipient;

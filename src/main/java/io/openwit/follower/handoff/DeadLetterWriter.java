@@ -54,7 +54,7 @@ public final class DeadLetterWriter {
     ///
     /// @param rows dictionaries and a record batch; copied before this returns
     void write(BatchDeadLetter deadLetter, ByteBuffer rows, Listener listener) {
-        ByteBuffer stream = DeadLetterCodec.of(deadLetter.signal(), rows);
+        ByteBuffer stream = BatchDeadLetterCodec.of(deadLetter.signal(), rows);
         writing++;
         executor.execute(() -> {
             String whyNot = "as its dead letter could not be written";

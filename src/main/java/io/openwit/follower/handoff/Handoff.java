@@ -50,7 +50,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// A caught-up handoff counts as blocked when a batch has no answer this long after it has gathered.
     private static final long BLOCKED_NANOS = 100_000_000L;
 
-    private final DeliveryBacklog<?> backlog;
+    private final HandoffDeliveryContext<?> backlog;
     private final FollowerCursor follower;
     private final HandoffBatchReader reader;
     private final DeliveryWindow<?> window;
@@ -80,7 +80,7 @@ public final class Handoff implements Stepper, AutoCloseable {
             CompletableFuture<DeadLetterMoveResult> result) {}
 
     /// @param protocol over the same backlog; owned by this from now on
-    public Handoff(DeliveryBacklog<?> backlog, HandoffProtocol protocol) {
+    public Handoff(HandoffDeliveryContext<?> backlog, HandoffProtocol protocol) {
         this.backlog = backlog;
         this.protocol = protocol;
         telemetry = backlog.telemetry;

@@ -5,10 +5,10 @@ import io.openwit.wal.Frame;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
-/// The way of batches from a [DeliveryBacklog] to their recipient, in one protocol. It takes new batches into the
-/// backlog's window, and ends their delivery there. All times are those of the monotonic clock.
+/// The way of batches from a [HandoffDeliveryContext] to their recipient, in one protocol. It takes new batches into
+/// the backlog's window, and ends their delivery there. All times are those of the monotonic clock.
 ///
-/// Owned by the handoff's thread. Other threads report to it through [DeliveryBacklog#news].
+/// Owned by the handoff's thread. Other threads report to it through [HandoffDeliveryContext#news].
 public interface HandoffProtocol extends AutoCloseable {
     /// Acts on the answers that have come, and on those that are overdue.
     ///

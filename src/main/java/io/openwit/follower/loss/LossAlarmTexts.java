@@ -8,9 +8,9 @@ import java.util.stream.Collectors;
 
 /// The words of the alarms: what is missing, and the command that brings it back.
 ///
-/// @param lostArchive see [LossWatchNode.Start#lostArchive]
+/// @param lostArchive see [LossWatchIngestNode.Start#lostArchive]
 /// @param isArchiving whether the archive is switched on
-record LossAlarmTexts(LossWatchNode node, Optional<String> lostArchive, boolean isArchiving) {
+record LossAlarmTexts(LossWatchIngestNode node, Optional<String> lostArchive, boolean isArchiving) {
     private static final String FORGOTTEN = "Postgres has forgotten batches of this loss";
 
     String of(LostBatchRange loss, LostBatchCounter counter) {
@@ -118,6 +118,6 @@ record LossAlarmTexts(LossWatchNode node, Optional<String> lostArchive, boolean 
     }
 
     private List<NamedStorageEndpoint> destinations() {
-        return node.endpoints().stream().map(LossWatchEndpoint::to).toList();
+        return node.endpoints().stream().map(LossWatchStorageEndpoint::to).toList();
     }
 }

@@ -58,21 +58,22 @@ public final class LossWatchService implements FollowerService {
             StorageHandoffService handoff, FollowerCursor metastore, Optional<ArchiveTables> index,
             List<String> senderOptions)
             throws IOException {
-        List<LossWatchEndpoint> endpoints = new ArrayList<>();
+        List<LossWatchStorageEndpoint> endpoints = new ArrayList<>();
         for (StorageHandoffService.Sender sender : handoff.senders()) {
             MissingBatchLookup lookup = new MissingBatchLookup(sender.config());
             lookups.add(lookup);
-            endpoints.add(new LossWatchEndpoint(sender.to(), sender.handoff().follower()::doneBytes, lookup::ask));
+            endpoints.add(
+                    new LossWatchStorageEndpoint(sender.to(), sender.handoff().follower()::doneBytes, lookup::ask));
         }
         LocalArchiveDays archive = new LocalArchiveDays(
                 new ArchiveReader(disk, wiring.directory().resolve("archive")),
                 wiring.get(ArchiveSettings.ARCHIVE_ENABLED),
                 wiring.get(ArchiveSettings.ARCHIVE_URL).filter(_ -> wiring.get(ArchiveSettings.ARCHIVE_ENABLED))
                         .map(url -> url.resolve(node.node().value()).toString()));
-        LossWatchNode.Start start = hadWal
-                ? LossWatchNode.Start.withWal(node.epoch(), node.wal().durable().bytes())
-                : LossWatchNode.Start.withoutWal(node.epoch(), archive, index);
-        LossWatchNode watched = new LossWatchNode(
+        LossWatchIngestNode.Start start = hadWal
+                ? LossWatchIngestNode.Start.withWal(node.epoch(), node.wal().durable().bytes())
+                : LossWatchIngestNode.Start.withoutWal(node.epoch(), archive, index);
+        LossWatchIngestNode watched = new LossWatchIngestNode(
                 wiring.directory().path().toAbsolutePath(),
                 start,
                 endpoints,

@@ -51,7 +51,7 @@ final class LossWatchState {
     /// The log epoch of the node's WAL at the last search; 0 before the first.
     long searchedLog;
 
-    /// The value of [LossWatchNode.Start#keptEnd] at the start at which that WAL began.
+    /// The value of [LossWatchIngestNode.Start#keptEnd] at the start at which that WAL began.
     long keptEnd;
 
     Optional<String> lostArchive = Optional.empty();

@@ -69,7 +69,7 @@ final class LostBatchScan {
     private Optional<Cursor> cursor;
     private boolean hasReadAll;
 
-    LostBatchScan(boolean isSearch, Logs logs, LossWatchNode node, Map<String, StorageEndpointSnapshot> snapshots,
+    LostBatchScan(boolean isSearch, Logs logs, LossWatchIngestNode node, Map<String, StorageEndpointSnapshot> snapshots,
             LossWatchState watchState) {
         this.isSearch = isSearch;
         this.logs = logs;
@@ -167,7 +167,7 @@ final class LostBatchScan {
     /// have changed since.
     private static List<BatchId> askFor(Map<Listed, String> subjects, StorageEndpointSnapshot snapshot)
             throws IOException {
-        LossWatchEndpoint endpoint = snapshot.endpoint();
+        LossWatchStorageEndpoint endpoint = snapshot.endpoint();
         List<Wanted> wanted = subjects.entrySet().stream()
                 .filter(each -> each.getValue().equals(LostBatchRange.WAL)
                         || each.getValue().equals(endpoint.follower()))

@@ -8,7 +8,7 @@ import java.util.Optional;
 /// @param start names the present start of its storage; empty if it does not answer, or cannot be asked
 /// @param isCaughtUp whether it has answered all batches that the WAL had when this start was first seen
 /// @param acknowledged its position, read before it was asked for its start
-record StorageEndpointSnapshot(LossWatchEndpoint endpoint, Optional<String> start, boolean isCaughtUp,
+record StorageEndpointSnapshot(LossWatchStorageEndpoint endpoint, Optional<String> start, boolean isCaughtUp,
         long acknowledged) {
     boolean answers() {
         return start.isPresent();

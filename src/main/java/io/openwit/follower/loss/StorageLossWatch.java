@@ -35,7 +35,7 @@ public final class StorageLossWatch extends PagedLossWatch {
     /// The pause before a recount is this many times the duration of the last scan.
     private static final int RECOUNT_PAUSES = 5;
 
-    private final LossWatchNode node;
+    private final LossWatchIngestNode node;
     private final PostgresBatchHistory history;
     private final LossWatchState watchState;
     private final LossAlarms alarms;
@@ -54,7 +54,8 @@ public final class StorageLossWatch extends PagedLossWatch {
     /// Raises the alarms that stood when the node stopped. Call this before the handoff starts.
     ///
     /// @throws IOException the directory `losses` cannot be read
-    public StorageLossWatch(LossWatchNode node, PostgresBatchHistory history, Disk disk, Clocks clocks, Alarms alarms)
+    public StorageLossWatch(LossWatchIngestNode node, PostgresBatchHistory history, Disk disk, Clocks clocks,
+            Alarms alarms)
             throws IOException {
         super(clocks);
         this.node = node;
@@ -65,9 +66,10 @@ public final class StorageLossWatch extends PagedLossWatch {
                 disk, directory, alarms,
                 subject -> subject.equals(LostBatchRange.WAL) ? Alarm.WAL_ROWS_LOST : Alarm.STORAGE_ROWS_LOST);
         probes = node.endpoints().stream().map(endpoint -> new StorageRestartProbe(endpoint, node.walEnd())).toList();
-        watchState.noteEndpoints(node.endpoints().stream().map(LossWatchEndpoint::to).toList());
-        watchState.checkpoints.keySet().retainAll(node.endpoints().stream().map(LossWatchEndpoint::follower).toList());
-        for (LossWatchEndpoint endpoint : node.endpoints()) {
+        watchState.noteEndpoints(node.endpoints().stream().map(LossWatchStorageEndpoint::to).toList());
+        watchState.checkpoints.keySet()
+                .retainAll(node.endpoints().stream().map(LossWatchStorageEndpoint::follower).toList());
+        for (LossWatchStorageEndpoint endpoint : node.endpoints()) {
             StorageAckCheckpoint first = new StorageAckCheckpoint(node.start().epoch(),
                     endpoint.acknowledged().getAsLong(), Instant.EPOCH);
             watchState.checkpoints.putIfAbsent(endpoint.follower(), first);
@@ -129,8 +131,8 @@ public final class StorageLossWatch extends PagedLossWatch {
 
     /// Moves the losses of an endpoint to its present name, because no scan counts those of a former name.
     private void followRenames() throws IOException {
-        List<String> present = node.endpoints().stream().map(LossWatchEndpoint::follower).toList();
-        for (LossWatchEndpoint endpoint : node.endpoints()) {
+        List<String> present = node.endpoints().stream().map(LossWatchStorageEndpoint::follower).toList();
+        for (LossWatchStorageEndpoint endpoint : node.endpoints()) {
             for (String former : watchState.followersAt(endpoint.to())) {
                 if (!present.contains(former)) {
                     // In this order, because an open loss without a note counts as accepted after a crash.

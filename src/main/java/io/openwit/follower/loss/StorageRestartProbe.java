@@ -15,7 +15,7 @@ final class StorageRestartProbe {
     /// An endpoint that does not support the lookup is asked again after this time, because it may have been upgraded.
     private static final long FOREIGN_NANOS = 60_000_000_000L;
 
-    private final LossWatchEndpoint endpoint;
+    private final LossWatchStorageEndpoint endpoint;
     private final LongSupplier walEnd;
 
     private Optional<String> lastStart = Optional.empty();
@@ -23,7 +23,7 @@ final class StorageRestartProbe {
     private boolean isForeign;
     private long askedNanos;
 
-    StorageRestartProbe(LossWatchEndpoint endpoint, LongSupplier walEnd) {
+    StorageRestartProbe(LossWatchStorageEndpoint endpoint, LongSupplier walEnd) {
         this.endpoint = endpoint;
         this.walEnd = walEnd;
         walEndAtLastStart = walEnd.getAsLong();

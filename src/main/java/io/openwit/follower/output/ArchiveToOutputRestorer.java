@@ -5,7 +5,7 @@ import io.openwit.follower.archive.ArchiveBatchSource;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.handoff.select.OutputRowSelection;
-import io.openwit.follower.output.FilledGapCheck.Obstacle;
+import io.openwit.follower.output.FilledOutputGapFinder.Obstacle;
 import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
@@ -94,7 +94,7 @@ public final class ArchiveToOutputRestorer {
     public Result run(ResendTarget to, Path state, Function<ResendCheckpoint, Resend> resends)
             throws IOException, InterruptedException {
         GapBatchFinder gapBatches = GapBatchFinder.read(disk, archive, gaps);
-        FilledGapCheck review = new FilledGapCheck(disk, data, archive, gapBatches);
+        FilledOutputGapFinder review = new FilledOutputGapFinder(disk, data, archive, gapBatches);
         ArchiveBatchSource restore = new ArchiveBatchSource(
                 archive, request.part, (_, batch) -> !request.gapsOnly || !gapBatches.gapsOf(batch).isEmpty(), to);
         boolean fillsGaps = directory.ownerOfGaps().map(request.output::deliversAs).orElse(true);
@@ -120,8 +120,8 @@ public final class ArchiveToOutputRestorer {
     /// @param ofGaps takes the answered batches of the gaps, and is deleted with the last gap
     /// @return the gaps that stay
     private Map<OutputGap, Set<Obstacle>> removeFilled(
-            FilledGapCheck review, ResendCheckpoint answered, ResendCheckpoint ofGaps) throws IOException {
-        FilledGapCheck.Answers answers = id -> {
+            FilledOutputGapFinder review, ResendCheckpoint answered, ResendCheckpoint ofGaps) throws IOException {
+        FilledOutputGapFinder.Answers answers = id -> {
             if (answered.contains(id) && !ofGaps.contains(id)) {
                 ofGaps.add(id);
             }
@@ -140,7 +140,7 @@ public final class ArchiveToOutputRestorer {
         return staying;
     }
 
-    private Result result(ResendProgress counts, FilledGapCheck review, Map<OutputGap, Set<Obstacle>> staying)
+    private Result result(ResendProgress counts, FilledOutputGapFinder review, Map<OutputGap, Set<Obstacle>> staying)
             throws IOException {
         List<String> lines = linesOf(staying);
         long later = OutputGap.list(directory).stream().filter(Predicate.not(Set.copyOf(gaps)::contains)).count();

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import java.util.HexFormat;
 import java.util.List;
@@ -26,7 +26,7 @@ public record OutputConfig(
     /// Where the rows go.
     public sealed interface Backend {
 
-        record Otlp(OtlpEndpoint endpoint) implements Backend {}
+        record Otlp(OtlpBackendConfig endpoint) implements Backend {}
 
         /// @param config without its `tls`
         record Flight(HandoffConfig config) implements Backend {}
@@ -35,7 +35,7 @@ public record OutputConfig(
     /// Where the rows go, without secrets.
     public String address() {
         return switch (backend) {
-            case Backend.Otlp(OtlpEndpoint endpoint) -> endpoint.toString();
+            case Backend.Otlp(OtlpBackendConfig endpoint) -> endpoint.toString();
             case Backend.Flight(HandoffConfig config) -> config.endpoint().toString();
         };
     }
@@ -44,7 +44,7 @@ public record OutputConfig(
     /// account. Of the account it has only 16 bits of a hash, which do not give a secret away.
     public String identity() {
         List<?> account = switch (backend) {
-            case Backend.Otlp(OtlpEndpoint endpoint) ->
+            case Backend.Otlp(OtlpBackendConfig endpoint) ->
                 List.of(endpoint.url(), new TreeMap<>(endpoint.headers()), endpoint.tokenFile());
             case Backend.Flight(HandoffConfig config) -> List.of(config.tokenFile());
         };
@@ -76,7 +76,7 @@ public record OutputConfig(
 
     /// Empty for the usual paths, so that the keys of earlier releases stay valid.
     private String paths() {
-        return backend instanceof Backend.Otlp(OtlpEndpoint endpoint) && !endpoint.paths().isEmpty()
+        return backend instanceof Backend.Otlp(OtlpBackendConfig endpoint) && !endpoint.paths().isEmpty()
                 ? sorted(endpoint.paths().entrySet())
                 : "";
     }
@@ -87,7 +87,7 @@ public record OutputConfig(
 
     public boolean usesTls() {
         return switch (backend) {
-            case Backend.Otlp(OtlpEndpoint endpoint) -> endpoint.url().getScheme().equals("https");
+            case Backend.Otlp(OtlpBackendConfig endpoint) -> endpoint.url().getScheme().equals("https");
             case Backend.Flight(HandoffConfig config) -> config.endpoint().tls();
         };
     }

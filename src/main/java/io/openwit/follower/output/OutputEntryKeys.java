@@ -24,9 +24,9 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.HandoffConfig.Compression;
 import io.openwit.follower.handoff.HandoffSettings;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -73,13 +73,13 @@ public final class OutputEntryKeys {
             "file with further headers, as lines of the form Name: value, or as YAML; read again when it changes");
     public static final Access OTLP_ACCESS = access(OTLP, "https:// or grpc+tls://");
     public static final ConfigKey<Long> OTLP_MAX_REQUEST = ENTRY.key(
-            "otlp.max_request_bytes", size(KIB, 64 * MIB), (long) OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES,
+            "otlp.max_request_bytes", size(KIB, 64 * MIB), (long) OtlpBackendConfig.DEFAULT_MAX_REQUEST_BYTES,
             "size of a request before compression; a larger row is sent alone");
     public static final ConfigKey<Long> OTLP_MAX_IN_FLIGHT = ENTRY.key(
-            "otlp.max_in_flight_bytes", size(KIB, 4 * GIB), OtlpEndpoint.DEFAULT_MAX_IN_FLIGHT_BYTES,
+            "otlp.max_in_flight_bytes", size(KIB, 4 * GIB), OtlpBackendConfig.DEFAULT_MAX_IN_FLIGHT_BYTES,
             "bytes of the requests that are sent but not answered yet; one request may always be in flight");
     public static final ConfigKey<Duration> OTLP_TIMEOUT = ENTRY.key(
-            "otlp.timeout", time(Duration.ofMillis(100), Duration.ofHours(1)), OtlpEndpoint.DEFAULT_TIMEOUT,
+            "otlp.timeout", time(Duration.ofMillis(100), Duration.ofHours(1)), OtlpBackendConfig.DEFAULT_TIMEOUT,
             "a request without an answer is sent again after this time, so the backend may get its rows twice");
 
     public static final ConfigKey<Optional<FlightEndpoint>> FLIGHT_ENDPOINT = ENTRY.key(

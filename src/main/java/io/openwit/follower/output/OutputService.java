@@ -11,23 +11,23 @@ import io.openwit.follower.FollowerDescription;
 import io.openwit.follower.ReportedFollowerPosition;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.archive.ArchiveSettings;
-import io.openwit.follower.deadletter.DeadLetterService;
+import io.openwit.follower.deadletter.RecipientDeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.follower.deadletter.RedriveTarget;
 import io.openwit.follower.handoff.BacklogSkipper;
 import io.openwit.follower.handoff.BatchDelivery;
-import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.flight.FlightDelivery;
 import io.openwit.follower.handoff.flight.FlightHandoff;
 import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpDelivery;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpHandoff;
 import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.otlp.OutputProgressFile;
@@ -63,7 +63,7 @@ public final class OutputService extends RecipientDeliveryService {
     private final IngestNode node;
     private final long walBytes;
     private final List<OutputConfig> configs;
-    private final DeadLetterService deadLetters;
+    private final RecipientDeadLetterService deadLetters;
     private final List<Running> outputs = new ArrayList<>();
     private final List<OutputDirectory> directories;
     private final OutputGapSource gapFiles;
@@ -73,7 +73,7 @@ public final class OutputService extends RecipientDeliveryService {
     /// Opens the `otlp.headers_file` of outputs.
     public interface HeadersFiles {
         /// @return empty if the output has no such file
-        Optional<WatchedConfigFiles<OtlpEndpoint>> open(String output, OtlpEndpoint started)
+        Optional<WatchedConfigFiles<OtlpBackendConfig>> open(String output, OtlpBackendConfig started)
                 throws InvalidConfigFileException;
     }
 
@@ -87,7 +87,7 @@ public final class OutputService extends RecipientDeliveryService {
     /// @param walBytes `processing.wal.max_bytes`
     public OutputService(
             Wiring wiring, Disk disk, IngestNode node, long walBytes, List<OutputConfig> configs, HeadersFiles headers,
-            DeadLetterService deadLetters)
+            RecipientDeadLetterService deadLetters)
             throws IOException, CommandException {
         super(wiring);
         this.disk = disk;
@@ -132,12 +132,12 @@ public final class OutputService extends RecipientDeliveryService {
         RecipientDeadLetters refused;
         ResendTarget.Connector connector;
         Handoff handoff = switch (config.backend()) {
-            case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> {
-                Supplier<OtlpEndpoint> current = withCurrentHeaders(config.name(), endpoint);
+            case OutputConfig.Backend.Otlp(OtlpBackendConfig endpoint) -> {
+                Supplier<OtlpBackendConfig> current = withCurrentHeaders(config.name(), endpoint);
                 RedriveTarget.Otlp route = route(current, tls, recipient);
                 refused = deadLetters.open(config.name(), follower, directory.letters(), route);
                 connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
-                DeliveryBacklog<OtlpDelivery> backlog = backlog(follower, recipient, refused);
+                HandoffDeliveryContext<OtlpDelivery> backlog = backlog(follower, recipient, refused);
                 OtlpClient client = BackendClient.following(current, tls, wiring.clocks());
                 OutputProgressFile progress = new OutputProgressFile(disk, directory.progress());
                 yield new Handoff(backlog, new OtlpHandoff(endpoint, client, backlog, progress));
@@ -146,7 +146,7 @@ public final class OutputService extends RecipientDeliveryService {
                 HandoffConfig flight = configured.forOutput(tls);
                 refused = deadLetters.open(config.name(), follower, directory.letters(), route(flight, recipient));
                 connector = () -> new FlightResender(flight, wiring.clocks());
-                DeliveryBacklog<FlightDelivery> backlog = backlog(follower, recipient, refused);
+                HandoffDeliveryContext<FlightDelivery> backlog = backlog(follower, recipient, refused);
                 yield new Handoff(backlog,
                         new FlightHandoff(flight, backlog, new SenderEpochAnnouncement(node.node(), node.epoch())));
             }
@@ -157,15 +157,15 @@ public final class OutputService extends RecipientDeliveryService {
         return new Running(config, directory, follower, handoff, replay);
     }
 
-    private Supplier<OtlpEndpoint> withCurrentHeaders(String name, OtlpEndpoint started)
+    private Supplier<OtlpBackendConfig> withCurrentHeaders(String name, OtlpBackendConfig started)
             throws InvalidConfigFileException {
-        Optional<WatchedConfigFiles<OtlpEndpoint>> file = headers.open(name, started);
+        Optional<WatchedConfigFiles<OtlpBackendConfig>> file = headers.open(name, started);
         file.ifPresent(reloaded -> wiring.loops().start("headers-file-" + name, reloaded));
         return () -> file.map(WatchedConfigFiles::current).orElse(started);
     }
 
     private RedriveTarget.Otlp route(
-            Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, HandoffRecipient.Output recipient) {
+            Supplier<OtlpBackendConfig> current, Optional<ClientTls> tls, HandoffRecipient.Output recipient) {
         return new RedriveTarget.Otlp(patience -> new OtlpResender(
                 current.get(), BackendClient.following(current, tls, wiring.clocks()), patience,
                 wiring.clocks(), wiring.random()).countingFor(recipient));
@@ -177,9 +177,10 @@ public final class OutputService extends RecipientDeliveryService {
                 deadLetter -> recipient.count(deadLetter.signal(), HandoffRecipient.Result.SENT, deadLetter.rows()));
     }
 
-    private <D extends BatchDelivery> DeliveryBacklog<D> backlog(FollowerCursor follower, HandoffRecipient recipient,
+    private <D extends BatchDelivery> HandoffDeliveryContext<D> backlog(FollowerCursor follower,
+            HandoffRecipient recipient,
             RecipientDeadLetters refused) {
-        return new DeliveryBacklog<>(
+        return new HandoffDeliveryContext<>(
                 follower, recipient, Handoff.MAX_WINDOW / configs.size(), refused.letters(), deadLetters.writer(),
                 wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
     }

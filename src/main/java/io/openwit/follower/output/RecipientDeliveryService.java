@@ -38,8 +38,8 @@ public abstract sealed class RecipientDeliveryService implements FollowerService
         return handoffs.stream().map(Handoff::follower).toList();
     }
 
-    /// A handoff stores no rows but its dead letters, which `DeadLetterService` erases. Storage erases its own rows,
-    /// and an erasure does not reach the backend of an output.
+    /// A handoff stores no rows but its dead letters, which `RecipientDeadLetterService` erases. Storage erases its own
+    /// rows, and an erasure does not reach the backend of an output.
     @Override
     public Optional<Eraser> eraser() {
         return Optional.empty();

@@ -9,7 +9,7 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.follower.FollowerDescription;
 import io.openwit.follower.ReportedFollowerPosition;
 import io.openwit.follower.archive.ArchiveSettings;
-import io.openwit.follower.deadletter.DeadLetterService;
+import io.openwit.follower.deadletter.RecipientDeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.follower.deadletter.RedriveTarget;
 import io.openwit.follower.handoff.BatchEndpointRouter;
@@ -72,7 +72,8 @@ public final class StorageHandoffService extends RecipientDeliveryService {
     ///
     /// @return empty with `handoff.enabled: false`
     public static Optional<StorageHandoffService> open(
-            Wiring wiring, Disk disk, IngestNode node, Target target, DeadLetterService dead) throws IOException {
+            Wiring wiring, Disk disk, IngestNode node, Target target, RecipientDeadLetterService dead)
+            throws IOException {
         if (!wiring.get(HandoffSettings.HANDOFF_ENABLED)) {
             dead.openWithoutStorage();
             return Optional.empty();
@@ -80,7 +81,8 @@ public final class StorageHandoffService extends RecipientDeliveryService {
         return Optional.of(new StorageHandoffService(wiring, disk, node, target, dead));
     }
 
-    private StorageHandoffService(Wiring wiring, Disk disk, IngestNode node, Target target, DeadLetterService dead)
+    private StorageHandoffService(Wiring wiring, Disk disk, IngestNode node, Target target,
+            RecipientDeadLetterService dead)
             throws IOException {
         super(wiring);
         Path directory = wiring.directory().resolve("wal");

@@ -2,7 +2,7 @@ package io.openwit.follower.output;
 
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
-import io.openwit.follower.handoff.DeadLetterCodec;
+import io.openwit.follower.handoff.BatchDeadLetterCodec;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendTarget;
@@ -18,7 +18,7 @@ public record WalCopyReplayTarget(ResendTarget way, Optional<ResendCheckpoint> a
             BatchDeadLetterStore deadLetters) {
         return new WalCopyReplayTarget(new ResendTarget(selection, connector), Optional.empty(),
                 (deadLetter, sealed) -> {
-                    if (!deadLetters.keep(deadLetter, DeadLetterCodec.of(deadLetter.signal(), sealed))) {
+                    if (!deadLetters.keep(deadLetter, BatchDeadLetterCodec.of(deadLetter.signal(), sealed))) {
                         throw new IOException(
                                 deadLetter.reason() + "; the dead letters are full: see deadletter.max_bytes");
                     }

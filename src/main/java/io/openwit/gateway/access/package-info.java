@@ -2,8 +2,8 @@
 ///
 /// 1. [Authenticator] turns what a source knows of an [UnauthenticatedClient] into an [AuthenticationResult], which
 ///    names the [Caller].
-/// 2. [TokenLookup] finds a [Token]. [TokenFile] reads the operator's file into a [TokensAndQuotas], and again when it
-///    changes.
+/// 2. [TokenLookup] finds a [Token]. [ReloadedTokensFile] reads the operator's file into a [TokensAndQuotas], and again
+///    when it changes.
 @NullMarked
 package io.openwit.gateway.access;
 

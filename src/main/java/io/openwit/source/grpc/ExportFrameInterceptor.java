@@ -26,10 +26,10 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
     private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
 
     private final Http2ConnectionHandler http2;
-    private final GrpcExportCall.Source source;
+    private final IncomingGrpcExportCall.Source source;
     private final QuotaCountedConnection counted;
     private final GrpcConnectionLimit.Slot slot;
-    private final IntObjectMap<GrpcExportCall> calls = new IntObjectHashMap<>();
+    private final IntObjectMap<IncomingGrpcExportCall> calls = new IntObjectHashMap<>();
 
     /// Null before the first call.
     private @Nullable Client client;
@@ -42,7 +42,7 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
             GrpcCallTimeouts timer) {}
 
     private ExportFrameInterceptor(
-            Http2ConnectionHandler http2, GrpcExportCall.Source source, QuotaCountedConnection counted,
+            Http2ConnectionHandler http2, IncomingGrpcExportCall.Source source, QuotaCountedConnection counted,
             GrpcConnectionLimit.Slot slot) {
         super(http2.decoder().frameListener());
         this.http2 = http2;
@@ -52,14 +52,14 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
     }
 
     static void addTo(
-            Http2ConnectionHandler http2, GrpcExportCall.Source source, QuotaCountedConnection counted,
+            Http2ConnectionHandler http2, IncomingGrpcExportCall.Source source, QuotaCountedConnection counted,
             GrpcConnectionLimit.Slot slot) {
         ExportFrameInterceptor streams = new ExportFrameInterceptor(http2, source, counted, slot);
         http2.decoder().frameListener(streams);
         http2.connection().addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {
-                GrpcExportCall call = streams.calls.remove(stream.id());
+                IncomingGrpcExportCall call = streams.calls.remove(stream.id());
                 if (call != null) {
                     call.closed();
                 }
@@ -74,7 +74,7 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
             boolean isExclusive, int padding, boolean ends) throws Http2Exception {
         GrpcExportCallHeaders head = id > lastStream ? GrpcExportCallHeaders.of(headers) : null;
         lastStream = Math.max(lastStream, id);
-        GrpcExportCall call = head == null ? calls.get(id) : begin(context, id, head);
+        IncomingGrpcExportCall call = head == null ? calls.get(id) : begin(context, id, head);
         if (call == null) {
             super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, ends);
         } else if (ends) {
@@ -82,12 +82,12 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
         }
     }
 
-    private GrpcExportCall begin(ChannelHandlerContext context, int id, GrpcExportCallHeaders head)
+    private IncomingGrpcExportCall begin(ChannelHandlerContext context, int id, GrpcExportCallHeaders head)
             throws Http2Exception {
         if (client == null) {
             client = firstCall(context);
         }
-        GrpcExportCall call = new GrpcExportCall(source, client.answers, client.timer, id, head);
+        IncomingGrpcExportCall call = new IncomingGrpcExportCall(source, client.answers, client.timer, id, head);
         calls.put(id, call);
         call.begin(
                 new UnauthenticatedClient(OtlpGrpcServer.SOURCE, client.address, client.certificateName, head::header),
@@ -140,7 +140,7 @@ final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
             throws Http2Exception {
         slot.use();
         int bytes = data.readableBytes();
-        GrpcExportCall call = calls.get(id);
+        IncomingGrpcExportCall call = calls.get(id);
         if (call == null) {
             // gRPC keeps the buffer, which is only borrowed from [SharedReadBuffer].
             ByteBuf copy = context.alloc().buffer(bytes).writeBytes(data);

@@ -19,17 +19,17 @@ final class GrpcCallTimeouts {
     private static final long STOPPED = Long.MIN_VALUE;
 
     private final EventExecutor loop;
-    private final Collection<GrpcExportCall> calls;
+    private final Collection<IncomingGrpcExportCall> calls;
     private @Nullable Future<?> task;
     private long dueNanos = NEVER;
 
     /// @param calls a view of the open calls
-    GrpcCallTimeouts(EventExecutor loop, Collection<GrpcExportCall> calls) {
+    GrpcCallTimeouts(EventExecutor loop, Collection<IncomingGrpcExportCall> calls) {
         this.loop = loop;
         this.calls = calls;
     }
 
-    /// Makes sure of a check after this delay, and returns that time on the clock of [GrpcExportCall#check].
+    /// Makes sure of a check after this delay, and returns that time on the clock of [IncomingGrpcExportCall#check].
     long checkIn(long nanos) {
         long now = loop.ticker().nanoTime();
         long time = now + Math.min(nanos, NEVER - now);
@@ -56,7 +56,7 @@ final class GrpcCallTimeouts {
         dueNanos = NEVER;
         long now = loop.ticker().nanoTime();
         long next = NEVER;
-        for (GrpcExportCall call : List.copyOf(calls)) {
+        for (IncomingGrpcExportCall call : List.copyOf(calls)) {
             next = Math.min(next, call.check(now));
         }
         checkAt(next, now);

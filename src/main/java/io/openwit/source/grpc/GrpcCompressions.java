@@ -6,7 +6,7 @@ import io.grpc.DecompressorRegistry;
 import io.grpc.KnownLength;
 import io.openwit.base.disk.BulkReadInputStream;
 import io.openwit.gateway.limits.BufferPool;
-import io.openwit.source.Compression;
+import io.openwit.source.RequestBodyCompression;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
@@ -19,18 +19,18 @@ import java.util.Objects;
 /// snappy, unlike in HTTP.
 final class GrpcCompressions {
     /// By the value of `grpc-encoding`.
-    static final Map<String, Compression> NAMED = Map.of(
-            "identity", Compression.IDENTITY,
-            "gzip", Compression.GZIP,
-            "zstd", Compression.ZSTD,
-            "snappy", Compression.SNAPPY_FRAMED,
-            "deflate", Compression.DEFLATE);
+    static final Map<String, RequestBodyCompression> NAMED = Map.of(
+            "identity", RequestBodyCompression.IDENTITY,
+            "gzip", RequestBodyCompression.GZIP,
+            "zstd", RequestBodyCompression.ZSTD,
+            "snappy", RequestBodyCompression.SNAPPY_FRAMED,
+            "deflate", RequestBodyCompression.DEFLATE);
 
     /// The value of `grpc-accept-encoding`.
     static final String ADVERTISED = "gzip,zstd,snappy,deflate";
 
     /// Most unused bytes in the arrays for compressed messages.
-    private static final int POOLED_BYTES = 2 * Compression.MAX_WHOLE_BYTES;
+    private static final int POOLED_BYTES = 2 * RequestBodyCompression.MAX_WHOLE_BYTES;
 
     private GrpcCompressions() {}
 
@@ -38,17 +38,18 @@ final class GrpcCompressions {
     ///
     /// @param maxMessageBytes of one message after decompression; a read beyond it throws RESOURCE_EXHAUSTED
     static DecompressorRegistry decompressors(int maxMessageBytes) {
-        BufferPool arrays = new BufferPool(Compression.MAX_WHOLE_BYTES, POOLED_BYTES);
+        BufferPool arrays = new BufferPool(RequestBodyCompression.MAX_WHOLE_BYTES, POOLED_BYTES);
         DecompressorRegistry registry = DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false);
         for (String name : ADVERTISED.split(",", -1)) {
-            Compression compression = Objects.requireNonNull(NAMED.get(name));
+            RequestBodyCompression compression = Objects.requireNonNull(NAMED.get(name));
             registry = registry.with(new Decompression(name, compression, maxMessageBytes, arrays), true);
         }
         return registry;
     }
 
     /// gRPC calls [#decompress] when the message has arrived completely, on the thread that reads it.
-    private record Decompression(String name, Compression compression, int maxMessageBytes, BufferPool arrays)
+    private record Decompression(String name, RequestBodyCompression compression, int maxMessageBytes,
+            BufferPool arrays)
             implements
                 Decompressor {
         @Override
@@ -59,7 +60,8 @@ final class GrpcCompressions {
         @Override
         public InputStream decompress(InputStream in) throws IOException {
             int length = in.available();
-            if (!(in instanceof KnownLength) || !compression.isFasterWhole() || length > Compression.MAX_WHOLE_BYTES) {
+            if (!(in instanceof KnownLength) || !compression.isFasterWhole()
+                    || length > RequestBodyCompression.MAX_WHOLE_BYTES) {
                 return new Limited(compression.decompress(in), maxMessageBytes, () -> {});
             }
             // The array takes the place of gRPC's buffers, which [GrpcMessageSizeLimiter] counts until the message has

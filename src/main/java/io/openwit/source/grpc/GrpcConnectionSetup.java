@@ -18,13 +18,13 @@ final class GrpcConnectionSetup extends ChannelInboundHandlerAdapter {
 
     private final GrpcHttp2ConnectionHandler http2;
     private final ChannelHandler negotiation;
-    private final GrpcExportCall.Source source;
+    private final IncomingGrpcExportCall.Source source;
     private final GrpcConnectionLimit open;
     private final boolean hasTls;
     private final QuotaCountedConnection counted = new QuotaCountedConnection();
 
     GrpcConnectionSetup(
-            GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, GrpcExportCall.Source source,
+            GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, IncomingGrpcExportCall.Source source,
             GrpcConnectionLimit open,
             boolean hasTls) {
         this.http2 = http2;

@@ -7,7 +7,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.Signal;
-import io.openwit.source.Compression;
+import io.openwit.source.RequestBodyCompression;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// Source: "gRPC over HTTP2", `doc/PROTOCOL-HTTP2.md` of gRPC.
 ///
 /// @param compression of a message that is marked as compressed
-record GrpcExportCallHeaders(Signal signal, Compression compression, Http2Headers headers) {
+record GrpcExportCallHeaders(Signal signal, RequestBodyCompression compression, Http2Headers headers) {
     /// Returned by [#timeoutNanos] for a call without a deadline.
     static final long NO_TIMEOUT = -1;
 
@@ -47,7 +47,8 @@ record GrpcExportCallHeaders(Signal signal, Compression compression, Http2Header
             return null;
         }
         String encoding = last(headers, ENCODING);
-        Compression compression = encoding == null ? Compression.IDENTITY : GrpcCompressions.NAMED.get(encoding);
+        RequestBodyCompression compression =
+                encoding == null ? RequestBodyCompression.IDENTITY : GrpcCompressions.NAMED.get(encoding);
         return compression == null ? null : new GrpcExportCallHeaders(signal, compression, headers);
     }
 

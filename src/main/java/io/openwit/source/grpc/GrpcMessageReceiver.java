@@ -5,8 +5,8 @@ import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader;
 import io.openwit.source.BodyReader.Packing;
-import io.openwit.source.Compression;
 import io.openwit.source.LargeBodyException;
+import io.openwit.source.RequestBodyCompression;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
 import java.io.IOException;
@@ -20,7 +20,7 @@ final class GrpcMessageReceiver {
     static final int PREFIX_BYTES = 5;
 
     private final BodyReader bodies;
-    private final Compression compression;
+    private final RequestBodyCompression compression;
     private long prefix;
     private int prefixBytes;
 
@@ -44,7 +44,7 @@ final class GrpcMessageReceiver {
     }
 
     /// @param compression that the headers of the call name
-    GrpcMessageReceiver(BodyReader bodies, Compression compression) {
+    GrpcMessageReceiver(BodyReader bodies, RequestBodyCompression compression) {
         this.bodies = bodies;
         this.compression = compression;
     }
@@ -71,7 +71,7 @@ final class GrpcMessageReceiver {
         if (flags() > 1) {
             throw new FramingException(Code.INTERNAL, "the prefix of the message has reserved bits");
         }
-        if (flags() == 1 && compression == Compression.IDENTITY) {
+        if (flags() == 1 && compression == RequestBodyCompression.IDENTITY) {
             throw new FramingException(Code.INTERNAL, "the message is compressed, but grpc-encoding names no codec");
         }
         missingBytes = Integer.toUnsignedLong((int) prefix);

@@ -86,14 +86,14 @@ public final class OtlpGrpcServer implements OtlpSource {
         this(config, tls, gateway, telemetry, virtualThreads, GrpcMessageSizeLimiter.MAX_NANOS);
     }
 
-    /// @param patienceNanos as in [GrpcExportCall.Source]
+    /// @param patienceNanos as in [IncomingGrpcExportCall.Source]
     OtlpGrpcServer(
             Config config,
             Optional<ServerTls> tls, Gateway gateway, Telemetry telemetry, Executor virtualThreads,
             long patienceNanos) {
         address = new HostPort(config.get(GrpcSettings.GRPC_BIND), config.get(GrpcSettings.GRPC_PORT));
         int maxMessageBytes = Math.toIntExact(config.get(GrpcSettings.GRPC_MAX_MESSAGE));
-        GrpcExportCall.Source exports = new GrpcExportCall.Source(
+        IncomingGrpcExportCall.Source exports = new IncomingGrpcExportCall.Source(
                 gateway,
                 new BodyReader(maxMessageBytes),
                 new SourceRejectionCounter(SOURCE, telemetry.metrics()),

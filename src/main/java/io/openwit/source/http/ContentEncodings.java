@@ -1,7 +1,7 @@
 package io.openwit.source.http;
 
 import io.openwit.source.BodyReader.Packing;
-import io.openwit.source.Compression;
+import io.openwit.source.RequestBodyCompression;
 import io.openwit.source.SnappyBlock;
 import java.util.Arrays;
 import java.util.List;
@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 final class ContentEncodings {
     /// All names besides `identity`.
     static final String NAMES = Stream.concat(
-            Arrays.stream(Compression.values())
-                    .filter(compression -> compression != Compression.IDENTITY)
+            Arrays.stream(RequestBodyCompression.values())
+                    .filter(compression -> compression != RequestBodyCompression.IDENTITY)
                     .flatMap(compression -> compression.labels().stream()),
             Stream.of(SnappyBlock.LABEL))
             .collect(Collectors.joining(", "));
@@ -31,6 +31,7 @@ final class ContentEncodings {
         if (SnappyBlock.LABEL.equalsIgnoreCase(encodings.getFirst())) {
             return Packing.SNAPPY;
         }
-        return Compression.ofLabel(encodings.getFirst()).map(known -> new Packing(known, false)).orElse(null);
+        return RequestBodyCompression.ofLabel(encodings.getFirst()).map(known -> new Packing(known, false))
+                .orElse(null);
     }
 }

@@ -20,7 +20,7 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
     private UnaryOperator<HttpAnswer> adaptation = UnaryOperator.identity();
 
     /// Null if the request was refused by its head.
-    private @Nullable HttpExportCall export;
+    private @Nullable IncomingHttpExportCall export;
 
     private RequestTrace trace = RequestTrace.NONE;
 
@@ -63,7 +63,7 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
         return trace;
     }
 
-    final void admit(HttpExportCall admitted) {
+    final void admit(IncomingHttpExportCall admitted) {
         export = admitted;
     }
 

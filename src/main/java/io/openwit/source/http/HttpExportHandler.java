@@ -38,7 +38,7 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the paths of all [HttpIngestProtocol]s: checks the head of each request, and refuses the request or lets a
-/// [HttpExportCall] receive its body. Thread-safe; it never blocks an event loop.
+/// [IncomingHttpExportCall] receive its body. Thread-safe; it never blocks an event loop.
 final class HttpExportHandler {
     /// The label of this source in metrics.
     static final String SOURCE = "http";
@@ -62,7 +62,7 @@ final class HttpExportHandler {
     private final HttpRejections rejections;
     private final UnknownPathLog unknownPaths = new UnknownPathLog();
     private final Duration throttleWait;
-    private final HttpExportCall.Source source;
+    private final IncomingHttpExportCall.Source source;
     private final Semaphore slots;
     private final TenantCapacityLimiter shares;
     private volatile boolean closing;
@@ -82,7 +82,7 @@ final class HttpExportHandler {
         rejections = new HttpRejections(new SourceRejectionCounter(SOURCE, telemetry.metrics()));
         slots = new Semaphore(maxRequests);
         shares = gateway.newShares();
-        source = new HttpExportCall.Source(
+        source = new IncomingHttpExportCall.Source(
                 gateway,
                 new BodyReader(HttpSettings.maxPayloadBytes(config)),
                 new HttpDryRuns(gateway.dryRun(), rejections),
@@ -250,7 +250,8 @@ final class HttpExportHandler {
         ExportRequest request = new ExportRequest(
                 caller, target.protocol.signal(), plan.encoding(), body, head.header(IDEMPOTENCY_KEY), null, 0,
                 head.asksFor(COUNT_ROWS), SOURCE, exchange.trace(), plan.transcoder());
-        exchange.admit(new HttpExportCall(source, exchange, request, plan, charset, HttpDryRuns.isAsked(head), wait));
+        exchange.admit(
+                new IncomingHttpExportCall(source, exchange, request, plan, charset, HttpDryRuns.isAsked(head), wait));
         return null;
     }
 

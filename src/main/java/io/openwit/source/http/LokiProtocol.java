@@ -6,12 +6,12 @@ import io.openwit.base.model.HttpPathDescription;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.source.BodyReader.Packing;
-import io.openwit.source.Compression;
+import io.openwit.source.RequestBodyCompression;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loki.LokiJsonTranscoder;
 import io.openwit.wire.loki.LokiProtobufTranscoder;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.Transcoder;
 import java.util.List;
@@ -64,14 +64,16 @@ final class LokiProtocol extends HttpIngestProtocol {
             return new Plan(RequestEncoding.FOREIGN, json, declared, true, HttpAnswer::withoutPartialSuccess);
         }
         // Protobuf is in snappy once, whether the client declares that or not.
-        boolean isWrapped = !declared.equals(Packing.PLAIN) && declared.compression() != Compression.SNAPPY_FRAMED;
-        Packing packing = new Packing(isWrapped ? declared.compression() : Compression.IDENTITY, false, true);
+        boolean isWrapped =
+                !declared.equals(Packing.PLAIN) && declared.compression() != RequestBodyCompression.SNAPPY_FRAMED;
+        Packing packing =
+                new Packing(isWrapped ? declared.compression() : RequestBodyCompression.IDENTITY, false, true);
         return new Plan(RequestEncoding.FOREIGN, LokiProtocol::anyToProtobuf, packing, false,
                 HttpAnswer::withoutPartialSuccess);
     }
 
     /// No push in protobuf begins with a brace.
-    private static void anyToProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
+    private static void anyToProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestRowOutcomes result)
             throws MalformedRequestException {
         Transcoder transcoder =
                 length > 0 && body[0] == '{' ? LokiJsonTranscoder::toProtobuf : new LokiProtobufTranscoder();

@@ -78,7 +78,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private final BrokerHealthChecker brokers;
     private final AssignedPartitions partitions;
     private final StartOffsetChooser startOffsets;
-    private final DamagedBatchFetcher damagedBatches;
+    private final DamagedKafkaBatchRefetcher damagedBatches;
     private final RejectedRecordWriter rejectedRecords;
     private final InFlightRecords inFlight;
     private final OffsetCommitter commits;
@@ -119,7 +119,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         brokers = new BrokerHealthChecker(client, topics, clocks, telemetry);
         partitions = new AssignedPartitions(client, clocks, telemetry);
         startOffsets = new StartOffsetChooser(keys, topics, client, lost, clocks, telemetry);
-        damagedBatches = new DamagedBatchFetcher(client, partitions, lost, clocks);
+        damagedBatches = new DamagedKafkaBatchRefetcher(client, partitions, lost, clocks);
         rejectedRecords = new RejectedRecordWriter(partitions, gateway, deadLetters, clocks, telemetry, virtualThreads);
         inFlight = new InFlightRecords(gateway, keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE);
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);

@@ -50,7 +50,7 @@ final class PartitionReadState {
     private @Nullable TopicId topic;
 
     /// The damaged batch that the partition is skipping; null if there is none.
-    private @Nullable DamagedBatchEndFinder damaged;
+    private @Nullable DamagedKafkaBatchEndFinder damaged;
 
     private boolean paused;
     private long resumeNanos;
@@ -183,17 +183,17 @@ final class PartitionReadState {
     }
 
     @Nullable
-    DamagedBatchEndFinder damagedBatch() {
+    DamagedKafkaBatchEndFinder damagedBatch() {
         return damaged;
     }
 
     /// Starts the search for the end of a damaged batch. Records that come during the search are read again after it.
-    void search(DamagedBatchEndFinder batch) {
+    void search(DamagedKafkaBatchEndFinder batch) {
         damaged = batch;
     }
 
     /// Continues after a damaged batch whose end has been found. Its records are lost.
-    void lose(DamagedBatchEndFinder batch) {
+    void lose(DamagedKafkaBatchEndFinder batch) {
         damaged = null;
         damages = 0;
         position = offsets.next();

@@ -9,7 +9,8 @@ import org.apache.avro.AvroRuntimeException;
 import org.apache.avro.io.BinaryDecoder;
 import org.apache.avro.io.DecoderFactory;
 
-/// Checks that the blocks of a manifest or a manifest list end exactly where the file ends, and its [ManifestChecksum].
+/// Checks that the blocks of a manifest or a manifest list end exactly where the file ends, and its
+/// [IcebergManifestChecksum].
 ///
 /// Avro's reader takes an incomplete block, or one without records, for the end of the file. A commit would then drop
 /// the unread entries from the table, and the maintenance would delete their objects as orphans.
@@ -27,13 +28,13 @@ final class ManifestIntegrityCheck {
 
     /// Gives a file that Avro has written its checksum, in place.
     static void seal(byte[] file) throws IOException {
-        ManifestChecksum.write(file, markersOf(file));
+        IcebergManifestChecksum.write(file, markersOf(file));
     }
 
     /// @throws IOException the file is damaged; the message names it
     static void check(String location, byte[] file) throws IOException {
         try {
-            if (ManifestChecksum.isWrong(file, markersOf(file))) {
+            if (IcebergManifestChecksum.isWrong(file, markersOf(file))) {
                 throw new IOException("its checksum is wrong");
             }
         } catch (EOFException e) {

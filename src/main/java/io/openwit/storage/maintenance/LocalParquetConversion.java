@@ -50,7 +50,7 @@ public final class LocalParquetConversion implements ConversionTarget {
     }
 
     @Override
-    public Converted write(StagingFileSnapshot staging, StagedParquetFileWriter parts) throws IOException {
+    public Converted write(StagingFileSnapshot staging, StagingToParquetWriter parts) throws IOException {
         Map<DayPartition, List<StagedBatchLocation>> groups = StagedBatchLocation.byPartition(staging.batches());
         ConvertedBatchBitmap.Additions bits = store.filter.additions();
         for (Map.Entry<DayPartition, List<StagedBatchLocation>> group : groups.entrySet()) {

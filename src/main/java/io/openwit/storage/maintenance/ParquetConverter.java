@@ -132,7 +132,7 @@ public final class ParquetConverter implements OnDemandStepper {
                 damaged.putAll(staged.damaged(found.batches()));
                 staging = withoutDamaged(found);
                 encoder = encoder != null ? encoder : new StagedBatchParquetEncoder(disk, store::checkGoingOn);
-                StagedParquetFileWriter parts = new StagedParquetFileWriter(store, encoder, staged);
+                StagingToParquetWriter parts = new StagingToParquetWriter(store, encoder, staged);
                 ConversionTarget.Converted converted = conversion.write(staging, parts);
                 checkComplete(staging, converted, parts);
                 files = converted.files();
@@ -158,7 +158,7 @@ public final class ParquetConverter implements OnDemandStepper {
 
     /// The staging file is about to be deleted, so each of its undamaged batches must have another place.
     private static void checkComplete(
-            StagingFileSnapshot staging, ConversionTarget.Converted converted, StagedParquetFileWriter parts) {
+            StagingFileSnapshot staging, ConversionTarget.Converted converted, StagingToParquetWriter parts) {
         long left = staging.batches().stream()
                 .filter(batch -> !converted.stored().contains(batch.id()) && !parts.hasSetAside(batch))
                 .count();

@@ -43,7 +43,7 @@ public final class ParquetHousekeeper implements Stepper {
     private final FileVisibilityTracker catalogue;
     private final ParquetCompaction compaction;
     private final RetentionExpiry expiry;
-    private final DiskUsageCounter usageCounter;
+    private final TenantDiskUsageCounter usageCounter;
     private final StorageSizeWatch sizeWatch;
     private final MergeQueue merges = new MergeQueue();
     private final long startNanos;
@@ -63,7 +63,7 @@ public final class ParquetHousekeeper implements Stepper {
         catalogue = store.catalogue;
         compaction = new ParquetCompaction(store);
         expiry = new RetentionExpiry(store);
-        usageCounter = new DiskUsageCounter(store);
+        usageCounter = new TenantDiskUsageCounter(store);
         sizeWatch = new StorageSizeWatch(store);
         startNanos = store.clocks.monotonicNanos();
         Alarms alarms = store.telemetry.alarms();

@@ -68,7 +68,8 @@ public final class ParquetScrubber implements OnDemandStepper {
         this.store = store;
         progress = new StorageStateFile(store, "scrub", "scrub");
         Backoff minute = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
-        rebuild = Job.inRounds(Duration.ZERO, store.clocks, new BatchFilterRebuild(store)::round).retrying(minute)
+        rebuild = Job.inRounds(Duration.ZERO, store.clocks, new ConvertedBatchBitmapRebuilder(store)::round)
+                .retrying(minute)
                 .saying(e -> "the index of batches is rebuilt further in a minute: " + FailureText.of(e));
         checks = Job.inRounds(Duration.ZERO, store.clocks, this::checkInPace).retrying(minute)
                 .saying(e -> "the scrub continues in a minute: " + FailureText.of(e));

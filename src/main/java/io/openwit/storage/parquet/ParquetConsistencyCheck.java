@@ -6,7 +6,7 @@ import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.DiskErrorClassifier;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
-import io.openwit.storage.parquet.ColumnValueCheck.Column;
+import io.openwit.storage.parquet.LegacyColumnChunkChecker.Column;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -124,8 +124,9 @@ public final class ParquetConsistencyCheck {
 
     private void verify(Column column, ColumnMetaData chunk, long rows) throws IOException {
         boolean hasBatchIds = chunk.getPath_in_schema().equals(List.of(ParquetSchema.BATCH_ID));
-        ColumnValueCheck check =
-                new ColumnValueCheck(column, chunk, hasBatchIds ? this::verifyBatchId : (bytes, from, end) -> {});
+        LegacyColumnChunkChecker check =
+                new LegacyColumnChunkChecker(column, chunk,
+                        hasBatchIds ? this::verifyBatchId : (bytes, from, end) -> {});
         pages.open(in, file, chunk);
         long values = 0;
         while (values < chunk.getNum_values()) {

@@ -48,7 +48,8 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
     private final Semaphore calls = new Semaphore(MAX_CALLS);
 
     /// @param threads run each task on a thread of its own
-    public StagedRowService(StorageOnDisk store, StorageQueryRunner sql, PeerAnnouncer announcer, Executor threads) {
+    public StagedRowService(StorageOnDisk store, StorageQueryRunner sql, StoragePeerAnnouncer announcer,
+            Executor threads) {
         this.store = store;
         this.sql = sql;
         authorization = PeerQueryMessages.bearer(announcer.secret()).getBytes(StandardCharsets.US_ASCII);

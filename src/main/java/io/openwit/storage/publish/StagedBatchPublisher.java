@@ -22,7 +22,7 @@ import io.openwit.storage.lake.ledger.LakeLedger.Publication;
 import io.openwit.storage.lake.ledger.LakePartition;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.maintenance.ConversionTarget;
-import io.openwit.storage.maintenance.StagedParquetFileWriter;
+import io.openwit.storage.maintenance.StagingToParquetWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -111,7 +111,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
     }
 
     @Override
-    public Converted write(StagingFileSnapshot staging, StagedParquetFileWriter parts) throws IOException {
+    public Converted write(StagingFileSnapshot staging, StagingToParquetWriter parts) throws IOException {
         BatchIdRanges stored = new BatchIdRanges();
         while (!staging.batches().isEmpty() && !attempt(staging, parts, stored)) {
             metrics.conflicts.inc();
@@ -121,7 +121,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
 
     /// @param stored gets the names that are claimed when the attempt has succeeded
     /// @return false after a conflict. Each conflict leaves fewer batches, so the attempts end
-    private boolean attempt(StagingFileSnapshot staging, StagedParquetFileWriter parts, BatchIdRanges stored)
+    private boolean attempt(StagingFileSnapshot staging, StagingToParquetWriter parts, BatchIdRanges stored)
             throws IOException {
         long began = store.clocks.wallNanos();
         Set<BatchId> claimed =
@@ -201,7 +201,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
 
     /// @param written gets the batches that are in the files, and so not set aside
     private List<LakeFile> upload(
-            StagingFileSnapshot staging, List<StagedBatchLocation> batches, StagedParquetFileWriter parts,
+            StagingFileSnapshot staging, List<StagedBatchLocation> batches, StagingToParquetWriter parts,
             List<StagedBatchLocation> written)
             throws IOException {
         List<LakeFile> files = new ArrayList<>();

@@ -76,7 +76,7 @@ public final class IncomingBatchValidator {
         open.acquire(places);
         // The limit allows for Arrow rounding buffers up to powers of two and keeping the compressed buffers in memory.
         long maxMemoryBytes = 4 * (openedBytes + sealed.remaining()) + (1 << 20);
-        try (DecompressionMemory memory = new DecompressionMemory(allocator.getEmpty(), maxMemoryBytes);
+        try (BatchDecompressionAllocator memory = new BatchDecompressionAllocator(allocator.getEmpty(), maxMemoryBytes);
                 ArrowReader reader =
                         SealedBatchArrowOpener.open(metadata.signal(), sealed.duplicate(), memory.allocator())) {
             if (!reader.loadNextBatch()) {
@@ -88,7 +88,7 @@ public final class IncomingBatchValidator {
             if (isLarge) {
                 check(new DictionaryExpandedSize.Meter().measure(metadata.signal(), columns, openedBytes));
             }
-            return NewestRowTime.of(metadata, sealed);
+            return NewestRowTimeReader.of(metadata, sealed);
         } catch (IOException | RuntimeException | AssertionError e) {
             // Arrow throws many kinds of exceptions and errors on malformed input. All of them mean that the batch is
             // malformed.

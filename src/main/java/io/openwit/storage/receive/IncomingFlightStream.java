@@ -246,7 +246,7 @@ final class IncomingFlightStream extends ServerCall.Listener<StoragePutMessage> 
             }
             LocalBatchMessage batch = reading.run();
             long newestNanos = batch.isSealedHere()
-                    ? NewestRowTime.of(metadata, batch.sealed())
+                    ? NewestRowTimeReader.of(metadata, batch.sealed())
                     : check.newestNanos(metadata, batch.sealed());
             arrival = new Arrival(metadata, json, batch.sealed(), newestNanos);
         } catch (MalformedBatchException e) {

@@ -49,7 +49,7 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
     private final int ahead;
     private final IncomingBatchValidator check;
     private final StagingWriter stagingWriter;
-    private final SharedSenderEndpoints shared;
+    private final OtherStorageEndpointsFile shared;
     private final Telemetry telemetry;
 
     /// The open streams, each with its sender.
@@ -65,7 +65,7 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
             int ahead,
             IncomingBatchValidator check,
             StagingWriter stagingWriter,
-            SharedSenderEndpoints shared,
+            OtherStorageEndpointsFile shared,
             Telemetry telemetry) {
         this.config = config;
         this.tokens = tokens;
@@ -87,7 +87,7 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
     }
 
     /// The service that tells senders which batches storage lacks. It has the same callers.
-    ServerServiceDefinition definition(BatchLookupService lookup) {
+    ServerServiceDefinition definition(FindMissingBatchesService lookup) {
         return ServerServiceDefinition.builder(GrpcMethod.FIND_MISSING.service())
                 .addMethod(FindMissingBatchesRpc.METHOD,
                         (call, headers) -> withOneMessage(
@@ -126,7 +126,7 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
         });
     }
 
-    private static void lookUp(ServerCall<?, byte[]> call, BatchLookupService lookup, byte[] request) {
+    private static void lookUp(ServerCall<?, byte[]> call, FindMissingBatchesService lookup, byte[] request) {
         try {
             reply(call, lookup.answer(request));
         } catch (IllegalArgumentException e) {

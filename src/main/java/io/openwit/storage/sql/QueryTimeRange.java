@@ -37,7 +37,7 @@ public record QueryTimeRange(Map<String, Period> periods) {
     }
 
     /// The first day whose batches may have needed rows. No row is younger than the day of its batch, by the time that
-    /// `NewestRowTime` looks at.
+    /// `NewestRowTimeReader` looks at.
     public LocalDate firstDay(Signal signal) {
         List<String> columns =
                 switch (signal) {

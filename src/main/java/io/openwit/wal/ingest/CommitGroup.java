@@ -18,7 +18,7 @@ final class CommitGroup {
     private static final int RUN = 16;
 
     private final long maxFrameBytes;
-    private final List<PendingBatch> batches = new ArrayList<>();
+    private final List<PendingWalAppend> batches = new ArrayList<>();
     private final List<Wal.Entry> entries = new ArrayList<>();
     private long frameBytes;
     private long bytes;
@@ -32,13 +32,13 @@ final class CommitGroup {
         return batches.isEmpty();
     }
 
-    boolean hasRoomFor(PendingBatch batch) {
+    boolean hasRoomFor(PendingWalAppend batch) {
         return batches.isEmpty()
                 || batches.size() < MAX_BATCHES
                         && frameBytes + IngestNode.maxFrameBytes(batch.batch()) <= maxFrameBytes;
     }
 
-    void add(PendingBatch batch) {
+    void add(PendingWalAppend batch) {
         batches.add(batch);
         frameBytes += IngestNode.maxFrameBytes(batch.batch());
         bytes += batch.bytes();
@@ -61,7 +61,7 @@ final class CommitGroup {
     }
 
     /// In WAL order.
-    List<PendingBatch> batches() {
+    List<PendingWalAppend> batches() {
         return batches;
     }
 

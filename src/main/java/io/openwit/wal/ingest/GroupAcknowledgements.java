@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The answers of a group that is forced. Used by one thread at a time.
 final class GroupAcknowledgements {
-    private final List<PendingBatch> batches;
+    private final List<PendingWalAppend> batches;
     private final int[] duplicates;
 
     /// Copies what the answers need, because the writer uses its group again.
@@ -24,7 +24,7 @@ final class GroupAcknowledgements {
     /// Goes from the last batch to the first, because each batch wakes the threads of two later ones.
     void give(Telemetry telemetry, long now) {
         for (int i = batches.size() - 1; i >= 0; i--) {
-            PendingBatch pending = batches.get(i);
+            PendingWalAppend pending = batches.get(i);
             telemetry.record(Stage.APPEND, now - pending.offeredNanos());
             int left = 2 * i + 1;
             pending.answerAsleep(
@@ -55,7 +55,7 @@ final class GroupAcknowledgements {
         if (!telemetry.spans().isOn()) {
             return;
         }
-        for (PendingBatch pending : batches) {
+        for (PendingWalAppend pending : batches) {
             BatchTrace trace = pending.trace(telemetry.spans());
             if (trace.isSampled()) {
                 Telemetry.Timing span = telemetry.share(wait, trace);

@@ -2,8 +2,8 @@ package io.openwit.wal.ingest;
 
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
-import io.openwit.wal.TailCache;
 import io.openwit.wal.WalConfig;
+import io.openwit.wal.WalTailCache;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -28,10 +28,10 @@ public record IngestConfig(
         int maxParts,
         long maxQueueBytes) {
     /// The most memory that the tail of the WAL can use well.
-    public static final long MAX_TAIL_BYTES = TailCache.MAX_BYTES;
+    public static final long MAX_TAIL_BYTES = WalTailCache.MAX_BYTES;
 
     /// The tail uses its memory in pieces of this size.
-    public static final long TAIL_STEP_BYTES = TailCache.CHUNK_BYTES;
+    public static final long TAIL_STEP_BYTES = WalTailCache.CHUNK_BYTES;
 
     public IngestConfig {
         dedupOfTenant = Map.copyOf(dedupOfTenant);

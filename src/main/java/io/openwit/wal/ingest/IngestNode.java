@@ -158,7 +158,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     @Override
     public Outcome consume(Batch batch) {
         Telemetry.Timing timing = telemetry.begin(Stage.APPEND);
-        PendingBatch pending = new PendingBatch(batch, timing.startNanos(), Thread.currentThread());
+        PendingWalAppend pending = new PendingWalAppend(batch, timing.startNanos(), Thread.currentThread());
         Outcome outcome = offer(pending, timing);
         if (outcome == null) {
             outcome = pending.await();
@@ -170,7 +170,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     @Override
     public void submit(Batch batch, Consumer<Outcome> answer) {
         Telemetry.Timing timing = telemetry.begin(Stage.APPEND);
-        PendingBatch pending = new PendingBatch(batch, timing.startNanos(), (answered, outcome) -> {
+        PendingWalAppend pending = new PendingWalAppend(batch, timing.startNanos(), (answered, outcome) -> {
             end(answered, timing, outcome, true);
             answer.accept(outcome);
         });
@@ -180,8 +180,8 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         }
     }
 
-    /// As [#offer(PendingBatch)]. The caller calls [#end] only for a batch that is in the queue.
-    private @Nullable Outcome offer(PendingBatch pending, Telemetry.Timing timing) {
+    /// As [#offer(PendingWalAppend)]. The caller calls [#end] only for a batch that is in the queue.
+    private @Nullable Outcome offer(PendingWalAppend pending, Telemetry.Timing timing) {
         unanswered.increment();
         Outcome refused;
         try {
@@ -196,7 +196,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         return refused;
     }
 
-    private void end(PendingBatch pending, Telemetry.Timing timing, Outcome outcome, boolean wasQueued) {
+    private void end(PendingWalAppend pending, Telemetry.Timing timing, Outcome outcome, boolean wasQueued) {
         unanswered.decrement();
         timing.in(pending.trace(telemetry.spans()))
                 .with(StageSpanAttribute.TENANT, pending.tenant().value())
@@ -216,7 +216,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     ///
     /// @return the answer if the batch is not admitted; null if the writer will answer it
     @Nullable
-    Outcome offer(PendingBatch pending) {
+    Outcome offer(PendingWalAppend pending) {
         Batch batch = pending.batch();
         if (writeLoop.poisoned() || closing) {
             return new Outcome.Unavailable(closing ? "the node is stopping" : "the WAL of this node failed");

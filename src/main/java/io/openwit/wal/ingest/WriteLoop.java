@@ -221,10 +221,10 @@ final class WriteLoop implements Stepper {
         if (!telemetry.spans().isOn()) {
             return;
         }
-        List<PendingBatch> batches = group.batches();
+        List<PendingWalAppend> batches = group.batches();
         BatchId last = wal.lastId();
         long sequence = last.sequence() - batches.size();
-        for (PendingBatch pending : batches) {
+        for (PendingWalAppend pending : batches) {
             BatchId id = new BatchId(last.node(), last.incarnation(), last.epoch(), ++sequence);
             BatchTrace trace = telemetry.spans().batch(pending.batch().header(), id);
             pending.appended(trace);
@@ -244,7 +244,7 @@ final class WriteLoop implements Stepper {
     }
 
     private void answerAll(Outcome outcome) {
-        for (PendingBatch pending : group.batches()) {
+        for (PendingWalAppend pending : group.batches()) {
             pending.answer(outcome);
         }
     }
@@ -253,7 +253,7 @@ final class WriteLoop implements Stepper {
         long durable = wal.durable().bytes();
         Invariant.check(writtenEnd <= durable, "an answer needs %d, but the WAL is synced to %d", writtenEnd, durable);
         countBatches();
-        for (PendingBatch pending : group.batches()) {
+        for (PendingWalAppend pending : group.batches()) {
             telemetry.metrics().walWriteMillis.observe((now - pending.offeredNanos()) / 1e6);
         }
         GroupAcknowledgements acceptance = new GroupAcknowledgements(group);
@@ -266,7 +266,7 @@ final class WriteLoop implements Stepper {
 
     /// Counts consecutive batches of one tenant and signal with one update of the metric.
     private void countBatches() {
-        List<PendingBatch> batches = group.batches();
+        List<PendingWalAppend> batches = group.batches();
         int from = 0;
         for (int i = 1; i <= batches.size(); i++) {
             BatchHeader first = batches.get(from).batch().header();

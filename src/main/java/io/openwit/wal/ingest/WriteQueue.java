@@ -27,10 +27,10 @@ final class WriteQueue {
     private final Telemetry telemetry;
 
     /// Batches from any thread, on their way into [#waiting].
-    private final MessagePassingQueue<PendingBatch> arrived = new MpscAtomicArrayQueue<>(MAX_QUEUED);
+    private final MessagePassingQueue<PendingWalAppend> arrived = new MpscAtomicArrayQueue<>(MAX_QUEUED);
 
     /// Guarded by this object, which also gives [#arrived] one consumer at a time.
-    private final TenantFairQueue<PendingBatch> waiting = new TenantFairQueue<>();
+    private final TenantFairQueue<PendingWalAppend> waiting = new TenantFairQueue<>();
 
     /// How the waiting batches divide the room of the queue.
     private final TenantCapacityLimiter shares;
@@ -49,7 +49,7 @@ final class WriteQueue {
     /// Adds a batch.
     ///
     /// @return false if the queue is full
-    boolean offer(PendingBatch batch) {
+    boolean offer(PendingWalAppend batch) {
         TenantId tenant = batch.tenant();
         int size = batch.bytes();
         bytes.addAndGet(size);
@@ -85,7 +85,7 @@ final class WriteQueue {
     /// @param erased batches of a tenant that is paused are throttled instead
     synchronized void take(CommitGroup group, ErasedTenants erased) {
         sortArrived();
-        for (PendingBatch batch = waiting.peek();
+        for (PendingWalAppend batch = waiting.peek();
                 batch != null && group.hasRoomFor(batch);
                 batch = waiting.peek()) {
             waiting.poll();
@@ -103,7 +103,7 @@ final class WriteQueue {
 
     private void sortArrived() {
         while (waiting.size() < MAX_QUEUED) {
-            PendingBatch batch = arrived.poll();
+            PendingWalAppend batch = arrived.poll();
             if (batch == null) {
                 return;
             }

@@ -72,7 +72,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
     private final Telemetry telemetry;
     private final RandomGenerator random;
     private final ManagedChannel channel;
-    private final IngestNodeHealth health;
+    private final IngestNodeFailureDetector health;
     private final HungNodeDetector hungBatches;
     private final HungNodeDetector hungLookups;
     private final Wakeup wakeup = new Wakeup();
@@ -112,7 +112,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         this.clocks = clocks;
         this.telemetry = telemetry;
         this.random = random;
-        health = new IngestNodeHealth(clocks);
+        health = new IngestNodeFailureDetector(clocks);
         hungBatches = new HungNodeDetector(clocks);
         hungLookups = new HungNodeDetector(clocks);
         retryNanos = clocks.monotonicNanos();
@@ -231,7 +231,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         }
     }
 
-    /// Whether the last requests to the node failed, one after the other. See [IngestNodeHealth].
+    /// Whether the last requests to the node failed, one after the other. See [IngestNodeFailureDetector].
     public boolean isFailing() {
         return health.isFailing(connected());
     }

@@ -67,7 +67,7 @@ public final class BatchSealer {
     private LongBuffer scratchLongs = LongBuffer.allocate(0);
 
     final RepeatedValueExpander repeatedValueWriter = new RepeatedValueExpander(this);
-    private final ArrowMessageMetadata metadata;
+    private final ArrowMessageMetadataEncoder metadata;
     private final IncompressibleBuffers incompressible = new IncompressibleBuffers();
 
     /// Number of buffers in the open batch, without those of [#noBuffer].
@@ -86,7 +86,7 @@ public final class BatchSealer {
     public BatchSealer(Codec codec, IntFunction<byte[]> memory) {
         this.codec = codec;
         this.memory = memory;
-        metadata = new ArrowMessageMetadata(codec);
+        metadata = new ArrowMessageMetadataEncoder(codec);
     }
 
     /// Begins a batch that is compressed without regard to earlier ones.

@@ -84,7 +84,7 @@ public final class DictColumn extends Column {
     ///
     /// @param slices the strings in `bytes`
     /// @param keys dictionary keys of the strings that are not empty
-    public void append(byte[] bytes, long[] slices, int times, DictionaryLookupKeys keys) {
+    public void append(byte[] bytes, long[] slices, int times, StringDictionaryLookupKeys keys) {
         int at = indices.room(times);
         long present = 0;
         for (int i = 0; i < times; i++) {

@@ -234,7 +234,7 @@ public final class FingerprintHasher {
             int end,
             long[] high,
             long[] low,
-            DictionaryLookupKeys keys) {
+            StringDictionaryLookupKeys keys) {
         int[] hashes = keys.hashes;
         long[] words = keys.words;
         long key = k1;

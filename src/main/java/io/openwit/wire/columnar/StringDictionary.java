@@ -49,7 +49,7 @@ public final class StringDictionary {
 
     private int taken;
 
-    /// For each entry with a slot: its first and last eight bytes, as in [DictionaryLookupKeys].
+    /// For each entry with a slot: its first and last eight bytes, as in [StringDictionaryLookupKeys].
     private final LongArrayList words = new LongArrayList(512);
 
     /// For each entry: its hash, or [#NO_SLOT].
@@ -159,7 +159,7 @@ public final class StringDictionary {
     /// Finds or enters the strings of a block from `first` to `end`, as [#index] does.
     ///
     /// @param slices the strings in `bytes`; the `i`th one is at `from + i`
-    public void index(byte[] bytes, long[] slices, int from, int first, int end, DictionaryLookupKeys keys,
+    public void index(byte[] bytes, long[] slices, int from, int first, int end, StringDictionaryLookupKeys keys,
             int[] numbers) {
         for (int i = first; i < end; i++) {
             i = indexKnown(bytes, slices, from, i, end, keys, numbers);
@@ -176,7 +176,7 @@ public final class StringDictionary {
     /// the stack.
     ///
     /// @return index of the first string that was not found, or `end`
-    private int indexKnown(byte[] bytes, long[] slices, int from, int first, int end, DictionaryLookupKeys keys,
+    private int indexKnown(byte[] bytes, long[] slices, int from, int first, int end, StringDictionaryLookupKeys keys,
             int[] numbers) {
         int[] hashesOf = keys.hashes;
         long[] wordsOf = keys.words;

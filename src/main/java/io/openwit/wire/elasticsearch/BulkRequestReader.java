@@ -14,7 +14,7 @@ import io.openwit.wire.loglines.LogLineRequestWriter;
 import io.openwit.wire.loglines.NdjsonTranscoder;
 import io.openwit.wire.loglines.SecretLogMemberFinder;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.LabelFieldWriter;
@@ -39,7 +39,7 @@ final class BulkRequestReader {
     private final byte[] body;
     private final int length;
     private final String index;
-    private final RequestReadResult result;
+    private final RequestRowOutcomes result;
 
     /// The current line.
     private int from;
@@ -51,7 +51,7 @@ final class BulkRequestReader {
     private long actionLine;
     private final ByteSink attributes = new ByteSink(NdjsonTranscoder.MAX_LINE_BYTES);
 
-    BulkRequestReader(byte[] body, int length, String index, RowRules rules, RequestReadResult result)
+    BulkRequestReader(byte[] body, int length, String index, RowRules rules, RequestRowOutcomes result)
             throws MalformedRequestException {
         this.body = body;
         this.length = length;

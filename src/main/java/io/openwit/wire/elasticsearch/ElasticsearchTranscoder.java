@@ -6,7 +6,7 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.RejectedPositions;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.RequestListLimit;
 import io.openwit.wire.transcode.Transcoder;
@@ -70,7 +70,7 @@ public final class ElasticsearchTranscoder implements Transcoder {
     /// The names of the actions in a bulk request. It does not read the documents.
     public static List<String> actionNames(byte[] body, int length) throws MalformedRequestException {
         List<String> names = new ArrayList<>();
-        BulkRequestReader lines = new BulkRequestReader(body, length, "", RowRules.NONE, new RequestReadResult());
+        BulkRequestReader lines = new BulkRequestReader(body, length, "", RowRules.NONE, new RequestRowOutcomes());
         while (lines.nextAction()) {
             names.add(lines.action().name());
             if (names.size() > MAX_ACTIONS) {
@@ -81,7 +81,7 @@ public final class ElasticsearchTranscoder implements Transcoder {
     }
 
     @Override
-    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
+    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestRowOutcomes result)
             throws MalformedRequestException {
         actions.clear();
         ends.truncate(0);
@@ -135,7 +135,7 @@ public final class ElasticsearchTranscoder implements Transcoder {
     }
 
     @Override
-    public void decoded(RequestReadResult result) throws MalformedRequestException {
+    public void decoded(RequestRowOutcomes result) throws MalformedRequestException {
         reasons = result.rowReasons();
         if (result.rejected() > RejectedPositions.MAX) {
             throw new LargeRequestException(

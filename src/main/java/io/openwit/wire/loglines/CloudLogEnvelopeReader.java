@@ -4,8 +4,8 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.rules.SecretKeyRules;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import java.util.Set;
 
 /// Reads objects in which a cloud exports several events. Each event becomes a row, which also gets the other members
@@ -108,7 +108,7 @@ final class CloudLogEnvelopeReader {
             json.string(scratch);
             Set<String> marks =
                     LogFieldNames.marksOfEvents(LogFieldNames.plain("", scratch.array(), 0, scratch.length()));
-            Verdict verdict = marks.isEmpty() ? SecretKeyRules.KEPT : secrets.of(null, scratch, 0);
+            Verdict verdict = marks.isEmpty() ? AttributeDropAndHashRules.KEPT : secrets.of(null, scratch, 0);
             scratch.clear();
             json.expect(':');
             int value = json.position();

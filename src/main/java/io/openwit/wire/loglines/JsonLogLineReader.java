@@ -9,21 +9,21 @@ import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.loglines.LogFieldNames.Name;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the JSON object of a log line as a log record and its resource. Reused; not thread-safe.
 ///
 /// Every member first becomes an attribute. If [LogFieldNames] knows its name and its value fits, its field takes the
-/// value, and the attribute is left out. [LogResourceCollector] only copies its values. An object remains an attribute
-/// as a whole, even if a field has taken the value of one of its members. No field takes a value that the operator's
-/// rules drop or hash, so the rules find it as an attribute.
+/// value, and the attribute is left out. [LogResourceAttributeCollector] only copies its values. An object remains an
+/// attribute as a whole, even if a field has taken the value of one of its members. No field takes a value that the
+/// operator's rules drop or hash, so the rules find it as an attribute.
 public final class JsonLogLineReader {
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
     private final SecretLogMemberFinder secrets;
-    private final LogFields fields;
+    private final LogLineFieldCollector fields;
     private final LogFieldNameCache keys = new LogFieldNameCache();
     private final ByteSink attributes;
 
@@ -58,7 +58,7 @@ public final class JsonLogLineReader {
         this.secrets = secrets;
         this.json = json;
         values = new JsonToAnyValue(json);
-        fields = new LogFields(json, values, maxBytes);
+        fields = new LogLineFieldCollector(json, values, maxBytes);
         attributes = new ByteSink(maxBytes);
         inner = new ByteSink(maxBytes);
     }

@@ -38,7 +38,7 @@ public final class LogFieldNames {
         APP,
         PROGRAM;
 
-        /// Whether the field belongs to [LogResourceCollector].
+        /// Whether the field belongs to [LogResourceAttributeCollector].
         public boolean isOrigin() {
             return compareTo(HOST) >= 0;
         }

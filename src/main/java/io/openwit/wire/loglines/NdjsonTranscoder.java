@@ -10,7 +10,7 @@ import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.CriLogLineReader.Line;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.rules.RowRules;
@@ -75,7 +75,7 @@ public final class NdjsonTranscoder {
     /// @throws LargeRequestException the request is larger than `out` allows
     /// @throws MalformedRequestException the text is in UTF-16 or UTF-32
     /// @throws NoBufferMemoryException the memory of `out` has no room at the moment
-    public int toProtobuf(byte[] text, int offset, int length, ByteSink out, RequestReadResult result)
+    public int toProtobuf(byte[] text, int offset, int length, ByteSink out, RequestRowOutcomes result)
             throws MalformedRequestException {
         int start = out.length();
         this.text = text;
@@ -299,7 +299,7 @@ public final class NdjsonTranscoder {
     }
 
     /// Counts what is at the current position as a rejected row, and moves behind it.
-    private void reject(String problem, RequestReadResult result) throws LargeRequestException {
+    private void reject(String problem, RequestRowOutcomes result) throws LargeRequestException {
         int behind = endOfElement();
         result.reject(RejectReason.LINE_INVALID, 1, "line " + lineNumber + ' ' + problem);
         result.noteLine(Slice.of(at, behind - at), problem);

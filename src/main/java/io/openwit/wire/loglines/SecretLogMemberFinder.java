@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.loglines.LogFieldNames.Field;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.SecretKeyRules;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class SecretLogMemberFinder {
     private final JsonTokenizer json;
     private RowRules rules = RowRules.NONE;
-    private SecretKeyRules secrets = new SecretKeyRules(rules);
+    private AttributeDropAndHashRules secrets = new AttributeDropAndHashRules(rules);
     private boolean isSuspended;
 
     /// The attributes that a schema with `unknown: drop` keeps; null without such a schema.
@@ -33,7 +33,7 @@ public final class SecretLogMemberFinder {
                 .map(schema -> schema.attributes().keySet()).orElse(null);
         if (!next.normalisation().equals(rules.normalisation())) {
             rules = next;
-            secrets = new SecretKeyRules(next);
+            secrets = new AttributeDropAndHashRules(next);
         }
     }
 
@@ -47,7 +47,7 @@ public final class SecretLogMemberFinder {
     /// @param owner the verdict on the object that has the key; null for the line itself
     Verdict of(@Nullable Verdict owner, ByteSink key, int from) {
         if (secrets.isEmpty() || isSuspended) {
-            return SecretKeyRules.KEPT;
+            return AttributeDropAndHashRules.KEPT;
         }
         String name = new String(key.array(), from, key.length() - from, UTF_8);
         return owner == null ? secrets.of(name) : secrets.ofMember(owner, name);

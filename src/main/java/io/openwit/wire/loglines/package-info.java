@@ -3,12 +3,12 @@
 /// 1. [NdjsonTranscoder] and [PlainTextLogTranscoder] read the lines of a request, and [LogLineRequestWriter] writes
 ///    the records.
 /// 2. [CriLogLineReader] and [CloudLogEnvelopeReader] unwrap the lines of container runtimes and clouds.
-/// 3. [JsonLogLineReader] reads one JSON object. [LogFields] finds its time, level and body by the names in
-///    [LogFieldNames], and the other members become attributes. [LogResourceCollector] adds the pod, the host and the
-///    like to the resource.
+/// 3. [JsonLogLineReader] reads one JSON object. [LogLineFieldCollector] finds its time, level and body by the names in
+///    [LogFieldNames], and the other members become attributes. [LogResourceAttributeCollector] adds the pod, the host
+///    and the like to the resource.
 /// 4. [LogTimeParser] and [LogSeverities] read the forms in which loggers write times and levels.
-/// 5. [LinePrefixParser] and [ImportLineDefaults] give the lines of a file their time, level and service, for `import`.
-///    [LineTimeFinder] finds the time, and an [ImportTimeWarning] says why it may be wrong.
+/// 5. [LinePrefixParser] and [ImportLineDefaultsAdder] give the lines of a file their time, level and service, for
+///    `import`. [LineTimeFinder] finds the time, and an [ImportTimeWarning] says why it may be wrong.
 @NullMarked
 package io.openwit.wire.loglines;
 

@@ -10,7 +10,7 @@ import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.loglines.JsonToAnyValue;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.LabelFieldWriter;
@@ -29,16 +29,16 @@ public final class LokiJsonTranscoder {
     private final ByteSink pair = new ByteSink(MAX_PAIR_BYTES);
     private final LokiStreamOtlpWriter streams;
     private final ByteSink out;
-    private final RequestReadResult result;
+    private final RequestRowOutcomes result;
 
-    private LokiJsonTranscoder(RowRules rules, ByteSink out, RequestReadResult result) {
+    private LokiJsonTranscoder(RowRules rules, ByteSink out, RequestRowOutcomes result) {
         streams = new LokiStreamOtlpWriter(rules, out);
         this.out = out;
         this.result = result;
     }
 
     /// As [Transcoder#toProtobuf].
-    public static void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
+    public static void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestRowOutcomes result)
             throws MalformedRequestException {
         new LokiJsonTranscoder(rules, out, result).request(body, length);
     }

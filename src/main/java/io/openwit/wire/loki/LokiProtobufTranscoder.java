@@ -8,7 +8,7 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.LabelFieldWriter;
 import io.openwit.wire.transcode.ProtobufFieldCursor;
@@ -32,7 +32,7 @@ public final class LokiProtobufTranscoder implements Transcoder {
     private static final long SECOND_NANOS = 1_000_000_000;
 
     @Override
-    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
+    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestRowOutcomes result)
             throws MalformedRequestException {
         ProtobufReader protobuf = new ProtobufReader("a Loki push");
         protobuf.open(body, length, length);

@@ -13,10 +13,10 @@ import io.openwit.wire.loglines.LogFieldNameCache;
 import io.openwit.wire.loglines.LogFieldNames;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.loglines.LogFieldNames.Name;
-import io.openwit.wire.loglines.LogResourceCollector;
+import io.openwit.wire.loglines.LogResourceAttributeCollector;
 import io.openwit.wire.loglines.ParsedLogLevel;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.SecretKeyRules;
 import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.Arrays;
 import java.util.List;
@@ -45,11 +45,11 @@ final class LokiStreamOtlpWriter {
 
     private static final int MAX_LEVEL_BYTES = 100;
 
-    private final SecretKeyRules secrets;
+    private final AttributeDropAndHashRules secrets;
     private final ByteSink out;
     private final LogFieldNameCache keys = new LogFieldNameCache();
     private final ParsedLogLevel level = new ParsedLogLevel();
-    private final LogResourceCollector origin = new LogResourceCollector();
+    private final LogResourceAttributeCollector origin = new LogResourceAttributeCollector();
 
     /// Where the open messages begin.
     private int stream;
@@ -67,7 +67,7 @@ final class LokiStreamOtlpWriter {
     private int taken;
 
     LokiStreamOtlpWriter(RowRules rules, ByteSink out) {
-        secrets = new SecretKeyRules(rules);
+        secrets = new AttributeDropAndHashRules(rules);
         this.out = out;
     }
 

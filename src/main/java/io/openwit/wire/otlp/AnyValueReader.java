@@ -17,9 +17,9 @@ import io.openwit.wire.encoding.OtlpTags.KvlistTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.redact.SecretKeyHint;
-import io.openwit.wire.rules.SecretKeyRules;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.Sha256TextHasher;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -350,7 +350,7 @@ public final class AnyValueReader {
     private void kvlist(long value, int depth, Bytes text, @Nullable Verdict owner) throws MalformedRequestException {
         int first = entryCount;
         int tag = KvlistTag.VALUES;
-        SecretKeyHint ofNames = SecretKeyHint.NONE;
+        FieldNameRedactionHint ofNames = FieldNameRedactionHint.NONE;
         for (long entry = protobuf.first(tag, value); entry != 0; entry = protobuf.after(entry, tag, value)) {
             findEntry(entry, depth + 1);
             push();
@@ -360,7 +360,7 @@ public final class AnyValueReader {
             }
         }
         // Keys may be equal after their replacements.
-        boolean redactsKeys = owner != null && owner.hint() != SecretKeyHint.EXCEPTED && findsInKeys(first);
+        boolean redactsKeys = owner != null && owner.hint() != FieldNameRedactionHint.EXCEPTED && findsInKeys(first);
         boolean asPairs = sortEntries(first) || redactsKeys;
         fingerprint.add((long) (VALUE_TAG | 'k') << 32, entryCount - first);
         put(asPairs ? KV_OPEN : OBJECT_OPEN, text);
@@ -375,7 +375,7 @@ public final class AnyValueReader {
                 text.put((byte) '[');
             }
             row.add(KEY_TAG, entries[2 * i]);
-            string(entries[2 * i], redactsKeys ? SecretKeyRules.KEPT : null, text);
+            string(entries[2 * i], redactsKeys ? AttributeDropAndHashRules.KEPT : null, text);
             text.put((byte) (asPairs ? ',' : ':'));
             if (verdict != null && verdict.isHashed()) {
                 renderHash(entries[2 * i + 1], depth + 1, text);
@@ -395,14 +395,14 @@ public final class AnyValueReader {
     /// The verdict on an entry of a kvlist.
     ///
     /// @param ofNames as for [SecretValueMasker#ofEntry]
-    Verdict ofMember(Verdict owner, long member, SecretKeyHint ofNames) {
+    Verdict ofMember(Verdict owner, long member, FieldNameRedactionHint ofNames) {
         Verdict verdict = row.rules.secrets().ofMember(owner, StoredKeyNames.text(protobuf.bytes(), member));
         return row.secretMasker.ofEntry(verdict, member, ofNames);
     }
 
     private boolean findsInKeys(int first) {
         for (int i = first; i < entryCount && row.redactor.isOn(); i++) {
-            if (row.redactor.finds(protobuf.bytes(), entries[2 * i], SecretKeyHint.NONE)) {
+            if (row.redactor.finds(protobuf.bytes(), entries[2 * i], FieldNameRedactionHint.NONE)) {
                 return true;
             }
         }

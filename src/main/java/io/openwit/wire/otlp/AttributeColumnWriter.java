@@ -1,19 +1,19 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.DictionaryLookupKeys;
 import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.MapColumn;
 import io.openwit.wire.columnar.StringDictionary;
+import io.openwit.wire.columnar.StringDictionaryLookupKeys;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.AttributeKeyRule;
 import io.openwit.wire.rules.AttributeTypeConverter;
-import io.openwit.wire.rules.SecretKeyRules;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import io.openwit.wire.rules.Sha256TextHasher;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -50,12 +50,12 @@ final class AttributeColumnWriter {
     private long[] lows = new long[64];
 
     /// For each value at one position: its dictionary key, and its number in the map's dictionary.
-    private DictionaryLookupKeys textKeys = new DictionaryLookupKeys(64);
+    private StringDictionaryLookupKeys textKeys = new StringDictionaryLookupKeys(64);
 
     private int[] numbers = new int[64];
 
     /// For each list of a group whose keys can be a pair: the hint of its name.
-    private SecretKeyHint[] ofNames = new SecretKeyHint[64];
+    private FieldNameRedactionHint[] ofNames = new FieldNameRedactionHint[64];
 
     /// The indexes into the table of the group's values that `redact` has made strings.
     private final BitSet masked = new BitSet();
@@ -77,9 +77,9 @@ final class AttributeColumnWriter {
         mapsFrom = new int[lists];
         highs = new long[lists];
         lows = new long[lists];
-        textKeys = new DictionaryLookupKeys(lists);
+        textKeys = new StringDictionaryLookupKeys(lists);
         numbers = new int[lists];
-        ofNames = new SecretKeyHint[lists];
+        ofNames = new FieldNameRedactionHint[lists];
     }
 
     void open(AttributeKeyList[] keysOf, int lists, MapColumn map) {
@@ -142,7 +142,7 @@ final class AttributeColumnWriter {
     }
 
     private void readNames(SameKeyAttributeLists group) {
-        Arrays.fill(ofNames, 0, group.size, SecretKeyHint.NONE);
+        Arrays.fill(ofNames, 0, group.size, FieldNameRedactionHint.NONE);
         for (int name : group.keys.namesOfPair()) {
             int at = group.valuesAt(name);
             for (int a = 0; a < group.size; a++) {
@@ -165,7 +165,7 @@ final class AttributeColumnWriter {
         byte letter = letters[at];
         byte target = keyList.names().target(place);
         boolean isUsual = letter == 's' || letter == 'i' || letter == 'd';
-        SecretKeyRules secrets = row.rules.secrets();
+        AttributeDropAndHashRules secrets = row.rules.secrets();
         Verdict ofKey = secrets.reachesIntoValues() ? secrets.inside(keyList.texts()[keyList.at(place)]) : null;
         boolean isOfPair = row.redactor.isOn() && keyList.isValueOfPair(keyList.at(place));
         Verdict owner = ofKey != null && mayHaveSecrets(ofKey, isOfPair, target, at, count) ? ofKey : null;
@@ -210,7 +210,7 @@ final class AttributeColumnWriter {
         for (int i = 0; i < count; i++) {
             byte letter = table.letters[at + i];
             long text = table.contents[at + i];
-            SecretKeyHint hint = isOfPair ? owner.hint().or(ofNames[i]) : owner.hint();
+            FieldNameRedactionHint hint = isOfPair ? owner.hint().or(ofNames[i]) : owner.hint();
             boolean mayHaveSecret = isStoredAsString(letter, target)
                     ? row.mayHaveKeys(text) || row.redactor.finds(protobuf.bytes(), text, hint)
                     : SecretValueMasker.mayBeSecret(letter, hint);
@@ -307,7 +307,7 @@ final class AttributeColumnWriter {
     /// Stores values one by one: values of different types, of a rare type, longer than the limit, or with another text
     /// than received.
     ///
-    /// @param owner as from [SecretKeyRules#inside]
+    /// @param owner as from [AttributeDropAndHashRules#inside]
     /// @param isOfPair whether [#ofNames] apply to the values
     private void storeMixed(
             int at, int entry, byte target, @Nullable Verdict owner, boolean isOfPair, int count, MapColumn map) {

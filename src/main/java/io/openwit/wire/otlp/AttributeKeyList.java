@@ -9,7 +9,7 @@ import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.redact.SearchedText;
-import io.openwit.wire.redact.SecretPairDetector;
+import io.openwit.wire.redact.SecretNameAsValueDetector;
 import io.openwit.wire.rules.AttributeKeyRule;
 import io.openwit.wire.rules.AttributeKeyRules;
 import java.util.BitSet;
@@ -160,13 +160,15 @@ final class AttributeKeyList {
         return found;
     }
 
-    /// The positions, in the order received, of the keys that can hold the name of one of the [SecretPairDetector].
-    /// Empty if no key can hold its value. The caller must not change the array.
+    /// The positions, in the order received, of the keys that can hold the name of one of the
+    /// [SecretNameAsValueDetector]. Empty if no key can hold its value. The caller must not change the array.
     int[] namesOfPair() {
         int[] found = namesOfPair;
         if (found == null) {
-            boolean hasValue = IntStream.range(0, keys.length).anyMatch(i -> SecretPairDetector.isValueKey(text(i)));
-            found = IntStream.range(0, hasValue ? keys.length : 0).filter(i -> SecretPairDetector.isNameKey(text(i)))
+            boolean hasValue =
+                    IntStream.range(0, keys.length).anyMatch(i -> SecretNameAsValueDetector.isValueKey(text(i)));
+            found = IntStream.range(0, hasValue ? keys.length : 0)
+                    .filter(i -> SecretNameAsValueDetector.isNameKey(text(i)))
                     .toArray();
             namesOfPair = found;
         }
@@ -174,7 +176,7 @@ final class AttributeKeyList {
     }
 
     boolean isValueOfPair(int i) {
-        return namesOfPair().length > 0 && SecretPairDetector.isValueKey(text(i));
+        return namesOfPair().length > 0 && SecretNameAsValueDetector.isValueKey(text(i));
     }
 
     private SearchedText text(int i) {

@@ -7,8 +7,8 @@ import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.AttributeKeyRule;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import io.openwit.wire.rules.Sha256TextHasher;
 
 /// Collects attribute lists of the wire for a map column: the lists are added one by one, then read, fingerprinted and

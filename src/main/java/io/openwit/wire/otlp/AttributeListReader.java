@@ -4,10 +4,10 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.AttributeKeyRules;
-import io.openwit.wire.rules.SecretKeyRules;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
@@ -220,10 +220,10 @@ final class AttributeListReader {
         return fits;
     }
 
-    /// As [SecretKeyRules#inside], for the `i`th key.
+    /// As [AttributeDropAndHashRules#inside], for the `i`th key.
     @Nullable
     Verdict inside(AttributeKeyList keys, int i) {
-        SecretKeyRules secrets = rules.secrets();
+        AttributeDropAndHashRules secrets = rules.secrets();
         return secrets.reachesIntoValues() ? secrets.inside(keys.texts()[i]) : null;
     }
 
@@ -247,7 +247,7 @@ final class AttributeListReader {
         order.clear();
         int correctionsBefore = row.takeCorrections();
         int keyBytes = 0;
-        SecretKeyHint ofNames = null;
+        FieldNameRedactionHint ofNames = null;
         for (int i = 0; i < count; i++) {
             values.openEntry(entries.slice(first + i), 1);
             byte letter = values.letter;
@@ -256,7 +256,7 @@ final class AttributeListReader {
             order.add(key);
             keyBytes += Slice.length(key);
             if (AnyValueReader.isNested(letter)) {
-                SecretKeyRules secrets = rules.secrets();
+                AttributeDropAndHashRules secrets = rules.secrets();
                 Verdict owner =
                         secrets.reachesIntoValues() ? secrets.inside(StoredKeyNames.text(protobuf.bytes(), key)) : null;
                 if (owner != null && row.secretMasker.isValueKey(key)) {
@@ -277,8 +277,8 @@ final class AttributeListReader {
     }
 
     /// The strongest [SecretValueMasker#hintOfName] among entries.
-    private SecretKeyHint hintOfNames(int first, int count) throws MalformedRequestException {
-        SecretKeyHint hint = SecretKeyHint.NONE;
+    private FieldNameRedactionHint hintOfNames(int first, int count) throws MalformedRequestException {
+        FieldNameRedactionHint hint = FieldNameRedactionHint.NONE;
         for (int i = 0; i < count; i++) {
             values.openEntry(entries.slice(first + i), 1);
             hint = hint.or(row.secretMasker.hintOfOpenEntry());

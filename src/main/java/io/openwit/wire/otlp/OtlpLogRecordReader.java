@@ -1,9 +1,9 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.Column;
-import io.openwit.wire.columnar.DictionaryLookupKeys;
 import io.openwit.wire.columnar.LogColumns;
 import io.openwit.wire.columnar.OpenBatchColumns;
+import io.openwit.wire.columnar.StringDictionaryLookupKeys;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
@@ -13,7 +13,7 @@ import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.rules.SecretKeyRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
@@ -67,9 +67,9 @@ final class OtlpLogRecordReader extends OtlpRowReader {
     /// Where the texts of the last row begin in [#texts].
     private int textsFrom;
 
-    private final DictionaryLookupKeys severities = new DictionaryLookupKeys(RowBlockCollector.ROWS);
-    private final DictionaryLookupKeys events = new DictionaryLookupKeys(RowBlockCollector.ROWS);
-    private final DictionaryLookupKeys bodies = new DictionaryLookupKeys(RowBlockCollector.ROWS);
+    private final StringDictionaryLookupKeys severities = new StringDictionaryLookupKeys(RowBlockCollector.ROWS);
+    private final StringDictionaryLookupKeys events = new StringDictionaryLookupKeys(RowBlockCollector.ROWS);
+    private final StringDictionaryLookupKeys bodies = new StringDictionaryLookupKeys(RowBlockCollector.ROWS);
 
     /// Pairs of fields that are added to the fingerprint as one word.
     private final long[] one = new long[RowBlockCollector.ROWS];
@@ -341,7 +341,7 @@ final class OtlpLogRecordReader extends OtlpRowReader {
 
     /// Adds the bodies as received to the fingerprints, and stores them.
     private void storeBodies(LogColumns out, int count) {
-        SecretKeyRules.Verdict owner = row.rules.secrets().insideBody();
+        AttributeDropAndHashRules.Verdict owner = row.rules.secrets().insideBody();
         for (int i = 0; i < count; i++) {
             byte kind = letter[i];
             long content = body[i];
@@ -369,7 +369,7 @@ final class OtlpLogRecordReader extends OtlpRowReader {
         }
     }
 
-    private void storeText(LogColumns out, int i, SecretKeyRules.@Nullable Verdict owner) {
+    private void storeText(LogColumns out, int i, AttributeDropAndHashRules.@Nullable Verdict owner) {
         Bytes redacted = row.redacted(body[i], owner, row.maxValueBytes());
         if (redacted == null) {
             out.body.append(protobuf.bytes(), Slice.at(body[i]), row.kept((byte) 's', body[i]));

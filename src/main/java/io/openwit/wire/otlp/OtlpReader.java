@@ -12,7 +12,7 @@ import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
 import io.openwit.wire.encoding.OtlpTags.EntryTag;
 import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
@@ -164,7 +164,7 @@ public final class OtlpReader {
             int length,
             long arrivalNanos,
             OpenBatchProvider target,
-            RequestReadResult result)
+            RequestRowOutcomes result)
             throws MalformedRequestException {
         int end = offset + length;
         if (offset < 0 || length < 0 || end > body.length - Bytes.SLACK || end < offset) {
@@ -197,7 +197,7 @@ public final class OtlpReader {
 
     private void pass(
             Signal signal, OtlpRowReader reader, byte[] body, int offset, int length, OpenBatchProvider target,
-            RequestReadResult result)
+            RequestRowOutcomes result)
             throws MalformedRequestException {
         int end = offset + length;
         row.validator.forget();

@@ -1,9 +1,9 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.Column;
-import io.openwit.wire.columnar.DictionaryLookupKeys;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.SpanColumns;
+import io.openwit.wire.columnar.StringDictionaryLookupKeys;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
@@ -14,7 +14,7 @@ import io.openwit.wire.encoding.OtlpTags.StatusTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.rules.SecretKeyRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
 
 /// Reads spans into rows. Not thread-safe.
 ///
@@ -55,8 +55,8 @@ final class OtlpSpanReader extends OtlpRowReader {
     private long statuses;
 
     /// The dictionary keys of the names, and those of texts that need none.
-    private final DictionaryLookupKeys names = new DictionaryLookupKeys(RowBlockCollector.ROWS);
-    private final DictionaryLookupKeys otherTexts = new DictionaryLookupKeys(RowBlockCollector.ROWS);
+    private final StringDictionaryLookupKeys names = new StringDictionaryLookupKeys(RowBlockCollector.ROWS);
+    private final StringDictionaryLookupKeys otherTexts = new StringDictionaryLookupKeys(RowBlockCollector.ROWS);
 
     OtlpSpanReader(RequestReaderState row, RowBlockCollector rows) {
         super(row, rows, row.limits.rowAttributes());
@@ -281,7 +281,7 @@ final class OtlpSpanReader extends OtlpRowReader {
             return;
         }
         for (int i = 0; i < count; i++) {
-            Bytes redacted = row.redacted(statusMessage[i], SecretKeyRules.KEPT, row.maxValueBytes());
+            Bytes redacted = row.redacted(statusMessage[i], AttributeDropAndHashRules.KEPT, row.maxValueBytes());
             if (redacted == null) {
                 out.statusMessage.append(protobuf.bytes(), statusMessage, i, row.texts(statusMessage, i, 1), 1);
             } else {

@@ -63,7 +63,7 @@ final class PointFields {
 
     private final long[] typeNames = new long[ROWS];
 
-    PointFields(ReaderArrayLimits arrayLimits) {
+    PointFields(RowBlockArrayLimits arrayLimits) {
         bucketCounts = new RepeatedNumbers(arrayLimits);
         bounds = new RepeatedNumbers(arrayLimits);
         positive = new RepeatedNumbers(arrayLimits);

@@ -1,16 +1,16 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.DictionaryLookupKeys;
+import io.openwit.wire.columnar.StringDictionaryLookupKeys;
 import io.openwit.wire.columnar.Utf8Column;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.redact.FieldNameRedactionHint;
 import org.jspecify.annotations.Nullable;
 
 /// Stores the texts of rows that are not values, such as names, with the replacements of the redactor. Each is a
 /// slice of the request, and an empty one becomes null. Not thread-safe.
 record RedactedNameWriter(RequestReaderState row) {
-    void append(DictColumn column, long text, SecretKeyHint hint) {
+    void append(DictColumn column, long text, FieldNameRedactionHint hint) {
         Bytes redacted = redacted(text, hint);
         if (redacted == null) {
             row.append(column, text);
@@ -19,7 +19,7 @@ record RedactedNameWriter(RequestReaderState row) {
         }
     }
 
-    void append(DictColumn column, long[] texts, int count, DictionaryLookupKeys keys) {
+    void append(DictColumn column, long[] texts, int count, StringDictionaryLookupKeys keys) {
         if (areClean(texts, 0, count)) {
             column.append(row.protobuf.bytes(), texts, count, keys);
         } else {
@@ -33,14 +33,14 @@ record RedactedNameWriter(RequestReaderState row) {
             return;
         }
         for (int i = from; i < from + count; i++) {
-            append(column, texts[i], SecretKeyHint.NONE);
+            append(column, texts[i], FieldNameRedactionHint.NONE);
         }
     }
 
     void append(Utf8Column column, long[] texts, int from, int count) {
         int step = areClean(texts, from, count) ? count : 1;
         for (int i = from; i < from + count; i += step) {
-            Bytes redacted = step > 1 ? null : redacted(texts[i], SecretKeyHint.NONE);
+            Bytes redacted = step > 1 ? null : redacted(texts[i], FieldNameRedactionHint.NONE);
             if (redacted == null) {
                 column.append(row.protobuf.bytes(), texts, i, row.texts(texts, i, step), step);
             } else {
@@ -49,14 +49,14 @@ record RedactedNameWriter(RequestReaderState row) {
         }
     }
 
-    private @Nullable Bytes redacted(long text, SecretKeyHint hint) {
+    private @Nullable Bytes redacted(long text, FieldNameRedactionHint hint) {
         return row.redactor.of(row.protobuf.bytes(), text, hint, row.maxValueBytes());
     }
 
     private boolean areClean(long[] texts, int from, int count) {
         for (int i = from; i < from + count && row.redactor.isOn(); i++) {
             boolean isNew = i == from || texts[i] != texts[i - 1];
-            if (isNew && row.redactor.finds(row.protobuf.bytes(), texts[i], SecretKeyHint.NONE)) {
+            if (isNew && row.redactor.finds(row.protobuf.bytes(), texts[i], FieldNameRedactionHint.NONE)) {
                 return false;
             }
         }

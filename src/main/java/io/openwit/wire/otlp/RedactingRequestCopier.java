@@ -10,14 +10,14 @@ import io.openwit.wire.encoding.OtlpMessageSchemas.Field;
 import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
 import io.openwit.wire.encoding.OtlpTags.StatusTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.AttributeKeyRule;
 import io.openwit.wire.rules.AttributeKeyRules;
 import io.openwit.wire.rules.JsonMemberRedactor;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.SecretKeyRules;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -70,13 +70,13 @@ final class RedactingRequestCopier {
 
     /// Copies a line that is not valid JSON. The secrets are removed as far as their keys can be recognised.
     void line(byte[] text, long line, int maxBytes, ByteArrayOutputStream out) {
-        SecretKeyRules secrets = row.rules.secrets();
+        AttributeDropAndHashRules secrets = row.rules.secrets();
         Bytes rest = !secrets.searchesRejectedInput()
                 ? null
                 : JsonMemberRedactor.ofRejected(
                         secrets, row.hashedValues.hashes, text, Slice.at(line), Slice.end(line), maxBytes);
         row.redactor.clear();
-        Bytes redacted = row.redacted(text, line, rest, SecretKeyHint.NONE, maxBytes);
+        Bytes redacted = row.redacted(text, line, rest, FieldNameRedactionHint.NONE, maxBytes);
         if (redacted == null) {
             out.write(text, Slice.at(line), Slice.length(line));
         } else {
@@ -93,7 +93,7 @@ final class RedactingRequestCopier {
         MessageType message = isNeeded() ? messageOf(type, tag) : null;
         Verdict ofBody = row.rules.secrets().insideBody();
         if (type == OtlpMessageSchemas.STATUS && tag == StatusTag.MESSAGE && row.rules.secrets().reachesIntoValues()) {
-            values.text(tag, protobuf.slice(ProtobufReader.behind(head), end), SecretKeyRules.KEPT, out);
+            values.text(tag, protobuf.slice(ProtobufReader.behind(head), end), AttributeDropAndHashRules.KEPT, out);
             return;
         }
         if (row.redactor.isOn() && message == null && (tag & 7) == 2) {
@@ -121,8 +121,9 @@ final class RedactingRequestCopier {
     private void name(MessageType type, int tag, long content, ByteSink out) throws MalformedRequestException {
         Field field = type.field(tag >>> 3);
         if (field != null) {
-            SecretKeyHint hint = field.kind() == OtlpMessageSchemas.Kind.STRING ? SecretKeyHint.of(field.name())
-                    : SecretKeyHint.EXCEPTED;
+            FieldNameRedactionHint hint =
+                    field.kind() == OtlpMessageSchemas.Kind.STRING ? FieldNameRedactionHint.of(field.name())
+                            : FieldNameRedactionHint.EXCEPTED;
             values.put(tag, content, row.redactor.of(row.protobuf.bytes(), content, hint, ByteSink.MAX_BYTES), out);
         }
     }
@@ -162,7 +163,7 @@ final class RedactingRequestCopier {
     /// Checks the attributes of a list together, because a rule can name the number that a repeated key gets.
     private Verdict[] verdicts(List<Long> entries, AttributeKeyRules rules) throws MalformedRequestException {
         keys.clear();
-        SecretKeyHint ofNames = SecretKeyHint.NONE;
+        FieldNameRedactionHint ofNames = FieldNameRedactionHint.NONE;
         for (long entry : entries) {
             row.values.openEntry(entry, 1);
             keys.add(row.values.key);

@@ -9,8 +9,8 @@ import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.KvlistTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.redact.SecretKeyHint;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.Sha256TextHasher;
 import org.jspecify.annotations.Nullable;
 
@@ -32,8 +32,9 @@ final class RedactingValueCopier {
     /// @param verdict on its key; it is not dropped
     void entry(int tag, Verdict verdict, int depth, ByteSink out) throws MalformedRequestException {
         int start = out.openShort(tag);
-        SecretKeyHint ofKey =
-                depth == 1 || verdict.hint() == SecretKeyHint.EXCEPTED ? SecretKeyHint.EXCEPTED : SecretKeyHint.NONE;
+        FieldNameRedactionHint ofKey =
+                depth == 1 || verdict.hint() == FieldNameRedactionHint.EXCEPTED ? FieldNameRedactionHint.EXCEPTED
+                        : FieldNameRedactionHint.NONE;
         put(KeyValueTag.KEY, values.key, row.redactor.of(protobuf.bytes(), values.key, ofKey, ByteSink.MAX_BYTES), out);
         if (verdict.isHashed() && values.letter != 'n') {
             hash(out);
@@ -115,7 +116,7 @@ final class RedactingValueCopier {
 
     private void entries(long kvlist, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
         int tag = KvlistTag.VALUES;
-        SecretKeyHint ofNames = SecretKeyHint.NONE;
+        FieldNameRedactionHint ofNames = FieldNameRedactionHint.NONE;
         for (long entry = protobuf.first(tag, kvlist); entry != 0; entry = protobuf.after(entry, tag, kvlist)) {
             values.openEntry(entry, depth);
             ofNames = ofNames.or(row.secretMasker.hintOfOpenEntry());

@@ -13,7 +13,7 @@ import io.openwit.wire.encoding.OtlpTags.EntryTag;
 import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.RejectedPositions;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import java.io.ByteArrayOutputStream;
@@ -61,7 +61,7 @@ public final class RejectedRowCopier {
     /// @param result the result of that call
     /// @param maxBytes no further row is copied beyond this size
     /// @return an empty array if no row could be copied
-    public byte[] request(Signal signal, byte[] body, int offset, int length, RequestReadResult result, int maxBytes) {
+    public byte[] request(Signal signal, byte[] body, int offset, int length, RequestRowOutcomes result, int maxBytes) {
         this.maxBytes = maxBytes;
         // The rest of the last row's resource and scope may follow the limit.
         out = new ByteSink(Math.clamp((long) maxBytes + RowContentLimits.MAX_ROW_BYTES, 1, ByteSink.MAX_BYTES));
@@ -205,7 +205,7 @@ public final class RejectedRowCopier {
     /// Returns the rejected lines of a text that was transcoded.
     ///
     /// @param maxBytes no further line is copied beyond this size
-    public byte[] lines(byte[] text, RequestReadResult result, int maxBytes) {
+    public byte[] lines(byte[] text, RequestRowOutcomes result, int maxBytes) {
         ByteArrayOutputStream copy = new ByteArrayOutputStream();
         RejectedPositions lines = result.rejectedLines();
         copied = 0;

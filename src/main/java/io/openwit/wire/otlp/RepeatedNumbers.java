@@ -13,7 +13,7 @@ import java.util.Arrays;
 /// The values of a repeated number field for the rows of a block, packed or not, before they are stored in a list
 /// column. Reused; not thread-safe.
 public final class RepeatedNumbers {
-    private final ReaderArrayLimits arrayLimits;
+    private final RowBlockArrayLimits arrayLimits;
 
     /// The numbers of all rows, one row after another.
     private long[] values = new long[1024];
@@ -28,7 +28,7 @@ public final class RepeatedNumbers {
 
     private long present;
 
-    RepeatedNumbers(ReaderArrayLimits arrayLimits) {
+    RepeatedNumbers(RowBlockArrayLimits arrayLimits) {
         this.arrayLimits = arrayLimits;
     }
 

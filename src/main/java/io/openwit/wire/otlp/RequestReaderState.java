@@ -3,9 +3,9 @@ package io.openwit.wire.otlp;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.DictionaryLookupKeys;
 import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.FrequentTextCache;
+import io.openwit.wire.columnar.StringDictionaryLookupKeys;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
@@ -15,13 +15,13 @@ import io.openwit.wire.encoding.ProtobufValidator;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
-import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.CompiledRowRulesCache;
 import io.openwit.wire.rules.JsonMemberRedactor;
 import io.openwit.wire.rules.Redactor;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -59,7 +59,7 @@ final class RequestReaderState {
 
     long arrivalNanos;
     long jumpNanos;
-    final ReaderArrayLimits arrayLimits = new ReaderArrayLimits();
+    final RowBlockArrayLimits arrayLimits = new RowBlockArrayLimits();
     boolean checksTimes = true;
 
     /// The earliest time that a row may have, 0 or later, and the distance from it to the latest one.
@@ -265,7 +265,7 @@ final class RequestReaderState {
     /// Adds one string to each of several fingerprints. Empty strings add nothing.
     ///
     /// @param keys receives the dictionary keys of the strings that are not empty
-    void addOptional(int tag, long[] texts, int count, long[] high, long[] low, DictionaryLookupKeys keys) {
+    void addOptional(int tag, long[] texts, int count, long[] high, long[] low, StringDictionaryLookupKeys keys) {
         int from = 0;
         while (from < count) {
             if (Slice.length(texts[from]) == 0) {
@@ -338,7 +338,7 @@ final class RequestReaderState {
 
     /// Returns a string of the request without the secrets in it; null if it has none.
     ///
-    /// @param owner as from [io.openwit.wire.rules.SecretKeyRules#inside]
+    /// @param owner as from [io.openwit.wire.rules.AttributeDropAndHashRules#inside]
     /// @param maxBytes a longer result is incomplete
     @Nullable
     Bytes redacted(long text, @Nullable Verdict owner, int maxBytes) {
@@ -354,7 +354,7 @@ final class RequestReaderState {
 
     /// Applies the redactor to a text, or to what `drop` and `hash` have left of it.
     @Nullable
-    Bytes redacted(byte[] bytes, long text, @Nullable Bytes rest, SecretKeyHint hint, int maxBytes) {
+    Bytes redacted(byte[] bytes, long text, @Nullable Bytes rest, FieldNameRedactionHint hint, int maxBytes) {
         if (rest == null) {
             return redactor.of(bytes, text, hint, maxBytes);
         }

@@ -17,7 +17,7 @@ import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.ScopeTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.redact.FieldNameRedactionHint;
 
 /// The resource and the scope of the current rows. Each is read and fingerprinted once. Columns store it with the first
 /// row and repeat it for the others. Not thread-safe.
@@ -236,8 +236,8 @@ final class ResourceAndScope {
     void storeScope(OpenBatchColumns columns) {
         ResourceScopeColumns out = columns.envelope();
         long correctedBefore = columns.correctedTexts();
-        row.names.append(out.scopeName, name, SecretKeyHint.NONE);
-        row.names.append(out.scopeVersion, version, SecretKeyHint.TECHNICAL);
+        row.names.append(out.scopeName, name, FieldNameRedactionHint.NONE);
+        row.names.append(out.scopeVersion, version, FieldNameRedactionHint.TECHNICAL);
         scope.store(out.scope, out.scopeTypes, out.scopeDropped, out.scopeSchemaUrl);
         if (columns.correctedTexts() != correctedBefore) {
             scope.corrections |= CorrectionReason.UTF8.bit();
@@ -332,7 +332,7 @@ final class ResourceAndScope {
             } else {
                 droppedCounts.appendNull();
             }
-            row.names.append(urls, url, SecretKeyHint.NONE);
+            row.names.append(urls, url, FieldNameRedactionHint.NONE);
         }
     }
 }

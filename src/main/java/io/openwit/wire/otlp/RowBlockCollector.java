@@ -9,7 +9,7 @@ import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +87,7 @@ final class RowBlockCollector {
 
     private @Nullable OtlpRowReader reader;
     private @Nullable OpenBatchProvider target;
-    private @Nullable RequestReadResult result;
+    private @Nullable RequestRowOutcomes result;
     private @Nullable OpenBatchColumns columns;
 
     /// Whether [#columns] are the ones for the current resource.
@@ -123,7 +123,7 @@ final class RowBlockCollector {
 
     /// @param offset where the request begins
     /// @param length length of the request
-    void open(OtlpRowReader reader, OpenBatchProvider target, RequestReadResult result, int offset, int length) {
+    void open(OtlpRowReader reader, OpenBatchProvider target, RequestRowOutcomes result, int offset, int length) {
         requestWeight = 0;
         maxRequestWeight = Math.max(MIN_REQUEST_WEIGHT, MAX_GROWTH * length);
         this.reader = reader;
@@ -479,7 +479,7 @@ final class RowBlockCollector {
         return Objects.requireNonNull(target, "no request is being read");
     }
 
-    private RequestReadResult result() {
+    private RequestRowOutcomes result() {
         return Objects.requireNonNull(result, "no request is being read");
     }
 }

@@ -2,14 +2,14 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.redact.SearchedText;
-import io.openwit.wire.redact.SecretKeyHint;
-import io.openwit.wire.redact.SecretPairDetector;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.redact.SecretNameAsValueDetector;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /// Applies what `redact` concludes from names to the values of a request: to numbers and bytes under a secret's name,
-/// and to the values of [SecretPairDetector]. Letters and contents are as in [AnyValueReader]. Not thread-safe.
+/// and to the values of [SecretNameAsValueDetector]. Letters and contents are as in [AnyValueReader]. Not thread-safe.
 final class SecretValueMasker {
     private final RequestReaderState row;
     private final Bytes scratch = new Bytes(64);
@@ -19,10 +19,10 @@ final class SecretValueMasker {
     }
 
     /// Whether a key can make a value of this type a secret. Under a name such as `token`, a double is a measurement.
-    static boolean mayBeSecret(byte letter, SecretKeyHint hint) {
+    static boolean mayBeSecret(byte letter, FieldNameRedactionHint hint) {
         return switch (letter) {
             case 's', 'x' -> hint.namesSecret();
-            case 'i' -> hint.namesPassword() || hint == SecretKeyHint.TOKEN;
+            case 'i' -> hint.namesPassword() || hint == FieldNameRedactionHint.TOKEN;
             case 'd' -> hint.namesPassword();
             default -> false;
         };
@@ -40,25 +40,26 @@ final class SecretValueMasker {
     }
 
     boolean isNameKey(long key) {
-        return row.redactor.isOn() && SecretPairDetector.isNameKey(text(key));
+        return row.redactor.isOn() && SecretNameAsValueDetector.isNameKey(text(key));
     }
 
     boolean isValueKey(long key) {
-        return row.redactor.isOn() && SecretPairDetector.isValueKey(text(key));
+        return row.redactor.isOn() && SecretNameAsValueDetector.isValueKey(text(key));
     }
 
     /// The hint that the value of a name key gives to the value keys beside it.
-    SecretKeyHint hintOfName(byte letter, long content) {
-        return letter == 's' ? SecretPairDetector.hintOfName(text(content)) : SecretKeyHint.NONE;
+    FieldNameRedactionHint hintOfName(byte letter, long content) {
+        return letter == 's' ? SecretNameAsValueDetector.hintOfName(text(content)) : FieldNameRedactionHint.NONE;
     }
 
     /// As [#hintOfName], for any entry that [AnyValueReader#openEntry] has opened.
-    SecretKeyHint hintOfOpenEntry() {
-        return isNameKey(row.values.key) ? hintOfName(row.values.letter, row.values.content) : SecretKeyHint.NONE;
+    FieldNameRedactionHint hintOfOpenEntry() {
+        return isNameKey(row.values.key) ? hintOfName(row.values.letter, row.values.content)
+                : FieldNameRedactionHint.NONE;
     }
 
     /// The verdict on an entry, given the strongest [#hintOfName] among its neighbours.
-    Verdict ofEntry(Verdict verdict, long key, SecretKeyHint ofNames) {
+    Verdict ofEntry(Verdict verdict, long key, FieldNameRedactionHint ofNames) {
         return ofNames.namesSecret() && isValueKey(key) ? verdict.or(ofNames) : verdict;
     }
 
@@ -68,7 +69,7 @@ final class SecretValueMasker {
     /// @param isPair whether the array has only these two elements
     Verdict ofElement(Verdict ofArray, long previous, boolean isPair) {
         return previous != 0 && row.redactor.isOn()
-                ? ofArray.or(SecretPairDetector.hintOfElement(text(previous), isPair))
+                ? ofArray.or(SecretNameAsValueDetector.hintOfElement(text(previous), isPair))
                 : ofArray;
     }
 

@@ -6,9 +6,9 @@ import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.SecretKeyRules;
 import io.openwit.wire.transcode.Transcoder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -35,14 +35,14 @@ public final class RemoteWriteTranscoder implements Transcoder {
     }
 
     @Override
-    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
+    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestRowOutcomes result)
             throws MalformedRequestException {
         ProtobufReader protobuf = new ProtobufReader("a request of remote write " + (isV2 ? "2.0" : "1.0"));
         protobuf.open(body, length, length);
         written = new WrittenSampleCounter();
         long request = Slice.of(0, length);
         RemoteWriteSeriesReader series = new RemoteWriteSeriesReader(protobuf, request, isV2);
-        SeriesMetricWriter metric = new SeriesMetricWriter(body, series, new SecretKeyRules(rules), out);
+        SeriesMetricWriter metric = new SeriesMetricWriter(body, series, new AttributeDropAndHashRules(rules), out);
         SeriesPointWriter points = new SeriesPointWriter(protobuf, series, metric, written, out);
         Map<ByteBuffer, List<Long>> exemplars = findExemplars(protobuf, request, series);
         int tag = series.seriesTag;
@@ -82,7 +82,7 @@ public final class RemoteWriteTranscoder implements Transcoder {
     }
 
     @Override
-    public void decoded(RequestReadResult result) {
+    public void decoded(RequestRowOutcomes result) {
         result.explain(RejectReason.VALUE_MISSING, NOT_EXPRESSIBLE);
         counts = written.without(result);
         written = new WrittenSampleCounter();

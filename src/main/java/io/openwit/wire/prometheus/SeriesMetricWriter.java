@@ -13,7 +13,7 @@ import io.openwit.wire.encoding.OtlpTags.MetricTag;
 import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.ScopeTag;
-import io.openwit.wire.rules.SecretKeyRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.Arrays;
 import java.util.List;
@@ -34,7 +34,7 @@ final class SeriesMetricWriter {
 
     private final byte[] body;
     private final RemoteWriteSeriesReader series;
-    private final SecretKeyRules secrets;
+    private final AttributeDropAndHashRules secrets;
     private final ByteSink out;
 
     /// The labels of the series: those of its points, those of its resource and scope, and its name.
@@ -55,7 +55,7 @@ final class SeriesMetricWriter {
 
     private record Shape(MetricKind kind, boolean isOfExemplars, long type, long help, long unit) {}
 
-    SeriesMetricWriter(byte[] body, RemoteWriteSeriesReader series, SecretKeyRules secrets, ByteSink out) {
+    SeriesMetricWriter(byte[] body, RemoteWriteSeriesReader series, AttributeDropAndHashRules secrets, ByteSink out) {
         this.body = body;
         this.series = series;
         this.secrets = secrets;

@@ -2,7 +2,7 @@ package io.openwit.wire.prometheus;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.answer.RejectedPositions;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import java.util.BitSet;
 
 /// Counts what a request has written. Each sample, histogram and exemplar sets the bit of a position inside its point
@@ -16,7 +16,7 @@ public final class WrittenSampleCounter {
         public static final Counts NONE = new Counts(0, 0, 0);
     }
 
-    Counts without(RequestReadResult result) {
+    Counts without(RequestRowOutcomes result) {
         RejectedPositions rejected = result.rejectedRows();
         for (int i = 0; i < rejected.count(); i++) {
             int from = Slice.at(rejected.slice(i));

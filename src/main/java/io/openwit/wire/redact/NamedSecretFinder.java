@@ -32,9 +32,9 @@ final class NamedSecretFinder {
             return NOT_FOUND;
         }
         int nameEnd = SecretNameClassifier.endOfName(text, sign, BLANKS + QUOTES + "]");
-        SecretKeyHint ofName = hintOfName(text, nameEnd, sign);
-        boolean isValueOfRecord = !ofName.namesSecret() && SecretPairDetector.isValueKey(text, nameEnd);
-        SecretKeyHint hint = isValueOfRecord ? SecretPairDetector.hintOfRecord(text, sign) : ofName;
+        FieldNameRedactionHint ofName = hintOfName(text, nameEnd, sign);
+        boolean isValueOfRecord = !ofName.namesSecret() && SecretNameAsValueDetector.isValueKey(text, nameEnd);
+        FieldNameRedactionHint hint = isValueOfRecord ? SecretNameAsValueDetector.hintOfRecord(text, sign) : ofName;
         if (!hint.namesSecret() || onlyResemblesAssignment(text, sign) || isEmptyBeforeNextPair(text, sign)) {
             return NOT_FOUND;
         }
@@ -50,22 +50,23 @@ final class NamedSecretFinder {
         return beforeNumber < sign - 1 && (text.at(beforeNumber) == ':' || text.isBlankOrControl(beforeNumber));
     }
 
-    private static SecretKeyHint hintOfName(SearchedText text, int nameEnd, int sign) {
-        SecretKeyHint hint = SecretNameClassifier.hint(text, nameEnd);
+    private static FieldNameRedactionHint hintOfName(SearchedText text, int nameEnd, int sign) {
+        FieldNameRedactionHint hint = SecretNameClassifier.hint(text, nameEnd);
         if (!hint.namesSecret()) {
             boolean mayBeKey = text.at(sign) == '='
                     && (isQueryParameter(text, sign, "key") || isQueryParameter(text, sign, "code"));
-            return mayBeKey ? SecretKeyHint.SIGNATURE : hint;
+            return mayBeKey ? FieldNameRedactionHint.SIGNATURE : hint;
         }
         boolean isBeforeSentence = text.has(sign, ": ") && text.isLetter(sign + 2);
         if (isBeforeSentence && isPlural(text, nameEnd)) {
-            return SecretKeyHint.SIGNATURE;
+            return FieldNameRedactionHint.SIGNATURE;
         }
-        if (isBeforeSentence && hint == SecretKeyHint.PASSWORD
+        if (isBeforeSentence && hint == FieldNameRedactionHint.PASSWORD
                 && (isPasswdFile(text, sign) || isNounSecret(text, sign))) {
-            return SecretKeyHint.TOKEN;
+            return FieldNameRedactionHint.TOKEN;
         }
-        return hint == SecretKeyHint.SIGNATURE && signsUrl(text, sign) ? SecretKeyHint.PASSWORD : hint;
+        return hint == FieldNameRedactionHint.SIGNATURE && signsUrl(text, sign) ? FieldNameRedactionHint.PASSWORD
+                : hint;
     }
 
     private static boolean isQueryParameter(SearchedText text, int sign, String name) {
@@ -74,7 +75,7 @@ final class NamedSecretFinder {
 
     /// Recognises `?sig=…` and `&X-Amz-Signature=…`.
     private static boolean signsUrl(SearchedText text, int sign) {
-        int name = text.startOfWord(sign, SecretPairDetector.IN_NAME);
+        int name = text.startOfWord(sign, SecretNameAsValueDetector.IN_NAME);
         boolean isInQuery = text.isIn(name - 1, "?&") || text.hasBefore(name, "&amp;");
         return isInQuery && !isPlural(text, sign) && text.has(sign + 1, SIGNATURE_IN_QUERY);
     }
@@ -124,7 +125,7 @@ final class NamedSecretFinder {
             return NOT_FOUND;
         }
         int blank = text.afterWord(name, "-");
-        SecretKeyHint hint = SecretNameClassifier.hint(text, blank);
+        FieldNameRedactionHint hint = SecretNameClassifier.hint(text, blank);
         boolean hasValue = text.at(blank) == ' ' && text.at(blank + 1) != '-' && !isPlural(text, blank);
         boolean isSecret = hasValue && hint.namesSecret() && !text.has(blank, NOUN_FOR_OPTION);
         return isSecret ? SecretValueMarker.mark(text, blank, blank + 1, hint, false) : NOT_FOUND;
@@ -136,7 +137,7 @@ final class NamedSecretFinder {
         if (!SecretNameClassifier.hint(text, nameEnd).namesSecret()) {
             return NOT_FOUND;
         }
-        int name = text.startOfWord(nameEnd, SecretPairDetector.IN_NAME);
+        int name = text.startOfWord(nameEnd, SecretNameAsValueDetector.IN_NAME);
         int quote = SecretValueMarker.afterPrefix(text, text.after(comma + 1, WHITE_SPACE));
         boolean areBothStrings = text.at(name - 1) == text.at(nameEnd) && text.isIn(quote, QUOTES);
         if (!areBothStrings) {
@@ -146,15 +147,16 @@ final class NamedSecretFinder {
         int afterValue = text.after(SecretValueMarker.closingQuote(text, quote, text.length()) + 1, WHITE_SPACE);
         boolean isNextKeyOfObject = text.isIn(afterValue, ":=");
         boolean isPair = text.isIn(beforeName, "([") && text.isIn(afterValue, ")]");
-        SecretKeyHint hint =
-                isNextKeyOfObject ? SecretKeyHint.NONE : SecretPairDetector.hintOfElement(text, name, nameEnd, isPair);
+        FieldNameRedactionHint hint =
+                isNextKeyOfObject ? FieldNameRedactionHint.NONE
+                        : SecretNameAsValueDetector.hintOfElement(text, name, nameEnd, isPair);
         return hint.namesSecret() ? SecretValueMarker.markQuoted(text, quote, hint) : NOT_FOUND;
     }
 
     /// Marks the content of `<password>x</password>`.
     private static int inXmlElement(SearchedText text, int tagEnd) {
-        SecretKeyHint hint = SecretNameClassifier.hint(text, tagEnd);
-        int name = hint.namesSecret() ? text.startOfWord(tagEnd, SecretPairDetector.IN_NAME + ":") : tagEnd;
+        FieldNameRedactionHint hint = SecretNameClassifier.hint(text, tagEnd);
+        int name = hint.namesSecret() ? text.startOfWord(tagEnd, SecretNameAsValueDetector.IN_NAME + ":") : tagEnd;
         boolean isOpeningTag = name < tagEnd && text.at(name - 1) == '<';
         if (!isOpeningTag) {
             return NOT_FOUND;

@@ -26,7 +26,7 @@ final class NestedSecretFinder {
     private static final int FLAW = -1;
 
     private final SearchedText text;
-    private SecretKeyHint hint;
+    private FieldNameRedactionHint hint;
     private int depth;
     private boolean followsSign;
     private boolean followsReference;
@@ -35,7 +35,7 @@ final class NestedSecretFinder {
     /// The width of the first double quote. A narrower one ends the string in which the object stands.
     private int quoteWidth;
 
-    private NestedSecretFinder(SearchedText text, SecretKeyHint hint) {
+    private NestedSecretFinder(SearchedText text, FieldNameRedactionHint hint) {
         this.text = text;
         this.hint = hint;
     }
@@ -45,7 +45,7 @@ final class NestedSecretFinder {
     }
 
     /// @return false if the object or list has a flaw, is cut off, or is only the beginning of a word
-    static boolean mark(SearchedText text, int bracket, SecretKeyHint hint) {
+    static boolean mark(SearchedText text, int bracket, FieldNameRedactionHint hint) {
         // Reading each of many nested objects again would take quadratic time.
         if (text.isSearched(hint, bracket)) {
             return true;
@@ -84,11 +84,11 @@ final class NestedSecretFinder {
             return at + 1;
         }
         int quote = SecretValueMarker.afterPrefix(text, at);
-        SecretKeyHint ofValue = mustBeValue && followsReference ? SecretKeyHint.NONE : hint;
+        FieldNameRedactionHint ofValue = mustBeValue && followsReference ? FieldNameRedactionHint.NONE : hint;
         return text.isIn(quote, QUOTES) ? string(quote, ofValue) : word(at, mustBeValue, ofValue);
     }
 
-    private int string(int quote, SecretKeyHint ofValue) {
+    private int string(int quote, FieldNameRedactionHint ofValue) {
         if (text.at(quote) == '"') {
             boolean endsOuterString = text.width(quote) < quoteWidth;
             if (endsOuterString) {
@@ -106,7 +106,7 @@ final class NestedSecretFinder {
         return isClosed ? closing + 1 : closing;
     }
 
-    private int word(int from, boolean mustBeValue, SecretKeyHint ofValue) {
+    private int word(int from, boolean mustBeValue, FieldNameRedactionHint ofValue) {
         String delimiters = mustBeValue ? OPENING + CLOSING + ",\"" : OPENING + CLOSING + "," + QUOTES + SIGNS;
         int end = from;
         while (!text.isBlankOrControl(end) && !text.isIn(end, delimiters)) {

@@ -43,7 +43,7 @@ public final class SearchedText {
     /// For each position: 0, or 1 more than the kind of its value.
     private byte[] marks = NO_MARKS;
 
-    /// For each [SecretKeyHint]: the end of the last object or list whose values have been marked.
+    /// For each [FieldNameRedactionHint]: the end of the last object or list whose values have been marked.
     private int[] searchedUntil = NOT_SEARCHED;
 
     public SearchedText(byte[] bytes, int offset, int length) {
@@ -295,12 +295,12 @@ public final class SearchedText {
     }
 
     /// Notes that [NestedSecretFinder] has marked up to a position, as this hint asks.
-    void searchedUntil(SecretKeyHint hint, int end) {
-        searchedUntil = searchedUntil.length > 0 ? searchedUntil : new int[SecretKeyHint.values().length];
+    void searchedUntil(FieldNameRedactionHint hint, int end) {
+        searchedUntil = searchedUntil.length > 0 ? searchedUntil : new int[FieldNameRedactionHint.values().length];
         searchedUntil[hint.ordinal()] = end;
     }
 
-    boolean isSearched(SecretKeyHint hint, int i) {
+    boolean isSearched(FieldNameRedactionHint hint, int i) {
         return searchedUntil.length > 0 && i < searchedUntil[hint.ordinal()];
     }
 }

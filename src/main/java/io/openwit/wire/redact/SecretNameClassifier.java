@@ -17,22 +17,22 @@ final class SecretNameClassifier {
             + "|chang.*|updat.*|creat.*|modif.*");
 
     /// @param isSuffix whether the word before it decides
-    private record Ending(String word, SecretKeyHint hint, boolean isSuffix) {}
+    private record Ending(String word, FieldNameRedactionHint hint, boolean isSuffix) {}
 
     /// The endings by their last two letters. The first one that matches counts.
     private static final Ending[][] ENDINGS = new Ending[1 << 10][0];
 
     static {
         // Harmless names whose ending would otherwise match, as `conversion` matches `version`.
-        endings(SecretKeyHint.NONE, "conversion firsttoken pertoken peroutputtoken");
+        endings(FieldNameRedactionHint.NONE, "conversion firsttoken pertoken peroutputtoken");
 
-        endings(SecretKeyHint.TECHNICAL, "version spanid traceid");
-        endings(SecretKeyHint.PASSWORD,
+        endings(FieldNameRedactionHint.TECHNICAL, "version spanid traceid");
+        endings(FieldNameRedactionHint.PASSWORD,
                 "password passwd pwd passphrase secret apikey accesskey secretkey privatekey accountkey");
-        endings(SecretKeyHint.PASSWORD_OR_COUNT, "passwords apikeys");
-        endings(SecretKeyHint.TOKEN,
+        endings(FieldNameRedactionHint.PASSWORD_OR_COUNT, "passwords apikeys");
+        endings(FieldNameRedactionHint.TOKEN,
                 "token authorization pass passcode secrets signingkey encryptionkey masterkey appkey");
-        endings(SecretKeyHint.SIGNATURE, "signature sig hmac tokens credentials");
+        endings(FieldNameRedactionHint.SIGNATURE, "signature sig hmac tokens credentials");
         suffixes("old new current previous confirm confirmation repeat again primary secondary backup");
         suffixes("value base hash hex raw plain plaintext text string");
         suffixes("prod production live staging dev test");
@@ -40,12 +40,12 @@ final class SecretNameClassifier {
 
     private SecretNameClassifier() {}
 
-    private static void endings(SecretKeyHint hint, String words) {
+    private static void endings(FieldNameRedactionHint hint, String words) {
         Arrays.stream(words.split(" ")).forEach(word -> add(new Ending(word, hint, false)));
     }
 
     private static void suffixes(String words) {
-        Arrays.stream(words.split(" ")).forEach(word -> add(new Ending(word, SecretKeyHint.NONE, true)));
+        Arrays.stream(words.split(" ")).forEach(word -> add(new Ending(word, FieldNameRedactionHint.NONE, true)));
     }
 
     private static void add(Ending ending) {
@@ -71,12 +71,12 @@ final class SecretNameClassifier {
 
     /// Whether a value follows a name such as `version`.
     static boolean isTechnical(SearchedText text, int value) {
-        return hint(text, endOfName(text, value, "\"':= ")) == SecretKeyHint.TECHNICAL;
+        return hint(text, endOfName(text, value, "\"':= ")) == FieldNameRedactionHint.TECHNICAL;
     }
 
     /// The hint of the name that ends at `end`. A secret's name may have a number and suffixes, as `password2`,
     /// `SECRET_KEY_BASE` and `password[old]` do.
-    static SecretKeyHint hint(SearchedText text, int nameEnd) {
+    static FieldNameRedactionHint hint(SearchedText text, int nameEnd) {
         int end = text.at(nameEnd - 1) == ']' ? nameEnd - 1 : nameEnd;
         int wordEnd = withoutNumber(text, end);
         Ending ending = endingAt(text, wordEnd);
@@ -112,15 +112,15 @@ final class SecretNameClassifier {
     }
 
     /// The hint of a variable with any one word after a secret's name, such as `API_KEY_EU` or `db_password_eu`.
-    private static SecretKeyHint hintOfVariable(SearchedText text, int end) {
+    private static FieldNameRedactionHint hintOfVariable(SearchedText text, int end) {
         int lastWord = text.startOfWord(end, "");
         Ending before = lastWord < end && text.at(lastWord - 1) == '_' ? endingAt(text, lastWord - 1) : null;
         if (before == null || !before.hint.namesSecret() || DESCRIPTION.matcher(text.string(lastWord, end)).matches()) {
-            return SecretKeyHint.NONE;
+            return FieldNameRedactionHint.NONE;
         }
-        boolean isPassword = before.hint == SecretKeyHint.PASSWORD && before.word.startsWith("pass");
-        return isPassword ? SecretKeyHint.TOKEN
-                : text.isCapital(lastWord) ? SecretKeyHint.SIGNATURE : SecretKeyHint.NONE;
+        boolean isPassword = before.hint == FieldNameRedactionHint.PASSWORD && before.word.startsWith("pass");
+        return isPassword ? FieldNameRedactionHint.TOKEN
+                : text.isCapital(lastWord) ? FieldNameRedactionHint.SIGNATURE : FieldNameRedactionHint.NONE;
     }
 
     /// Whether a key in a secret's object only says which secret is meant, as in `secret: {secretName: tls}`.

@@ -28,7 +28,7 @@ final class SecretValueMarker {
     private SecretValueMarker() {}
 
     /// Marks a text that is the value of an attribute.
-    static void markWhole(SearchedText text, SecretKeyHint hint) {
+    static void markWhole(SearchedText text, FieldNameRedactionHint hint) {
         mark(text, 0, hint, (_, limit) -> limit);
     }
 
@@ -36,7 +36,7 @@ final class SecretValueMarker {
     ///
     /// @param sign stands between the name and the value
     /// @param isMember whether the name is a key in an object
-    static int mark(SearchedText text, int sign, int value, SecretKeyHint hint, boolean isMember) {
+    static int mark(SearchedText text, int sign, int value, FieldNameRedactionHint hint, boolean isMember) {
         // What only begins like an object may be a generated password, and is also marked as one word below.
         if (NestedSecretFinder.beginAt(text, value) && (NestedSecretFinder.mark(text, value, hint) || isMember)) {
             return NOT_FOUND; // the keys and the unmarked values may have other clues
@@ -52,18 +52,18 @@ final class SecretValueMarker {
                 : mark(text, value, hint, (from, limit) -> endOfUnquoted(text, sign, from, limit, isMember));
     }
 
-    static int markQuoted(SearchedText text, int quote, SecretKeyHint hint) {
+    static int markQuoted(SearchedText text, int quote, FieldNameRedactionHint hint) {
         return mark(text, quote + 1, hint, (_, limit) -> closingQuote(text, quote, limit));
     }
 
-    private static int mark(SearchedText text, int start, SecretKeyHint hint, End end) {
+    private static int mark(SearchedText text, int start, FieldNameRedactionHint hint, End end) {
         if (text.has(start, SecretFormatFinder.PEM_BEGIN)) {
             return NOT_FOUND; // a private key has blanks and lines, and a clue of its own
         }
         int from = text.after(start, AUTH_SCHEME);
         boolean hasScheme = from > start;
         int endOfHead = end.find(from, Math.min(text.length(), start + SearchedText.HEAD_BYTES));
-        boolean isSecret = (hasScheme ? SecretKeyHint.PASSWORD : hint).fits(text, from, endOfHead);
+        boolean isSecret = (hasScheme ? FieldNameRedactionHint.PASSWORD : hint).fits(text, from, endOfHead);
         return isSecret ? text.mark(from, end.find(from, text.length()), SensitiveKind.SECRET) : NOT_FOUND;
     }
 
@@ -113,7 +113,7 @@ final class SecretValueMarker {
 
     /// Recognises `name=`, `user[name]=`, and the `;User Id=` of a connection string.
     static boolean beginsAssignment(SearchedText text, int from) {
-        int firstWordEnd = text.afterWord(from, SecretPairDetector.IN_NAME);
+        int firstWordEnd = text.afterWord(from, SecretNameAsValueDetector.IN_NAME);
         boolean mayHaveTwoWords = text.at(from - 1) == ';' && text.isCapital(from) && text.at(firstWordEnd) == ' ';
         int nameEnd = mayHaveTwoWords ? text.afterWord(firstWordEnd + 1, "") : firstWordEnd;
         return firstWordEnd > from && text.at(nameEnd) == '=';

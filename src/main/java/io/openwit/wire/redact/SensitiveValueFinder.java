@@ -39,12 +39,12 @@ public final class SensitiveValueFinder {
     /// Returns the text with marks, and without escapes; null if nothing is marked.
     ///
     /// @param spared hashes that are not marked where they follow a quote
-    public @Nullable SearchedText search(SearchedText original, SecretKeyHint hint, Set<String> spared) {
-        if (hint == SecretKeyHint.EXCEPTED || original.length() == 0) {
+    public @Nullable SearchedText search(SearchedText original, FieldNameRedactionHint hint, Set<String> spared) {
+        if (hint == FieldNameRedactionHint.EXCEPTED || original.length() == 0) {
             return null;
         }
         SearchedText text = original;
-        long wanted = hint == SecretKeyHint.TECHNICAL ? clues & ~CARDS_AND_IPV4 : clues;
+        long wanted = hint == FieldNameRedactionHint.TECHNICAL ? clues & ~CARDS_AND_IPV4 : clues;
         if (!followClues(text, wanted)) {
             text = TextUnescaper.removedFrom(original);
             followClues(text, wanted & ~ESCAPES);
@@ -68,7 +68,7 @@ public final class SensitiveValueFinder {
     }
 
     /// Whether the key of a value makes the value a secret.
-    public boolean isSecret(SearchedText value, SecretKeyHint hint) {
+    public boolean isSecret(SearchedText value, FieldNameRedactionHint hint) {
         return findsSecrets && hint.fits(value, 0, value.length());
     }
 

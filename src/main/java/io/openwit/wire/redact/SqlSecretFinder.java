@@ -53,7 +53,7 @@ final class SqlSecretFinder {
             int value = text.after(keywordEnd, METHOD);
             return value > keywordEnd && isInStatement(text, keywordEnd) ? newAndOldPassword(text, value) : NOT_FOUND;
         }
-        SecretKeyHint hint = SecretNameClassifier.hint(text, keywordEnd);
+        FieldNameRedactionHint hint = SecretNameClassifier.hint(text, keywordEnd);
         if (!hint.namesSecret()) {
             return NOT_FOUND;
         }
@@ -87,7 +87,7 @@ final class SqlSecretFinder {
 
     private static int password(SearchedText text, int value) {
         if (beginsString(text, value)) {
-            return markString(text, value, SecretKeyHint.PASSWORD);
+            return markString(text, value, FieldNameRedactionHint.PASSWORD);
         }
         int end = text.after(value, UNQUOTED_PASSWORD);
         return end > value ? text.mark(value, end, SensitiveKind.SECRET) : NOT_FOUND;
@@ -99,7 +99,7 @@ final class SqlSecretFinder {
         return isQuoted || (text.at(value) == '$' && text.has(value, DOLLAR_QUOTE));
     }
 
-    private static int markString(SearchedText text, int value, SecretKeyHint hint) {
+    private static int markString(SearchedText text, int value, FieldNameRedactionHint hint) {
         if (text.at(value) != '$') {
             return SecretValueMarker.markQuoted(text, SecretValueMarker.afterPrefix(text, value), hint);
         }

@@ -12,8 +12,9 @@
 /// | [SqlSecretFinder] | `PASSWORD 'x'`, `IDENTIFIED BY 'x'` |
 /// | [NamedSecretFinder] | `password=x`, `--token x`, `('api-key', 'x')` |
 ///
-/// For a named secret, [SecretNameClassifier] and [SecretPairDetector] turn the name into a [SecretKeyHint], which says
-/// how the value must look. [SecretValueMarker] and [NestedSecretFinder] find where the value ends.
+/// For a named secret, [SecretNameClassifier] and [SecretNameAsValueDetector] turn the name into a
+/// [FieldNameRedactionHint], which says how the value must look. [SecretValueMarker] and [NestedSecretFinder] find
+/// where the value ends.
 ///
 /// A [CustomRedactionPattern] marks its matches too. [JsonSyntaxMap] tells which bytes must stay for JSON to remain
 /// valid.

@@ -1,8 +1,8 @@
 package io.openwit.wire.rules;
 
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.DeclaredAttributeSchema.Declared;
 import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class AttributeKeyRules {
     /// Changes nothing. It is shared by all threads, so [#of] must not be called.
     public static final AttributeKeyRules NONE =
-            new AttributeKeyRules(RowRules.NONE, new SecretKeyRules(RowRules.NONE), true);
+            new AttributeKeyRules(RowRules.NONE, new AttributeDropAndHashRules(RowRules.NONE), true);
 
     /// Most keys that are remembered. If there are more, all are forgotten.
     private static final int MAX_KNOWN = 256;
@@ -24,12 +24,12 @@ public final class AttributeKeyRules {
     private final @Nullable DeclaredAttributeSchema schema;
     private final boolean isPlain;
     private final boolean rejectsConflicts;
-    private final SecretKeyRules secrets;
+    private final AttributeDropAndHashRules secrets;
     private final Map<String, AttributeKeyRule> known = new HashMap<>();
 
     /// @param ofRows whether the lists belong to rows. A schema does not apply to resources, scopes, events, links and
     ///     exemplars
-    AttributeKeyRules(RowRules source, SecretKeyRules secrets, boolean ofRows) {
+    AttributeKeyRules(RowRules source, AttributeDropAndHashRules secrets, boolean ofRows) {
         this.secrets = secrets;
         normalisation = source.normalisation();
         schema = ofRows ? source.schema().orElse(null) : null;
@@ -62,7 +62,7 @@ public final class AttributeKeyRules {
         return schema;
     }
 
-    public SecretKeyRules secrets() {
+    public AttributeDropAndHashRules secrets() {
         return secrets;
     }
 

@@ -28,7 +28,7 @@ public final class CompiledRowRulesCache {
             if (known.size() == MAX_KNOWN) {
                 known.clear();
             }
-            SecretKeyRules secrets = new SecretKeyRules(rules);
+            AttributeDropAndHashRules secrets = new AttributeDropAndHashRules(rules);
             found = new Compiled(new AttributeKeyRules(rules, secrets, true),
                     new AttributeKeyRules(rules, secrets, false));
             known.put(rules, found);
@@ -36,7 +36,7 @@ public final class CompiledRowRulesCache {
         current = found;
     }
 
-    public SecretKeyRules secrets() {
+    public AttributeDropAndHashRules secrets() {
         return current.ofRows().secrets();
     }
 

@@ -3,7 +3,7 @@ package io.openwit.wire.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -26,7 +26,7 @@ public final class DamagedProtobufRedactor {
     private DamagedProtobufRedactor() {}
 
     /// Returns a copy without the values of the keys that are dropped or hashed.
-    public static byte[] withoutSecrets(byte[] bytes, SecretKeyRules secrets) {
+    public static byte[] withoutSecrets(byte[] bytes, AttributeDropAndHashRules secrets) {
         ByteArrayOutputStream copy = new ByteArrayOutputStream();
         Deque<Owner> owners = new ArrayDeque<>();
         // A body has no key that could be found, so any key may be one of a body.

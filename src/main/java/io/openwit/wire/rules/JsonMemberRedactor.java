@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -40,7 +40,7 @@ public final class JsonMemberRedactor {
     ///
     /// @param hashes null if the secrets are only counted
     /// @param isRejected see [#ofRejected]
-    private record Search(SecretKeyRules secrets, @Nullable Sha256TextHasher hashes, boolean isRejected) {}
+    private record Search(AttributeDropAndHashRules secrets, @Nullable Sha256TextHasher hashes, boolean isRejected) {}
 
     private final Search search;
     private final byte[] text;
@@ -85,7 +85,7 @@ public final class JsonMemberRedactor {
     /// @param owner the verdict on the key whose value the text is
     /// @param maxBytes a longer copy is incomplete, because the caller cuts it anyway
     public static @Nullable Bytes of(
-            SecretKeyRules secrets, Sha256TextHasher hashes, Verdict owner, byte[] text, int from, int end,
+            AttributeDropAndHashRules secrets, Sha256TextHasher hashes, Verdict owner, byte[] text, int from, int end,
             int maxBytes) {
         return copy(new Search(secrets, hashes, false), owner, text, from, end, maxBytes);
     }
@@ -94,12 +94,12 @@ public final class JsonMemberRedactor {
     /// attributes. The input may also be a request in OTLP/JSON, where `key` and `value` are members side by side. The
     /// `value` of a secret is left out.
     public static @Nullable Bytes ofRejected(
-            SecretKeyRules secrets, Sha256TextHasher hashes, byte[] text, int from, int end, int maxBytes) {
-        return copy(new Search(secrets, hashes, true), SecretKeyRules.KEPT, text, from, end, maxBytes);
+            AttributeDropAndHashRules secrets, Sha256TextHasher hashes, byte[] text, int from, int end, int maxBytes) {
+        return copy(new Search(secrets, hashes, true), AttributeDropAndHashRules.KEPT, text, from, end, maxBytes);
     }
 
     /// Returns how many bytes of a text are dropped or hashed.
-    static long countSecrets(SecretKeyRules secrets, Verdict owner, byte[] text, int from, int end) {
+    static long countSecrets(AttributeDropAndHashRules secrets, Verdict owner, byte[] text, int from, int end) {
         Bytes rest = copy(new Search(secrets, null, false), owner, text, from, end, ByteSink.MAX_BYTES);
         return rest == null ? 0 : end - from - rest.size();
     }
@@ -184,7 +184,7 @@ public final class JsonMemberRedactor {
 
     /// @param value where the value of the key begins
     private Verdict evaluate(String key, int value) {
-        SecretKeyRules secrets = search.secrets;
+        AttributeDropAndHashRules secrets = search.secrets;
         Verdict owner = owners.getLast();
         if (!search.isRejected) {
             return objects <= 1 ? secrets.atAnyDepth(owner, key) : secrets.ofMember(owner, key);
@@ -266,14 +266,14 @@ public final class JsonMemberRedactor {
         if (wrappings == MAX_WRAPPINGS) {
             replace(from, close, NOTHING);
         } else {
-            EscapedText inner = new EscapedText(text, from, close, edits);
+            JsonStringContent inner = new JsonStringContent(text, from, close, edits);
             new JsonMemberRedactor(search, inner.array(), 0, inner.length(), inner, wrappings + 1).run(owner);
             edited = inner.behindChanges();
         }
     }
 
     private byte[] content(int from, int close) {
-        return new EscapedText(text, from, close, edits).copy();
+        return new JsonStringContent(text, from, close, edits).copy();
     }
 
     private static boolean has(char wanted, byte[] text, int from, int end) {

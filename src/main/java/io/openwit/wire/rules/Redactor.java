@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.redact.JsonSyntaxMap;
 import io.openwit.wire.redact.SearchedText;
-import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.redact.SensitiveValueFinder;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -93,14 +93,14 @@ public final class Redactor {
     }
 
     /// Whether a text may have something to replace.
-    public boolean finds(byte[] bytes, long slice, SecretKeyHint hint) {
+    public boolean finds(byte[] bytes, long slice, FieldNameRedactionHint hint) {
         return finder != null && (Slice.length(slice) > MAX_TEXT_BYTES
                 || finder.search(new SearchedText(bytes, Slice.at(slice), Slice.length(slice)), hint, Set.of())
                         != null);
     }
 
     /// Returns the replacement for the text of a number or of bytes; null unless the value's key makes it a secret.
-    public @Nullable Bytes ofScalar(byte[] bytes, long slice, SecretKeyHint hint, int maxBytes) {
+    public @Nullable Bytes ofScalar(byte[] bytes, long slice, FieldNameRedactionHint hint, int maxBytes) {
         boolean isSecret =
                 finder != null && finder.isSecret(new SearchedText(bytes, Slice.at(slice), Slice.length(slice)), hint);
         return isSecret ? of(bytes, slice, hint, maxBytes) : null;
@@ -109,12 +109,12 @@ public final class Redactor {
     /// Returns a text with its replacements; null if it has none.
     ///
     /// @param maxBytes a longer copy is incomplete, because the caller cuts it anyway
-    public @Nullable Bytes of(byte[] bytes, long slice, SecretKeyHint hint, int maxBytes) {
+    public @Nullable Bytes of(byte[] bytes, long slice, FieldNameRedactionHint hint, int maxBytes) {
         Set<String> own = spared;
         if (!own.isEmpty()) {
             spared = new HashSet<>();
         }
-        if (finder == null || hint == SecretKeyHint.EXCEPTED) {
+        if (finder == null || hint == FieldNameRedactionHint.EXCEPTED) {
             return null;
         }
         int from = Slice.at(slice);

@@ -4,8 +4,8 @@
 /// 2. [RowRules] holds a tenant's [AttributeNormalisation] and [DeclaredAttributeSchema]. [AttributeKeyRules] derives a
 ///    [AttributeKeyRule] for each attribute key from them, and [AttributeTypeConverter] converts values to the declared
 ///    types.
-/// 3. [SecretKeyRules] decides which values are dropped or hashed. [JsonMemberRedactor] removes them from texts, and
-///    [DamagedProtobufRedactor] from requests that cannot be read. [Sha256TextHasher] computes the hashes.
+/// 3. [AttributeDropAndHashRules] decides which values are dropped or hashed. [JsonMemberRedactor] removes them from
+///    texts, and [DamagedProtobufRedactor] from requests that cannot be read. [Sha256TextHasher] computes the hashes.
 ///    [LenientJsonScanner] tells the members of JSON in a text from prose.
 /// 4. [SeenAttributeKeys] counts the keys and types that rows have had.
 @NullMarked

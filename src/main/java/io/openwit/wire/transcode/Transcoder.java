@@ -2,7 +2,7 @@ package io.openwit.wire.transcode;
 
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowRules;
 
 /// Converts one request of another protocol to OTLP. A port creates it, a worker of the gateway calls it, and the port
@@ -15,13 +15,13 @@ public interface Transcoder {
     /// @param body from 0 to `length`, followed by the slack of the wire reader; borrowed until this returns
     /// @param rules a value that they drop or hash must keep its key
     /// @param result receives the lines of a text that cannot be converted
-    void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
+    void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestRowOutcomes result)
             throws MalformedRequestException;
 
     /// Tells which rows of `out` the decoder has rejected.
     ///
     /// @throws MalformedRequestException the protocol cannot report the result; no row is stored then
-    default void decoded(RequestReadResult result) throws MalformedRequestException {}
+    default void decoded(RequestRowOutcomes result) throws MalformedRequestException {}
 
     /// Whether an equal request is a retry, whatever its times are.
     default boolean isIdentifiedAsAWhole() {

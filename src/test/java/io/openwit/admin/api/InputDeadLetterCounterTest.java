@@ -55,7 +55,7 @@ class InputDeadLetterCounterTest {
             false | the row's name isn't valid          | the row's time isn't valid
             """)
     void reasonsAreJoinedIfOnlyNumbersOrValuesDiffer(boolean isJoined, String one, String other) {
-        assertThat(DeadLetterCause.patternOf(one).equals(DeadLetterCause.patternOf(other))).isEqualTo(isJoined);
+        assertThat(DeadLetterGroupKey.patternOf(one).equals(DeadLetterGroupKey.patternOf(other))).isEqualTo(isJoined);
     }
 
     @Test

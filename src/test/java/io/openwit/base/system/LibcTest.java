@@ -22,7 +22,7 @@ class LibcTest {
 
         LinuxFile.allocate(file, 8192);
         LinuxFile.free(file, 8192);
-        try (FileSystemVolume volume = LinuxVolume.of(dir).orElse(null)) {
+        try (FileSystemVolume volume = LinuxSyncfsVolume.of(dir).orElse(null)) {
             if (volume != null) {
                 volume.force();
             }

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.within;
 import io.openwit.base.model.Signal;
 import io.openwit.cli.load.LatencyPercentiles;
 import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadGeneratorReport;
+import io.openwit.cli.load.LoadGeneratorReport.SignalReport;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.cli.load.LoadReport;
-import io.openwit.cli.load.LoadReport.SignalReport;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -56,12 +56,12 @@ class SustainedLoadTableBuilderTest {
         LoadCounts counts = new LoadCounts(
                 1, 1, 0, 0, trouble.isEmpty() ? 0 : 7, 0, 0, 1_000, 1_000, 0, 0, 0, 0, 1_000 * BYTES_PER_ROW,
                 1_000 * BYTES_PER_ROW);
-        LoadReport load = new LoadReport(
+        LoadGeneratorReport load = new LoadGeneratorReport(
                 "run", "http://h:1", Protocol.HTTP, false, Instant.EPOCH, Duration.ofSeconds(30), Duration.ZERO,
                 new LatencyPercentiles(1_000_000, 2_000_000, 3_000_000, 4_000_000),
                 Map.of(Signal.LOGS, new SignalReport(counts, List.of(), List.of(), List.of(), List.of())), "", trouble);
         StringWriter out = new StringWriter();
-        new SustainedLoadTableBuilder(new SteadyLoad(rate, 1), readings, load, true)
+        new SustainedLoadTableBuilder(new SustainedLoadTarget(rate, 1), readings, load, true)
                 .table()
                 .print(new PrintWriter(out));
         return out.toString();

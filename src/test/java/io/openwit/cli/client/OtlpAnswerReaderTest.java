@@ -48,13 +48,13 @@ final class OtlpAnswerReaderTest {
 
     @Test
     void anEmptyResponseRejectsNothing() throws Exception {
-        assertThat(OtlpAnswerReader.exportResponse(new byte[0])).isEqualTo(new SendResult.Acknowledged(0, ""));
+        assertThat(OtlpAnswerReader.exportResponse(new byte[0])).isEqualTo(new ClientSendResult.Acknowledged(0, ""));
     }
 
     @Test
     void rejectedRowsAndTheirReasonAreReadAmongFieldsThatNobodyKnows() throws Exception {
         assertThat(OtlpAnswerReader.exportResponse(RESPONSE))
-                .isEqualTo(new SendResult.Acknowledged(5_000_000_000L, "zu alt, größer"));
+                .isEqualTo(new ClientSendResult.Acknowledged(5_000_000_000L, "zu alt, größer"));
     }
 
     @Test

@@ -26,6 +26,6 @@ final class OtlpHttpClientSenderTest {
     @ParameterizedTest
     @CsvSource({"''", "soon", "-1", "1.5", "9999999999999999999"})
     void anotherRetryAfterSaysNothing(String header) {
-        assertThat(OtlpHttpClientSender.retryAfterNanos(header, WALL)).isEqualTo(SendResult.Again.NO_DELAY);
+        assertThat(OtlpHttpClientSender.retryAfterNanos(header, WALL)).isEqualTo(ClientSendResult.Again.NO_DELAY);
     }
 }

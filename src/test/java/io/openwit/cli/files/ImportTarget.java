@@ -11,7 +11,7 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.ImportTimeWarning;
 import io.openwit.wire.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -91,7 +91,7 @@ public final class ImportTarget implements ImportFileReader.Target {
         for (ClientExportRequest request : requests.stream().filter(each -> each.signal() == signal).toList()) {
             byte[] body = request.body().array();
             if (request.isLines()) {
-                new NdjsonTranscoder().toProtobuf(body, 0, body.length, out, new RequestReadResult());
+                new NdjsonTranscoder().toProtobuf(body, 0, body.length, out, new RequestRowOutcomes());
             } else {
                 out.put(body, 0, body.length);
             }

@@ -73,13 +73,13 @@ final class LoadRunTest {
         return run;
     }
 
-    private LoadReport finish(LoadRun run) throws InterruptedException {
+    private LoadGeneratorReport finish(LoadRun run) throws InterruptedException {
         assertThat(run.await(Duration.ofSeconds(25))).as("the run has finished").isTrue();
         return run.report();
     }
 
-    private static void assertBooksBalance(LoadReport report) {
-        for (LoadReport.SignalReport signal : report.signals().values()) {
+    private static void assertBooksBalance(LoadGeneratorReport report) {
+        for (LoadGeneratorReport.SignalReport signal : report.signals().values()) {
             LoadCounts counts = signal.counts();
             long ended = counts.rowsAcknowledged() + counts.rowsRejected() + counts.rowsRefused();
             assertThat(ended + counts.rowsUnacknowledged())
@@ -99,7 +99,7 @@ final class LoadRunTest {
     @EnumSource(names = {"GRPC", "HTTP"})
     void everyRowOfEverySignalArrivesOnceAndIsAcknowledged(Protocol protocol) throws Exception {
         try (Target target = target(protocol)) {
-            LoadReport report = finish(start(options(protocol, target.port())
+            LoadGeneratorReport report = finish(start(options(protocol, target.port())
                     .signals(Signal.values())
                     .connections(3)
                     .maxRequests(30)));
@@ -160,7 +160,7 @@ final class LoadRunTest {
         Duration delay = protocol == Protocol.HTTP ? Duration.ofSeconds(1) : Duration.ofMillis(300);
         script.then(new Reply.Busy(delay), new Reply.OverQuota(delay));
         try (Target target = target(protocol)) {
-            LoadReport report = finish(start(options(protocol, target.port()).maxRequests(1)));
+            LoadGeneratorReport report = finish(start(options(protocol, target.port()).maxRequests(1)));
 
             List<Received> sent = script.received();
             assertThat(sent).hasSize(3);
@@ -180,7 +180,7 @@ final class LoadRunTest {
     void httpWithoutRetryAfterIsSentAgainWithBackoff() throws Exception {
         script.then(new Reply.Busy(Duration.ZERO), new Reply.OverQuota(Duration.ZERO), new Reply.Busy(Duration.ZERO));
         try (Target target = target(Protocol.HTTP)) {
-            LoadReport report = finish(start(options(Protocol.HTTP, target.port()).maxRequests(1)));
+            LoadGeneratorReport report = finish(start(options(Protocol.HTTP, target.port()).maxRequests(1)));
 
             List<Received> sent = script.received();
             assertThat(sent).hasSize(4);
@@ -195,7 +195,7 @@ final class LoadRunTest {
     void grpcIsRefusedForGoodWhenTheQuotaSaysNothingOfADelayAndUnavailableIsNot() throws Exception {
         script.then(new Reply.OverQuota(Duration.ZERO), new Reply.Busy(Duration.ZERO));
         try (Target target = target(Protocol.GRPC)) {
-            LoadReport report = finish(start(options(Protocol.GRPC, target.port()).maxRequests(2)));
+            LoadGeneratorReport report = finish(start(options(Protocol.GRPC, target.port()).maxRequests(2)));
 
             assertThat(report.signals().get(Signal.LOGS).refused()).containsExactly(new GeneratedRowRange(0, ROWS - 1));
             assertThat(report.signals().get(Signal.LOGS).acknowledged())
@@ -211,7 +211,7 @@ final class LoadRunTest {
     void aRefusedRequestIsCountedAndNotSentAgain(Protocol protocol) throws Exception {
         script.then(new Reply.Bad("rows of no use"));
         try (Target target = target(protocol)) {
-            LoadReport report = finish(start(options(protocol, target.port()).maxRequests(3).duplicates(1)));
+            LoadGeneratorReport report = finish(start(options(protocol, target.port()).maxRequests(3).duplicates(1)));
 
             assertThat(report.total().requestsRefused()).isEqualTo(1);
             assertThat(report.total().rowsRefused()).isEqualTo(ROWS);
@@ -230,9 +230,9 @@ final class LoadRunTest {
                 new Reply.Ok(partialSuccess(3, "three are too old")),
                 new Reply.Ok(partialSuccess(0, "only a warning")));
         try (Target target = target(protocol)) {
-            LoadReport report = finish(start(options(protocol, target.port()).maxRequests(3)));
+            LoadGeneratorReport report = finish(start(options(protocol, target.port()).maxRequests(3)));
 
-            LoadReport.SignalReport logs = report.signals().get(Signal.LOGS);
+            LoadGeneratorReport.SignalReport logs = report.signals().get(Signal.LOGS);
             assertThat(logs.counts().rowsRejected()).isEqualTo(3);
             assertThat(logs.counts().rowsAcknowledged()).isEqualTo(3 * ROWS - 3);
             assertThat(logs.partlyAcknowledged()).containsExactly(new GeneratedRowRange(ROWS, 2 * ROWS - 1));
@@ -257,7 +257,7 @@ final class LoadRunTest {
     void anOkThatCannotBeReadIsNoAcknowledgement(Protocol protocol) throws Exception {
         script.then(new Reply.Ok(new byte[] {0x0A, 0x7F, 1}));
         try (Target target = target(protocol)) {
-            LoadReport report = finish(start(options(protocol, target.port()).maxRequests(1)));
+            LoadGeneratorReport report = finish(start(options(protocol, target.port()).maxRequests(1)));
 
             assertThat(script.received()).hasSize(2);
             assertThat(report.total().requestsRetried()).isEqualTo(1);
@@ -269,7 +269,7 @@ final class LoadRunTest {
     void aCutConnectionIsOpenedAgainAndTheRequestSentAgain() throws Exception {
         script.then(new Reply.Ok(new byte[0]), new Reply.Cut());
         try (Target target = target(Protocol.HTTP)) {
-            LoadReport report = finish(start(options(Protocol.HTTP, target.port()).maxRequests(3)));
+            LoadGeneratorReport report = finish(start(options(Protocol.HTTP, target.port()).maxRequests(3)));
 
             List<Received> sent = script.received();
             assertThat(sent).hasSize(4);
@@ -296,7 +296,7 @@ final class LoadRunTest {
                 await().atMost(60, SECONDS)
                         .until(() -> run.progress().counts().requestsAcknowledged() > before + 20);
                 run.stop();
-                LoadReport report = finish(run);
+                LoadGeneratorReport report = finish(run);
 
                 assertThat(report.total().rowsUnacknowledged()).isZero();
                 assertThat(report.signals().get(Signal.LOGS).acknowledged())
@@ -312,12 +312,12 @@ final class LoadRunTest {
     void aRequestUnansweredAtTheEndOfTheRunIsReportedAsUnacknowledged(Protocol protocol) throws Exception {
         script.then(new Reply.Ok(new byte[0]), new Reply.Silence(), new Reply.Silence(), new Reply.Silence());
         try (Target target = target(protocol)) {
-            LoadReport report = finish(start(options(protocol, target.port())
+            LoadGeneratorReport report = finish(start(options(protocol, target.port())
                     .duration(Duration.ofSeconds(4))
                     .grace(Duration.ofMillis(300))
                     .requestTimeout(Duration.ofSeconds(4))));
 
-            LoadReport.SignalReport logs = report.signals().get(Signal.LOGS);
+            LoadGeneratorReport.SignalReport logs = report.signals().get(Signal.LOGS);
             assertThat(report.finished()).isTrue();
             assertThat(logs.acknowledged()).containsExactly(new GeneratedRowRange(0, ROWS - 1));
             assertThat(logs.unacknowledged()).containsExactly(new GeneratedRowRange(ROWS, 2 * ROWS - 1));
@@ -332,7 +332,7 @@ final class LoadRunTest {
     void nothingListensAndTheRunStillEndsWithItsAccount(Protocol protocol) throws Exception {
         int port = KafkaBrokerProcess.freePort();
 
-        LoadReport report = finish(start(
+        LoadGeneratorReport report = finish(start(
                 options(protocol, port).duration(Duration.ofMillis(200)).grace(Duration.ofMillis(500))));
 
         assertThat(report.total().rowsSent()).isEqualTo(ROWS);
@@ -345,7 +345,7 @@ final class LoadRunTest {
     @EnumSource(names = {"GRPC", "HTTP"})
     void duplicatesAreSentAfterTheirAcknowledgementAndChangeNothingOfIt(Protocol protocol) throws Exception {
         try (Target target = target(protocol)) {
-            LoadReport report =
+            LoadGeneratorReport report =
                     finish(start(options(protocol, target.port()).maxRequests(200).duplicates(0.2)));
 
             List<Received> sent = script.received();
@@ -397,7 +397,7 @@ final class LoadRunTest {
     @EnumSource(names = {"GRPC", "HTTP"})
     void aRateIsHeld(Protocol protocol) throws Exception {
         try (Target target = target(protocol)) {
-            LoadReport report = finish(start(options(protocol, target.port())
+            LoadGeneratorReport report = finish(start(options(protocol, target.port())
                     .connections(2)
                     .rowsPerSecond(2_000)
                     .duration(Duration.ofSeconds(2))));
@@ -432,7 +432,7 @@ final class LoadRunTest {
                 LoadRun run = start(options(Protocol.HTTP, target.port()))) {
             await().until(() -> script.received().size() == 2);
 
-            LoadReport report = run.report();
+            LoadGeneratorReport report = run.report();
 
             assertThat(report.finished()).isFalse();
             assertThat(report.signals().get(Signal.LOGS).acknowledged())

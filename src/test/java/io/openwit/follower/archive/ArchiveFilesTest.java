@@ -529,7 +529,7 @@ class ArchiveFilesTest {
                 Duration.ofSeconds(3),
                 Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
         BatchSource source =
-                new ArchiveBatchSource(reader(), selection, RestoreEndpointFilter.all(),
+                new ArchiveBatchSource(reader(), selection, RestoreBatchFilter.all(),
                         ResendTarget.storage(config, new RealClocks()));
         return ArchiveBatchSource.toStorage(source, config.endpoint(), new FileSystemDisk(), state(), answered -> {
             resumed = answered.size();

@@ -170,7 +170,7 @@ final class CopyWorld implements AutoCloseable {
         stagedSinceNanos = OptionalLong.empty();
         noteStaged();
         sweeper = new WalCopySweeper(
-                bucket, copy, recovery, call, wal.durable(), new WalCopyGracePeriod(KEEP, () -> stagedSinceNanos),
+                bucket, copy, recovery, call, wal.durable(), new WalCopyDeletionDelay(KEEP, () -> stagedSinceNanos),
                 Runnable::run,
                 clocks, telemetry);
     }

@@ -111,7 +111,7 @@ class BacklogSkipperTest {
                     answers.answer(id);
                 }
             });
-            DeliveryBacklog<FlightDelivery> backlog = backlog("flight");
+            HandoffDeliveryContext<FlightDelivery> backlog = backlog("flight");
             HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.port()));
             start(backlog, new FlightHandoff(config, backlog, new SenderEpochAnnouncement(wal.node(), wal.epoch())),
                     40_000, gaps);
@@ -167,7 +167,7 @@ class BacklogSkipperTest {
 
     private Backend otlpOutput(String name) throws IOException {
         Backend backend = new Backend();
-        DeliveryBacklog<OtlpDelivery> backlog = backlog(name);
+        HandoffDeliveryContext<OtlpDelivery> backlog = backlog(name);
         HandoffProtocol wire = new OtlpHandoff(
                 UsualWays.otlp(URI.create("http://127.0.0.1:1")), backend, backlog,
                 new OutputProgressFile(new FileSystemDisk(), data.resolve(name + ".txt")));
@@ -175,16 +175,16 @@ class BacklogSkipperTest {
         return backend;
     }
 
-    private <D extends BatchDelivery> DeliveryBacklog<D> backlog(String name) throws IOException {
+    private <D extends BatchDelivery> HandoffDeliveryContext<D> backlog(String name) throws IOException {
         FollowerCursor follower = wal.follower("output:" + name, true);
-        return new DeliveryBacklog<>(
+        return new HandoffDeliveryContext<>(
                 follower, new HandoffRecipient.Output(name, "backend", OutputRowSelection.ALL, telemetry.metrics()),
                 Handoff.MAX_WINDOW,
                 new BatchDeadLetterStore(new FileSystemDisk(), data.resolve(name), 1 << 20, follower.name(), telemetry),
                 Runnable::run, clocks, new Random(1), telemetry);
     }
 
-    private void start(DeliveryBacklog<?> backlog, HandoffProtocol wire, long maxLagBytes, List<WalRange> gaps) {
+    private void start(HandoffDeliveryContext<?> backlog, HandoffProtocol wire, long maxLagBytes, List<WalRange> gaps) {
         Handoff handoff = new Handoff(backlog, wire);
         handoff.skipBeyond(maxLagBytes, gaps::addAll);
         handoffs.add(handoff);

@@ -1,6 +1,6 @@
 package io.openwit.follower.handoff;
 
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import java.net.URI;
 import java.util.Map;
 import java.util.Optional;
@@ -16,10 +16,10 @@ public final class UsualWays {
                 HandoffConfig.Compression.LZ4);
     }
 
-    public static OtlpEndpoint otlp(URI url) {
-        return new OtlpEndpoint(
-                url, OtlpEndpoint.Protocol.HTTP, OtlpEndpoint.Encoding.GZIP, Map.of(), Optional.empty(),
-                OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES, OtlpEndpoint.DEFAULT_MAX_IN_FLIGHT_BYTES,
-                OtlpEndpoint.DEFAULT_TIMEOUT, Map.of());
+    public static OtlpBackendConfig otlp(URI url) {
+        return new OtlpBackendConfig(
+                url, OtlpBackendConfig.Protocol.HTTP, OtlpBackendConfig.Encoding.GZIP, Map.of(), Optional.empty(),
+                OtlpBackendConfig.DEFAULT_MAX_REQUEST_BYTES, OtlpBackendConfig.DEFAULT_MAX_IN_FLIGHT_BYTES,
+                OtlpBackendConfig.DEFAULT_TIMEOUT, Map.of());
     }
 }

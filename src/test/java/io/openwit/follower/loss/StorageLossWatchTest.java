@@ -436,13 +436,13 @@ class StorageLossWatchTest {
 
     private void restart() throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        List<LossWatchEndpoint> endpoints = List.of(
-                new LossWatchEndpoint(a.to, () -> a.acknowledged, a::ask),
-                new LossWatchEndpoint(b.to, () -> b.acknowledged, b::ask));
+        List<LossWatchStorageEndpoint> endpoints = List.of(
+                new LossWatchStorageEndpoint(a.to, () -> a.acknowledged, a::ask),
+                new LossWatchStorageEndpoint(b.to, () -> b.acknowledged, b::ask));
         LocalArchiveDays archive =
                 new LocalArchiveDays(new ArchiveReader(new FileSystemDisk(), disk.resolve("archive")), true, shipped);
-        LossWatchNode node = new LossWatchNode(
-                disk, LossWatchNode.Start.withWal(++epoch, walEnd), endpoints, history, List.of(), () -> walEnd,
+        LossWatchIngestNode node = new LossWatchIngestNode(
+                disk, LossWatchIngestNode.Start.withWal(++epoch, walEnd), endpoints, history, List.of(), () -> walEnd,
                 () -> walEnd, () -> letters, archive, ErasedTenants.NOTHING);
         watch = new StorageLossWatch(node, postgres, new FileSystemDisk(), clocks, telemetry.alarms());
     }

@@ -20,7 +20,7 @@ import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.pipeline.Ended;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
@@ -54,7 +54,7 @@ class ArchiveToOutputRestorerTest {
     private final Disk disk = new FileSystemDisk();
     private final TestClocks clocks =
             new TestClocks(Instant.parse("2026-11-24T10:00:00Z").getEpochSecond() * 1_000_000_000L);
-    private final FakeBackend backend = FakeBackend.of(OtlpEndpoint.Protocol.HTTP);
+    private final FakeBackend backend = FakeBackend.of(OtlpBackendConfig.Protocol.HTTP);
 
     /// Where each row's batch stands in the WAL.
     private final Map<String, WalRange> places = new HashMap<>();
@@ -281,7 +281,7 @@ class ArchiveToOutputRestorerTest {
         entry = own + ", signals: [traces]";
         assertThat(restore(1, "--gaps").errors()).contains("another address or selects other rows");
         directory().retire();
-        try (FakeBackend other = FakeBackend.of(OtlpEndpoint.Protocol.HTTP)) {
+        try (FakeBackend other = FakeBackend.of(OtlpBackendConfig.Protocol.HTTP)) {
             entry = "otlp: {endpoint: \"" + other.url() + "\"}";
             assertThat(restore(0).out()).contains("gaps: 0 of 1 filled");
             assertThat(other.takenBodies()).containsExactly("a");

@@ -16,7 +16,7 @@ import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.WalRange;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
@@ -219,8 +219,8 @@ class OutputChangeDetectorTest {
     }
 
     private static OutputConfig output(String name, int port, Map<String, String> headers) {
-        OtlpEndpoint usual = UsualWays.otlp(URI.create("http://127.0.0.1:" + port));
-        OtlpEndpoint endpoint = new OtlpEndpoint(
+        OtlpBackendConfig usual = UsualWays.otlp(URI.create("http://127.0.0.1:" + port));
+        OtlpBackendConfig endpoint = new OtlpBackendConfig(
                 usual.url(), usual.protocol(), usual.compression(), headers, usual.tokenFile(), usual.maxRequestBytes(),
                 usual.maxInFlightBytes(), usual.timeout(), usual.paths());
         return new OutputConfig(

@@ -34,7 +34,7 @@ import io.openwit.follower.copy.WalCopyEpochDirectory;
 import io.openwit.follower.copy.WalCopyRecipients;
 import io.openwit.follower.copy.WalCopyWriter;
 import io.openwit.follower.deadletter.DeadLetterResender;
-import io.openwit.follower.handoff.DeadLetterCodec;
+import io.openwit.follower.handoff.BatchDeadLetterCodec;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.FollowedWal;
@@ -291,7 +291,7 @@ class ResendTest {
             BatchDeadLetter letter = new BatchDeadLetter(
                     frame.id(), frame.origin(), TenantId.DEFAULT, Signal.LOGS, frame.header().rows(), Instant.EPOCH,
                     BatchDeadLetter.TRANSFER, "earlier", "refused", 0, 0);
-            letters.keep(letter, DeadLetterCodec.of(Signal.LOGS, frame.rows()));
+            letters.keep(letter, BatchDeadLetterCodec.of(Signal.LOGS, frame.rows()));
         }
     }
 

@@ -97,7 +97,7 @@ class TokenLookupTest {
 
     @Test
     void aFileThatHasChangedIsReadAgainWhenItIsWhole() throws Exception {
-        TokenFile tokens = open("web-1 secret-1 acme");
+        ReloadedTokensFile tokens = open("web-1 secret-1 acme");
         write("web-2 secret-2 acme", "web-3 secret-3 acme");
 
         assertThat(tokens.watcher().step()).isFalse();
@@ -117,7 +117,7 @@ class TokenLookupTest {
 
     @Test
     void aBrokenOrMissingFileLeavesTheOldTokensInForceWithAnAlarm() throws Exception {
-        TokenFile tokens = open("web-1 secret-1 acme");
+        ReloadedTokensFile tokens = open("web-1 secret-1 acme");
         Files.writeString(file, "this is broken");
         look(tokens);
 
@@ -139,7 +139,7 @@ class TokenLookupTest {
 
     @Test
     void theAuditFileTellsEachRefusedChangeOnce() throws Exception {
-        TokenFile tokens = open("web-1 secret-1 acme");
+        ReloadedTokensFile tokens = open("web-1 secret-1 acme");
         Files.writeString(file, "this is broken");
         look(tokens);
         look(tokens);
@@ -156,7 +156,7 @@ class TokenLookupTest {
     /// This happens while the file is being copied, or after a full disk has truncated it.
     @Test
     void aFileWithoutTokensLocksNobodyOut() throws Exception {
-        TokenFile tokens = open("web-1 secret-1 acme");
+        ReloadedTokensFile tokens = open("web-1 secret-1 acme");
         write();
         look(tokens);
 
@@ -168,7 +168,7 @@ class TokenLookupTest {
     void onlyAnExplicitEmptyListRevokesTheLastToken() throws Exception {
         String sha256 = Token.sha256Of("secret-1");
         Files.writeString(file, "tokens: [{id: web-1, sha256: \"" + sha256 + "\", tenant: acme}]");
-        TokenFile tokens = TokenFile.open(file, clocks, telemetry);
+        ReloadedTokensFile tokens = ReloadedTokensFile.open(file, clocks, telemetry);
         for (String unfinished : List.of("", "tokens:\n", "# tokens: []\n", "quotas: {}\n")) {
             Files.writeString(file, unfinished);
             look(tokens);
@@ -185,7 +185,7 @@ class TokenLookupTest {
     }
 
     /// Checks the file twice, because a change takes effect only when the file is complete.
-    private void look(TokenFile tokens) {
+    private void look(ReloadedTokensFile tokens) {
         for (int i = 0; i < 2; i++) {
             clocks.advance(CHECK);
             tokens.watcher().step();
@@ -196,11 +196,11 @@ class TokenLookupTest {
     void aFileThatIsBrokenAtTheStartIsAnErrorThatNamesIt() throws Exception {
         Files.writeString(file, "this is broken");
 
-        assertThatThrownBy(() -> TokenFile.open(file, clocks, telemetry))
+        assertThatThrownBy(() -> ReloadedTokensFile.open(file, clocks, telemetry))
                 .isInstanceOf(InvalidConfigFileException.class)
                 .hasMessageContaining(file.toString())
                 .hasMessageContaining(":1: ");
-        assertThatThrownBy(() -> TokenFile.open(dir.resolve("none"), clocks, telemetry))
+        assertThatThrownBy(() -> ReloadedTokensFile.open(dir.resolve("none"), clocks, telemetry))
                 .isInstanceOf(InvalidConfigFileException.class)
                 .hasMessageContaining("none");
     }
@@ -313,7 +313,7 @@ class TokenLookupTest {
 
     @Test
     void aCertificateWithTheNameOfATenantCountsAsItsToken() throws Exception {
-        TokenFile tokens = open("web-1 secret-1 acme", "web-2 secret-2 other");
+        ReloadedTokensFile tokens = open("web-1 secret-1 acme", "web-2 secret-2 other");
         Authenticator authenticator = new Authenticator(tokens, HEADERS);
 
         assertThat(authenticator.authenticate(certified("acme", Map.of()), Signal.LOGS))
@@ -344,7 +344,7 @@ class TokenLookupTest {
     @Test
     void aQuotaAloneGivesACertificateNoAccess() throws Exception {
         Files.writeString(file, "tokens: []\nquotas: {acme: {connections: 1}}");
-        TokenFile tokens = TokenFile.open(file, clocks, telemetry);
+        ReloadedTokensFile tokens = ReloadedTokensFile.open(file, clocks, telemetry);
         Authenticator authenticator = new Authenticator(tokens, HEADERS);
 
         assertThat(refusal(authenticator, certified("acme", Map.of()), Signal.LOGS)).isEqualTo(Refusal.UNAUTHENTICATED);
@@ -408,9 +408,9 @@ class TokenLookupTest {
         return new UnauthenticatedClient("http", "127.0.0.1:1", Optional.of(commonName), headers::get);
     }
 
-    private TokenFile open(String... lines) throws IOException, InvalidConfigFileException {
+    private ReloadedTokensFile open(String... lines) throws IOException, InvalidConfigFileException {
         write(lines);
-        return TokenFile.open(file, clocks, telemetry);
+        return ReloadedTokensFile.open(file, clocks, telemetry);
     }
 
     /// @param lines of each token: its id, its clear text, its tenant, and perhaps its expiry

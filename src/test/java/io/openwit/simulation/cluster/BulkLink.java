@@ -7,7 +7,7 @@ import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RowMask;
-import io.openwit.cluster.ClusterRoutes;
+import io.openwit.cluster.IngestNodeRouteUpdater;
 import io.openwit.simulation.cluster.History.Sending;
 import io.openwit.wire.bulk.ObservedHealth;
 import java.nio.ByteBuffer;
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 
 /// The link from a gateway to one ingest node, in place of `IngestClient` and `IngestServer`. A cut link loses its
 /// messages without notice. A paused node gets them when it resumes, even if the gateway has given up by then.
-final class BulkLink implements ClusterRoutes.Connection, BatchConsumer {
+final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer {
     /// The gateway gives up a stream after this time without an answer. Source: docs/reference/cluster.md, "What happens when".
     private static final Duration HANGS_AFTER = Duration.ofSeconds(3);
 

@@ -9,7 +9,7 @@ import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
-import io.openwit.cluster.ClusterRoutes;
+import io.openwit.cluster.IngestNodeRouteUpdater;
 import io.openwit.cluster.control.RoutingPlanner;
 import io.openwit.cluster.control.RoutingPlanner.Fitness;
 import io.openwit.simulation.cluster.History.Sending;
@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 
 /// The links of one gateway to the ingest nodes. It also notes for the [History] what this gateway could know when it
 /// sent a batch. It takes that from the links and from gossip, never from the gateway or its routes.
-final class BulkLinks implements ClusterRoutes.Connector {
+final class BulkLinks implements IngestNodeRouteUpdater.Connector {
     private final NodeId name;
     private final SimulatedProcess process;
     private final Supplier<ClusterView> view;

@@ -20,7 +20,7 @@ final class ClusterRun {
     /// Count of the runs in which one of three nodes has refused batches for room.
     static final String ONE_FULL = "one of three nodes full";
 
-    /// The interval of the periodic work, as in `ClusterRoutes`.
+    /// The interval of the periodic work, as in `IngestNodeRouteUpdater`.
     private static final Duration TICK = Duration.ofMillis(250);
 
     /// The interval while only a few retries are left. It saves most of the time that a run takes.

@@ -3,7 +3,7 @@ package io.openwit.simulation.cluster;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Stepper;
-import io.openwit.cluster.ClusterRoutes;
+import io.openwit.cluster.IngestNodeRouteUpdater;
 import io.openwit.cluster.StandaloneMemberRoutes;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
@@ -54,7 +54,7 @@ final class RunningGateway {
             routes = ofMember::current;
             hasRoutes = ofMember::hasTriedAll;
         } else {
-            ClusterRoutes ofGateway = new ClusterRoutes(links, view, process, process.telemetry());
+            IngestNodeRouteUpdater ofGateway = new IngestNodeRouteUpdater(links, view, process, process.telemetry());
             routing = ofGateway;
             routes = ofGateway::current;
             hasRoutes = () -> ofGateway.current() != null && ofGateway.key() != null;

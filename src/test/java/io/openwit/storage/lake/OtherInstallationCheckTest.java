@@ -13,9 +13,9 @@ import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.lake.ledger.PostgresLedger;
+import io.openwit.storage.lake.ledger.PostgresLakeLedger;
 import io.openwit.storage.lake.repair.LakeRepair;
-import io.openwit.storage.sql.ForeignFileBatchReader;
+import io.openwit.storage.sql.ForeignParquetBatchIdReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -104,10 +104,10 @@ class OtherInstallationCheckTest {
         renew(1);
         first.lake.ledger().noteOutdated("a test says so");
 
-        PostgresLedger moved = new PostgresLedger(second.database, "elsewhere");
+        PostgresLakeLedger moved = new PostgresLakeLedger(second.database, "elsewhere");
 
         assertThat(moved.above(Signal.LOGS, 0, 1).entries()).isEmpty();
-        assertThatThrownBy(new PostgresLedger(first.database, "elsewhere")::prepare)
+        assertThatThrownBy(new PostgresLakeLedger(first.database, "elsewhere")::prepare)
                 .hasMessageContaining("has the state of");
     }
 
@@ -145,7 +145,7 @@ class OtherInstallationCheckTest {
                 SteppedStore.drain(running.get(++pauses % running.size()));
             }
         };
-        new LakeRepair(second.lake, new ForeignFileBatchReader(dir), Runnable::run, waiting).run();
+        new LakeRepair(second.lake, new ForeignParquetBatchIdReader(dir), Runnable::run, waiting).run();
     }
 
     private static void publish(TestLake installation, int batch) throws IOException {

@@ -9,10 +9,10 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.lake.ledger.LedgerNodeProgressTable;
-import io.openwit.storage.lake.ledger.PostgresLedger;
+import io.openwit.storage.lake.ledger.PostgresLakeLedger;
 import io.openwit.storage.lake.ledger.StoragePeerTable;
 import io.openwit.storage.lake.repair.LakeRepair;
-import io.openwit.storage.sql.ForeignFileBatchReader;
+import io.openwit.storage.sql.ForeignParquetBatchIdReader;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -67,7 +67,7 @@ class WrongClockTest {
 
     @Test
     void futureTimesInTheLedgerHoldNothingUp() throws IOException {
-        PostgresLedger ledger = lake.lake.postgres();
+        PostgresLakeLedger ledger = lake.lake.postgres();
         StoragePeerTable peers = lake.lake.ledger().peers();
         LedgerNodeProgressTable own = new LedgerNodeProgressTable(ledger, new NodeId("own"));
         ledger.lease("killed", LakeCommitter.LEASE);
@@ -97,7 +97,7 @@ class WrongClockTest {
         new LakeTableRepair(lake.lake, Signal.TRACES)
                 .fence(System.currentTimeMillis() + Duration.ofDays(40).toMillis());
 
-        new LakeRepair(lake.lake, new ForeignFileBatchReader(dir), Runnable::run, RunningStorage.CLOCKS).run();
+        new LakeRepair(lake.lake, new ForeignParquetBatchIdReader(dir), Runnable::run, RunningStorage.CLOCKS).run();
 
         commit(2);
         assertThat(lake.rows(Signal.LOGS)).isEqualTo(2);

@@ -92,7 +92,7 @@ class PeersTest {
         try (ServerSocket hanging = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             table.announce(new Peer(new NodeId("s9"), "127.0.0.1", hanging.getLocalPort(), false, "secret"));
 
-            table.forget(PeerAnnouncer.FORGET_AFTER);
+            table.forget(StoragePeerAnnouncer.FORGET_AFTER);
             assertThat(countAndWarning(s1)).isEqualTo(0 + SILENT + "s9");
 
             table.forget(Duration.ZERO);
@@ -109,7 +109,7 @@ class PeersTest {
         nodes.lake.database.change(
                 connection -> SqlWithParameters.execute(connection,
                         "update openwit_lake_peers set seen_at = '2000-01-01'"));
-        PeerAnnouncer announcer = new PeerAnnouncer(store, nodes.lake.lake, new Random(1), Runnable::run);
+        StoragePeerAnnouncer announcer = new StoragePeerAnnouncer(store, nodes.lake.lake, new Random(1), Runnable::run);
         announcer.open(0);
 
         for (int seconds : List.of(30, 40, 30, 30)) {

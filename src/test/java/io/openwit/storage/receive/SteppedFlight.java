@@ -16,7 +16,7 @@ public final class SteppedFlight {
         StorageOnDisk store = process.store;
         IncomingBatchValidator check =
                 new IncomingBatchValidator(new RootAllocator(), store.config.limits().batchBytes());
-        SharedSenderEndpoints shared = new SharedSenderEndpoints(store);
+        OtherStorageEndpointsFile shared = new OtherStorageEndpointsFile(store);
         return new StorageFlightService(store.config, Optional.empty(), 1, check, process.stagingWriter, shared,
                 store.telemetry);
     }

@@ -56,7 +56,7 @@ class AppendAllocationTest {
         long allocated = 0;
         try (IngestNode node = IngestNode.open(config, disk, clocks, random, telemetry, () -> 0, () -> {})) {
             for (int group = -WARM_UP_GROUPS; group < GROUPS; group++) {
-                List<PendingBatch> pending = offer(node, batchesPerGroup, rows, rowBytes);
+                List<PendingWalAppend> pending = offer(node, batchesPerGroup, rows, rowBytes);
                 long before = threads.getCurrentThreadAllocatedBytes();
                 node.writeLoop().step();
                 if (group >= 0) {
@@ -74,11 +74,11 @@ class AppendAllocationTest {
         assertThat(perBatch).isLessThanOrEqualTo(MAX_BYTES_PER_BATCH);
     }
 
-    private List<PendingBatch> offer(IngestNode node, int batches, int rows, int rowBytes) {
-        List<PendingBatch> pending = new ArrayList<>();
+    private List<PendingWalAppend> offer(IngestNode node, int batches, int rows, int rowBytes) {
+        List<PendingWalAppend> pending = new ArrayList<>();
         for (int i = 0; i < batches; i++) {
             Batch batch = new Batch(header(rows), ByteBuffer.allocate(rowBytes));
-            PendingBatch offered = new PendingBatch(batch, clocks.monotonicNanos(), Thread.currentThread());
+            PendingWalAppend offered = new PendingWalAppend(batch, clocks.monotonicNanos(), Thread.currentThread());
             assertThat(node.offer(offered)).isNull();
             pending.add(offered);
         }

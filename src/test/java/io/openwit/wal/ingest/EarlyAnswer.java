@@ -7,7 +7,7 @@ final class EarlyAnswer {
     private EarlyAnswer() {}
 
     static void answer(CommitGroup group) {
-        for (PendingBatch pending : group.batches()) {
+        for (PendingWalAppend pending : group.batches()) {
             pending.answer(new Outcome.Accepted(pending.batch().header().rows(), 0, 0, ""));
         }
     }

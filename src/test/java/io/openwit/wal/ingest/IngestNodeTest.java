@@ -79,11 +79,11 @@ class IngestNodeTest {
 
     /// A batch that was offered. The test steps the writer.
     private final class Call {
-        private final PendingBatch pending;
+        private final PendingWalAppend pending;
         private final Outcome refused;
 
         private Call(Batch batch) {
-            pending = new PendingBatch(batch, clocks.monotonicNanos(), Thread.currentThread());
+            pending = new PendingWalAppend(batch, clocks.monotonicNanos(), Thread.currentThread());
             refused = node.offer(pending);
         }
 

@@ -199,14 +199,14 @@ class RecognitionTest {
         node = IngestNode.open(config, disk, clocks, new Random(1), telemetry, () -> 0, () -> {});
     }
 
-    private PendingBatch offer(Batch batch) {
-        PendingBatch pending = new PendingBatch(batch, clocks.monotonicNanos(), Thread.currentThread());
+    private PendingWalAppend offer(Batch batch) {
+        PendingWalAppend pending = new PendingWalAppend(batch, clocks.monotonicNanos(), Thread.currentThread());
         assertThat(node.offer(pending)).isNull();
         return pending;
     }
 
     private Outcome consume(Batch batch) {
-        PendingBatch pending = offer(batch);
+        PendingWalAppend pending = offer(batch);
         node.writeLoop().step();
         return pending.outcome();
     }

@@ -21,10 +21,10 @@ public final class SteppedNode implements AutoCloseable {
 
     /// A batch that was offered.
     public static final class Call {
-        private final PendingBatch pending;
+        private final PendingWalAppend pending;
         private final Optional<Outcome> refused;
 
-        private Call(PendingBatch pending, Optional<Outcome> refused) {
+        private Call(PendingWalAppend pending, Optional<Outcome> refused) {
             this.pending = pending;
             this.refused = refused;
         }
@@ -58,7 +58,7 @@ public final class SteppedNode implements AutoCloseable {
     }
 
     public Call offer(Batch batch) {
-        PendingBatch pending = new PendingBatch(batch, clocks.monotonicNanos(), Thread.currentThread());
+        PendingWalAppend pending = new PendingWalAppend(batch, clocks.monotonicNanos(), Thread.currentThread());
         return new Call(pending, Optional.ofNullable(node.offer(pending)));
     }
 

@@ -156,7 +156,7 @@ class HangingNodeTest {
 
         network.endConnections();
         await().atMost(LIMIT).until(() -> {
-            passedNanos.addAndGet(IngestNodeHealth.FIRST_PAUSE.toNanos());
+            passedNanos.addAndGet(IngestNodeFailureDetector.FIRST_PAUSE.toNanos());
             client.step();
             return !client.isFailing();
         });

@@ -2,12 +2,12 @@ package io.openwit.wire.bulk;
 
 import io.openwit.base.model.Clocks;
 
-/// The real [IngestNodeHealth], for a simulated connection in another package.
+/// The real [IngestNodeFailureDetector], for a simulated connection in another package.
 public final class ObservedHealth {
-    private final IngestNodeHealth health;
+    private final IngestNodeFailureDetector health;
 
     public ObservedHealth(Clocks clocks) {
-        health = new IngestNodeHealth(clocks);
+        health = new IngestNodeFailureDetector(clocks);
     }
 
     public void failed() {

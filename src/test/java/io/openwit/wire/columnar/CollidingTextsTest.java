@@ -41,7 +41,7 @@ class CollidingTextsTest {
             for (int changed = 0; changed < length; changed++) {
                 byte[] bytes = ("a".repeat(length + changed) + "b" + "a".repeat(length + Bytes.SLACK)).getBytes(UTF_8);
                 long[] slices = {Slice.of(0, length), Slice.of(length, length), Slice.of(0, length)};
-                DictionaryLookupKeys keys = new DictionaryLookupKeys(3);
+                StringDictionaryLookupKeys keys = new StringDictionaryLookupKeys(3);
                 new FingerprintHasher(new FingerprintKey(1, 2)).add(0, bytes, slices, 0, 0, 3, new long[3], new long[3],
                         keys);
                 Arrays.fill(keys.hashes, 7);

@@ -121,7 +121,7 @@ class FingerprintHasherTest {
             long[] sameLow = low.clone();
             long[] slices = new long[5];
             Arrays.fill(slices, Slice.of(3, Math.min(length, 61)));
-            DictionaryLookupKeys keys = new DictionaryLookupKeys(5);
+            StringDictionaryLookupKeys keys = new StringDictionaryLookupKeys(5);
 
             fingerprint.add(9, bytes, slices, 0, 0, 5, high, low, keys);
             int hash = fingerprint.add(9, bytes, 3, Math.min(length, 61), 5, sameHigh, sameLow);

@@ -9,7 +9,7 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -26,7 +26,7 @@ class LoggerFormatsTest {
     private static ResourceLogs read(String line) throws Exception {
         byte[] text = line.getBytes(UTF_8);
         ByteSink out = new ByteSink(1 << 20);
-        RequestReadResult result = new RequestReadResult();
+        RequestRowOutcomes result = new RequestRowOutcomes();
         int length = new NdjsonTranscoder().toProtobuf(text, 0, text.length, out, result);
         assertThat(result.rejected()).isZero();
         return ExportLogsServiceRequest.parseFrom(ByteBuffer.wrap(out.array(), 0, length)).getResourceLogs(0);

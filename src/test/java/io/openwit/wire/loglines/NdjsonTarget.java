@@ -6,7 +6,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.ProtobufTarget;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import java.io.IOException;
 import java.util.Arrays;
 
@@ -14,7 +14,7 @@ import java.util.Arrays;
 public final class NdjsonTarget {
     private static final NdjsonTranscoder TRANSCODER = new NdjsonTranscoder();
     private static final ByteSink SINK = new ByteSink(16 << 20);
-    private static final RequestReadResult RESULT = new RequestReadResult();
+    private static final RequestRowOutcomes RESULT = new RequestRowOutcomes();
 
     private NdjsonTarget() {}
 

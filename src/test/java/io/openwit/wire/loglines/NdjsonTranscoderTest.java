@@ -11,7 +11,7 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class NdjsonTranscoderTest {
     private final NdjsonTranscoder transcoder = new NdjsonTranscoder();
-    private final RequestReadResult result = new RequestReadResult();
+    private final RequestRowOutcomes result = new RequestRowOutcomes();
 
     private List<ResourceLogs> read(String lines) throws Exception {
         byte[] text = ("###" + lines + "###").getBytes(UTF_8);

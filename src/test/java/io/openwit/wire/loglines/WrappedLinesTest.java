@@ -7,7 +7,7 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests lines as container runtimes, shippers and clouds wrap them. The JSON here has `'` for `"`.
 class WrappedLinesTest {
     private final NdjsonTranscoder transcoder = new NdjsonTranscoder();
-    private final RequestReadResult result = new RequestReadResult();
+    private final RequestRowOutcomes result = new RequestRowOutcomes();
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

@@ -11,7 +11,7 @@ import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowContentLimits;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ class AllocationTest {
     private static final int WARM_UP_BATCHES = 25;
 
     private final OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, Reading.KEY);
-    private final RequestReadResult result = new RequestReadResult();
+    private final RequestRowOutcomes result = new RequestRowOutcomes();
     private final BatchSealer sealer = new BatchSealer();
 
     /// The reader relies on the escape analysis of C2, and the JVM of a build's tests has only C1. With `-Xbatch` a

@@ -12,7 +12,7 @@ import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowContentLimits;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -48,7 +48,7 @@ public class DecodeBenchmark {
 
     private final byte[][] requests = new byte[REQUESTS][];
     private final OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, Reading.KEY);
-    private final RequestReadResult result = new RequestReadResult();
+    private final RequestRowOutcomes result = new RequestRowOutcomes();
     private final BatchSealer sealer = new BatchSealer();
     private final byte[] body = new byte[1 << 20];
     private OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);

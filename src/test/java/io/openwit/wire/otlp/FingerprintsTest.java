@@ -43,7 +43,7 @@ import io.openwit.wire.columnar.EqualRowNumbering;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker.Precision;
 import io.openwit.wire.rules.RowContentLimits;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ class FingerprintsTest {
         byte[] body = Arrays.copyOf(request, request.length + Bytes.SLACK);
         new OtlpReader(RowContentLimits.DEFAULT, key)
                 .read(Signal.LOGS, body, 0, request.length, Reading.ARRIVAL, new OneBatch(columns),
-                        new RequestReadResult());
+                        new RequestRowOutcomes());
         EqualRowNumbering ordinals = new EqualRowNumbering();
         ordinals.open(columns.rows());
         columns.closePart(ordinals);

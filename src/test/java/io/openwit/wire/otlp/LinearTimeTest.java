@@ -17,7 +17,7 @@ import io.openwit.guards.Effort;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import io.openwit.wire.rules.RowContentLimits;
 import java.io.ByteArrayOutputStream;
@@ -112,7 +112,7 @@ class LinearTimeTest {
         byte[] text = lines.getBytes(UTF_8);
         NdjsonTranscoder transcoder = new NdjsonTranscoder();
         ByteSink sink = new ByteSink(1 << 26);
-        RequestReadResult result = new RequestReadResult();
+        RequestRowOutcomes result = new RequestRowOutcomes();
         return () -> {
             sink.clear();
             result.clear();

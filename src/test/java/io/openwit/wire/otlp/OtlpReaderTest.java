@@ -50,7 +50,7 @@ import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowContentLimits;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -569,7 +569,7 @@ class OtlpReaderTest {
 
     @Test
     void aRequestWithoutRowsAsksForNoColumns() throws Exception {
-        RequestReadResult result = new RequestReadResult();
+        RequestRowOutcomes result = new RequestRowOutcomes();
         OpenBatchProvider none = new OpenBatchProvider() {
             @Override
             public OpenBatchColumns columnsFor(long resourceHash) {
@@ -674,7 +674,7 @@ class OtlpReaderTest {
                         request.length,
                         Reading.ARRIVAL,
                         target,
-                        new RequestReadResult());
+                        new RequestRowOutcomes());
         List<Integer> rows = new ArrayList<>();
         int seen = 0;
         for (OpenBatchColumns columns : used) {

@@ -10,7 +10,7 @@ import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowContentLimits;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ public final class Reading {
     public static final FingerprintKey KEY = new FingerprintKey(0x1234567890abcdefL, 0x0fedcba987654321L);
 
     public final Signal signal;
-    public final RequestReadResult result = new RequestReadResult();
+    public final RequestRowOutcomes result = new RequestRowOutcomes();
     public final OpenBatchColumns columns;
     public final OtlpReader reader;
 

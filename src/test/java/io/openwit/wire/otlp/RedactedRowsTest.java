@@ -18,7 +18,7 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.redact.SensitiveKind;
 import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.DeclaredAttributeSchema;
@@ -239,7 +239,7 @@ class RedactedRowsTest {
 
     private static byte[] request(String text) throws MalformedRequestException {
         ByteSink request = new ByteSink(ByteSink.MAX_BYTES);
-        new NdjsonTranscoder().toProtobuf(text.getBytes(UTF_8), 0, text.length(), request, new RequestReadResult());
+        new NdjsonTranscoder().toProtobuf(text.getBytes(UTF_8), 0, text.length(), request, new RequestRowOutcomes());
         return Arrays.copyOf(request.array(), request.length());
     }
 }

@@ -17,7 +17,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowContentLimits;
 import java.time.Instant;
 import java.util.Map;
@@ -39,7 +39,7 @@ class RetentionLimitTest {
     @EnumSource(Signal.class)
     void aRowOlderThanTheRetentionIsRejectedWhateverItsOtherTimeSays(Signal signal) throws Exception {
         for (long other : new long[] {TIME, OLD, 0, ABSURD}) {
-            RequestReadResult result = read(signal, OLD, other).result;
+            RequestRowOutcomes result = read(signal, OLD, other).result;
 
             assertThat(result.rows()).isZero();
             assertThat(result.rejected(RejectReason.OLDER_THAN_RETENTION)).isEqualTo(1);

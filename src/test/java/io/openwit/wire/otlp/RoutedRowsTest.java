@@ -10,7 +10,7 @@ import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowContentLimits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -84,7 +84,7 @@ class RoutedRowsTest {
                 batch.beginPart();
             }
             byte[] body = Arrays.copyOf(request, request.length + Bytes.SLACK);
-            reader.read(signal, body, 0, request.length, Reading.ARRIVAL, this, new RequestReadResult());
+            reader.read(signal, body, 0, request.length, Reading.ARRIVAL, this, new RequestRowOutcomes());
             List<String> rows = new ArrayList<>();
             for (OpenBatchColumns batch : batches) {
                 batch.endPart();

@@ -22,7 +22,7 @@ class JsonMemberRedactorTest {
     private static final List<String> PLAIN = List.of("1.50", "null", "\"}\"", "\"\\\\\"", "\"a\\\":[,\"", "\"pin\"");
 
     private final Random random = new Random(SEED);
-    private final SecretKeyRules secrets = new SecretKeyRules(new RowRules(
+    private final AttributeDropAndHashRules secrets = new AttributeDropAndHashRules(new RowRules(
             Optional.empty(),
             false,
             new AttributeNormalisation(
@@ -225,7 +225,8 @@ class JsonMemberRedactorTest {
 
     private String redacted(String text) {
         byte[] bytes = text.getBytes(UTF_8);
-        Bytes copy = JsonMemberRedactor.of(secrets, hashes, SecretKeyRules.KEPT, bytes, 0, bytes.length, 1 << 20);
+        Bytes copy =
+                JsonMemberRedactor.of(secrets, hashes, AttributeDropAndHashRules.KEPT, bytes, 0, bytes.length, 1 << 20);
         return copy == null ? text : new String(copy.array(), 0, copy.size(), UTF_8);
     }
 }

@@ -10,8 +10,8 @@ import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.redact.CustomRedactionPattern;
+import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.redact.Planted;
-import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.redact.SensitiveKind;
 import java.time.Instant;
 import java.util.HashMap;
@@ -203,7 +203,8 @@ class RedactorTest {
     private String redacted(String text) {
         byte[] bytes = ("1" + text + "1").getBytes(UTF_8);
         redactor.clear();
-        Bytes copy = redactor.of(bytes, Slice.of(1, bytes.length - 2), SecretKeyHint.NONE, Redactor.MAX_TEXT_BYTES);
+        Bytes copy =
+                redactor.of(bytes, Slice.of(1, bytes.length - 2), FieldNameRedactionHint.NONE, Redactor.MAX_TEXT_BYTES);
         return copy == null ? text : new String(copy.array(), 0, copy.size(), UTF_8);
     }
 }

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.redact.SearchedText;
-import io.openwit.wire.redact.SecretKeyHint;
-import io.openwit.wire.redact.SecretPairDetector;
+import io.openwit.wire.redact.SecretNameAsValueDetector;
 import io.openwit.wire.redact.SensitiveKind;
 import io.openwit.wire.redact.SensitiveValueFinder;
 import java.util.Map;
@@ -197,13 +197,14 @@ class SecretsInTextsTest {
     @Test
     void keysAndArraysOfAttributesFollowTheRulesOfTexts() {
         SensitiveValueFinder finder = new SensitiveValueFinder(Set.of(SensitiveKind.SECRET), new TreeMap<>());
-        SecretKeyHint ofPair = SecretPairDetector.hintOfElement(SearchedText.of("password"), true);
+        FieldNameRedactionHint ofPair = SecretNameAsValueDetector.hintOfElement(SearchedText.of("password"), true);
 
         assertAll(() -> assertThat(finder.isSecret(SearchedText.of("email"), ofPair)).isFalse(),
                 () -> assertThat(finder.isSecret(SearchedText.of("letmein"), ofPair)).isTrue(),
-                () -> assertThat(SecretPairDetector.hintOfName(SearchedText.of("user[password]")))
-                        .isEqualTo(SecretKeyHint.PASSWORD),
-                () -> assertThat(SecretKeyHint.of("secret").ofMember("secretName")).isEqualTo(SecretKeyHint.NONE));
+                () -> assertThat(SecretNameAsValueDetector.hintOfName(SearchedText.of("user[password]")))
+                        .isEqualTo(FieldNameRedactionHint.PASSWORD),
+                () -> assertThat(FieldNameRedactionHint.of("secret").ofMember("secretName"))
+                        .isEqualTo(FieldNameRedactionHint.NONE));
     }
 
     @Test
@@ -251,7 +252,8 @@ class SecretsInTextsTest {
     private String redacted(String text) {
         byte[] bytes = text.getBytes(UTF_8);
         redactor.clear();
-        Bytes copy = redactor.of(bytes, Slice.of(0, bytes.length), SecretKeyHint.NONE, Redactor.MAX_TEXT_BYTES);
+        Bytes copy =
+                redactor.of(bytes, Slice.of(0, bytes.length), FieldNameRedactionHint.NONE, Redactor.MAX_TEXT_BYTES);
         return copy == null ? text : new String(copy.array(), 0, copy.size(), UTF_8);
     }
 }

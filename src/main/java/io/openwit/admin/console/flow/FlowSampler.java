@@ -52,9 +52,9 @@ public final class FlowSampler {
     private final Clocks clocks;
     private final FlowFiguresReader meter;
     private final SampledAlarms alarms;
-    private final VerdictDebouncer ofNode = new VerdictDebouncer();
-    private final VerdictDebouncer ofUnknownTenant = new VerdictDebouncer();
-    private final Map<String, VerdictDebouncer> ofTenants = new HashMap<>();
+    private final FlowVerdictDebouncer ofNode = new FlowVerdictDebouncer();
+    private final FlowVerdictDebouncer ofUnknownTenant = new FlowVerdictDebouncer();
+    private final Map<String, FlowVerdictDebouncer> ofTenants = new HashMap<>();
     private final CountDownLatch hasSampled = new CountDownLatch(1);
     private volatile @Nullable Sample latest;
 
@@ -88,7 +88,7 @@ public final class FlowSampler {
         Map<String, FlowVerdict> verdicts = new HashMap<>();
         figures.tenants().forEach((name, tenant) -> verdicts.put(
                 name,
-                ofTenants.computeIfAbsent(name, _ -> new VerdictDebouncer())
+                ofTenants.computeIfAbsent(name, _ -> new FlowVerdictDebouncer())
                         .next(TenantBottleneckFinder.of(Optional.of(tenant), figures))));
         latest = new Sample(
                 now,

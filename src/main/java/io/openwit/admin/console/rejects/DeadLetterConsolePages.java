@@ -9,7 +9,7 @@ import io.openwit.admin.api.DeadLetterGroups;
 import io.openwit.admin.api.DeadLettersOfKind;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
-import io.openwit.config.RulesYamlWriter;
+import io.openwit.config.RowRulesYamlWriter;
 import io.openwit.config.rules.GatewayConfigFactory;
 import io.openwit.gateway.DryRun;
 import io.openwit.gateway.rules.RowRuleSupplier;
@@ -66,7 +66,7 @@ public final class DeadLetterConsolePages {
     public void follow(DryRun dryRun, Supplier<Config> config, AdminServer routes) {
         record InForce(String yaml) {}
         rules = new Rules(dryRun, config, true);
-        routes.add(AdminPath.RULES, _ -> new InForce(RulesYamlWriter.of(config.get())));
+        routes.add(AdminPath.RULES, _ -> new InForce(RowRulesYamlWriter.of(config.get())));
         routes.add(AdminPath.TRY_RULES, request -> withLetter(
                 request, deadLetter -> DeadLetterDryRun.of(deadLetter, request.body(), config.get(), dryRun)));
     }

@@ -1,6 +1,6 @@
 package io.openwit.admin.console.tail;
 
-import io.openwit.follower.handoff.select.TextMatchCache;
+import io.openwit.follower.handoff.select.DictionaryColumnMatcher;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class TailTextSearch {
     }
 
     private IntPredicate inTexts(DecodedColumn texts) {
-        TextMatchCache verdicts = new TextMatchCache(texts, text -> {
+        DictionaryColumnMatcher verdicts = new DictionaryColumnMatcher(texts, text -> {
             budget.chargeSearch(0, text.length());
             return folded(text).contains(wanted) ? FOUND : 0;
         });

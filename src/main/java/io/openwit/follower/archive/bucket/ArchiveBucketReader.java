@@ -100,7 +100,7 @@ public final class ArchiveBucketReader {
         for (Map.Entry<ObjectUrl, List<Listed>> node : summaries.entrySet()) {
             StorageEndpointHistory history = StorageEndpointHistory.NONE;
             for (Listed object : node.getValue()) {
-                Optional<ArchivePackSequenceSummary> summary = summary(object.url(), _ -> {});
+                Optional<ArchiveSeriesPackCount> summary = summary(object.url(), _ -> {});
                 history = summary.isPresent() ? history.join(summary.get().endpoints()) : history;
             }
             histories.put(node.getKey(), history);
@@ -139,7 +139,7 @@ public final class ArchiveBucketReader {
         for (Listed object : summaries.getOrDefault(folder, List.of())) {
             ArchiveObjectName name = ArchiveObjectName.parse(object.url()).orElseThrow();
             if (name.day().equals(day)) {
-                counts.put(name, summary(object.url(), damages).map(ArchivePackSequenceSummary::packs).orElse(0));
+                counts.put(name, summary(object.url(), damages).map(ArchiveSeriesPackCount::packs).orElse(0));
             }
         }
         List<UploadedPack> packs = new ArrayList<>();
@@ -176,11 +176,11 @@ public final class ArchiveBucketReader {
         }
     }
 
-    private Optional<ArchivePackSequenceSummary> summary(ObjectUrl object, Consumer<Damage> damages)
+    private Optional<ArchiveSeriesPackCount> summary(ObjectUrl object, Consumer<Damage> damages)
             throws IOException {
         String what = "the object is damaged";
         try {
-            Optional<ArchivePackSequenceSummary> summary = ArchivePackSequenceSummary.read(store, object);
+            Optional<ArchiveSeriesPackCount> summary = ArchiveSeriesPackCount.read(store, object);
             if (summary.isPresent()) {
                 return summary;
             }

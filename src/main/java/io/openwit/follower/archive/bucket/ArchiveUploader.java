@@ -314,7 +314,7 @@ public final class ArchiveUploader implements Stepper {
         if (before == null || !before.day().equals(day)) {
             before = new ArchiveObjectName(config.folder(), day, HexFormat.of().toHexDigits(random.nextLong()), 0);
             endpoints = StorageEndpointHistory.read(disk, config.archive(), LOG::warning);
-            new ArchivePackSequenceSummary(0, endpoints).put(store, before.summary());
+            new ArchiveSeriesPackCount(0, endpoints).put(store, before.summary());
         }
         ArchiveObjectName name = before.withNumber(before.number() + 1);
         byte[] head = ArchivePackReader.head(
@@ -343,7 +343,7 @@ public final class ArchiveUploader implements Stepper {
     private void putDueSummary() throws IOException {
         ArchiveObjectName name = last;
         if (isSummaryDue && name != null) {
-            new ArchivePackSequenceSummary(name.number(), endpoints).put(store, name.summary());
+            new ArchiveSeriesPackCount(name.number(), endpoints).put(store, name.summary());
             isSummaryDue = false;
         }
     }

@@ -17,16 +17,16 @@ public final class FlightDelivery extends BatchDelivery {
 
     /// The batch waits in a send queue. It may have been sent before.
     sealed interface Waiting extends State {
-        SignalSendQueue sendQueue();
+        FlightSendQueue sendQueue();
     }
 
     /// The batch goes as soon as a stream takes it.
-    record Ready(SignalSendQueue sendQueue) implements Waiting {}
+    record Ready(FlightSendQueue sendQueue) implements Waiting {}
 
     /// The batch waits for a time of the monotonic clock.
-    record Postponed(SignalSendQueue sendQueue, long retryAtNanos) implements Waiting {}
+    record Postponed(FlightSendQueue sendQueue, long retryAtNanos) implements Waiting {}
 
-    /// The rows are read, and the [NextBatchChooser] holds them for the next stream that has room.
+    /// The rows are read, and the [NextFlightBatchChooser] holds them for the next stream that has room.
     record Held() implements State {}
 
     /// The batch was sent, and has no answer yet.
@@ -64,7 +64,7 @@ public final class FlightDelivery extends BatchDelivery {
         return state;
     }
 
-    /// Changes the state. A batch that leaves [Waiting] does so through [SignalSendQueue#take].
+    /// Changes the state. A batch that leaves [Waiting] does so through [FlightSendQueue#take].
     ///
     /// @throws IllegalStateException there is no such transition
     void moveTo(State next) {

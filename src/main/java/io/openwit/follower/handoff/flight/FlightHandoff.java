@@ -9,12 +9,12 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.DeadLetterMoveResult;
-import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffProtocol;
 import io.openwit.follower.handoff.HandoffRecipient;
-import io.openwit.follower.handoff.flight.NextBatchChooser.Prepared;
+import io.openwit.follower.handoff.flight.NextFlightBatchChooser.Prepared;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wire.flight.SenderEpochAnnouncement;
@@ -55,10 +55,10 @@ public final class FlightHandoff implements HandoffProtocol {
     /// A batch that no stream takes for this long makes way for batches of other signals.
     private static final long MAX_HELD_NANOS = 1_000_000_000L;
 
-    private final DeliveryBacklog<FlightDelivery> backlog;
+    private final HandoffDeliveryContext<FlightDelivery> backlog;
     private final RejectedBatchPolicy rejections;
     private final SignalSendQueues sendQueues;
-    private final NextBatchChooser chooser;
+    private final NextFlightBatchChooser chooser;
 
     /// New batches to read ahead for those that were sent.
     private int undeliveredAhead;
@@ -82,23 +82,25 @@ public final class FlightHandoff implements HandoffProtocol {
             RandomGenerator random,
             Telemetry telemetry) {
         HandoffRecipient storage = new HandoffRecipient.Storage(config.endpoint().toString(), share);
-        DeliveryBacklog<FlightDelivery> backlog = new DeliveryBacklog<>(
+        HandoffDeliveryContext<FlightDelivery> backlog = new HandoffDeliveryContext<>(
                 follower, storage, config.maxBatches(), deadLetters, deadLetterThreads, clocks, random, telemetry);
         return new Handoff(backlog,
                 new FlightHandoff(config, backlog, new SenderEpochAnnouncement(sender, senderEpoch)));
     }
 
     /// @param start the present start of this node
-    public FlightHandoff(HandoffConfig config, DeliveryBacklog<FlightDelivery> backlog, SenderEpochAnnouncement start) {
+    public FlightHandoff(HandoffConfig config, HandoffDeliveryContext<FlightDelivery> backlog,
+            SenderEpochAnnouncement start) {
         this(new FlightConnection(config), backlog, start);
     }
 
     /// @param connection to the endpoint; owned by this from now on
-    FlightHandoff(FlightConnection connection, DeliveryBacklog<FlightDelivery> backlog, SenderEpochAnnouncement start) {
+    FlightHandoff(FlightConnection connection, HandoffDeliveryContext<FlightDelivery> backlog,
+            SenderEpochAnnouncement start) {
         this.backlog = backlog;
         rejections = new RejectedBatchPolicy(backlog);
         sendQueues = new SignalSendQueues(connection, backlog, rejections, start.sender());
-        chooser = new NextBatchChooser(backlog, new FlightMessageEncoder(connection.config), start, sendQueues,
+        chooser = new NextFlightBatchChooser(backlog, new FlightMessageEncoder(connection.config), start, sendQueues,
                 rejections);
     }
 
@@ -132,7 +134,7 @@ public final class FlightHandoff implements HandoffProtocol {
             if (next == null) {
                 break;
             }
-            SignalSendQueue sendQueue = next.sendQueue();
+            FlightSendQueue sendQueue = next.sendQueue();
             if (sendQueue.taking() == null && sendQueue.mayOpen(now)) {
                 sendQueues.open(sendQueue, now);
             }
@@ -187,7 +189,7 @@ public final class FlightHandoff implements HandoffProtocol {
     @Override
     public long nanosUntilDue(long now) {
         long wait = Long.MAX_VALUE;
-        for (SignalSendQueue sendQueue : sendQueues) {
+        for (FlightSendQueue sendQueue : sendQueues) {
             // A batch that waits for the writer of the dead letters holds up its send queue, and that writer sends
             // news.
             FlightDelivery due = sendQueue.firstDue(now);
@@ -202,7 +204,7 @@ public final class FlightHandoff implements HandoffProtocol {
     public long firstWaitingBytes() {
         Prepared next = chooser.prepared();
         long first = next == null ? Long.MAX_VALUE : next.delivery().position.bytes();
-        for (SignalSendQueue sendQueue : sendQueues) {
+        for (FlightSendQueue sendQueue : sendQueues) {
             first = Math.min(first, sendQueue.firstReadyBytes());
         }
         return first;

@@ -4,9 +4,9 @@ import io.grpc.Status;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffRecipient;
 import java.util.List;
 
@@ -28,7 +28,7 @@ final class FlightStreamFailurePolicy {
     private final Telemetry telemetry;
 
     /// @param sender this node
-    FlightStreamFailurePolicy(HandoffConfig config, DeliveryBacklog<?> backlog, SignalSendQueues sendQueues,
+    FlightStreamFailurePolicy(HandoffConfig config, HandoffDeliveryContext<?> backlog, SignalSendQueues sendQueues,
             RejectedBatchPolicy rejections, NodeId sender) {
         acknowledge = config.acknowledge();
         endpoint = config.endpoint().toString();
@@ -43,7 +43,7 @@ final class FlightStreamFailurePolicy {
     ///
     /// @param unanswered the batches that were in flight, the oldest first
     /// @param why the endpoint's words
-    void ended(SignalSendQueue sendQueue, List<FlightDelivery> unanswered, Status status, String why, long now) {
+    void ended(FlightSendQueue sendQueue, List<FlightDelivery> unanswered, Status status, String why, long now) {
         if (status.getCode() == Status.Code.ABORTED) {
             unanswered.forEach(sendQueue::await);
             sendQueue.failed(now, why);
@@ -65,7 +65,7 @@ final class FlightStreamFailurePolicy {
     /// The endpoint has rejected a stream for the content of one of its batches, perhaps.
     ///
     /// @param unanswered the batches that were in flight, at least one
-    private void rejected(SignalSendQueue sendQueue, List<FlightDelivery> unanswered, String why, long now) {
+    private void rejected(FlightSendQueue sendQueue, List<FlightDelivery> unanswered, String why, long now) {
         sendQueues.count("refused");
         if (sendQueue.isAlone) {
             for (FlightDelivery delivery : unanswered) {
@@ -90,7 +90,7 @@ final class FlightStreamFailurePolicy {
             // Most servers read a stream in order, so the rejected batch is the first without an answer, or soon after
             // it.
             int suspects =
-                    acknowledge == Acknowledge.PER_STREAM ? unanswered.size() : SignalSendQueue.MAX_ALONE_STREAMS;
+                    acknowledge == Acknowledge.PER_STREAM ? unanswered.size() : FlightSendQueue.MAX_ALONE_STREAMS;
             unanswered.stream().limit(suspects).forEach(sendQueues.alone(sendQueue.signal)::await);
             unanswered.stream().skip(suspects).forEach(sendQueue::await);
         } else {
@@ -100,7 +100,7 @@ final class FlightStreamFailurePolicy {
     }
 
     /// A stream has broken for a reason that says nothing about its batches, or was silent for too long.
-    void broken(SignalSendQueue sendQueue, List<FlightDelivery> unanswered, String why, long now) {
+    void broken(FlightSendQueue sendQueue, List<FlightDelivery> unanswered, String why, long now) {
         if (sendQueue.isAlone) {
             for (FlightDelivery delivery : unanswered) {
                 if (rejections.broke(sendQueue.signal, delivery, now)) {
@@ -127,12 +127,12 @@ final class FlightStreamFailurePolicy {
 
     /// Whether a batch may be the reason why streams of its send queue break: several in a row have broken there. Then
     /// the batches in flight are sent alone.
-    private boolean mayBeAtFault(SignalSendQueue sendQueue, FlightDelivery oldest) {
+    private boolean mayBeAtFault(FlightSendQueue sendQueue, FlightDelivery oldest) {
         return sendQueue.brokeAgainAt(oldest) && sendQueues.alone(sendQueue.signal).waiting() < MAX_PROBED;
     }
 
     /// The endpoint cannot be used at present. The send queue pauses.
-    void unreachable(SignalSendQueue sendQueue, long now, String why) {
+    void unreachable(FlightSendQueue sendQueue, long now, String why) {
         sendQueue.failed(now, why);
         rejections.trouble();
         telemetry.alarms().raise(
@@ -147,7 +147,7 @@ final class FlightStreamFailurePolicy {
     }
 
     private void clearUnreachable() {
-        for (SignalSendQueue sendQueue : sendQueues) {
+        for (FlightSendQueue sendQueue : sendQueues) {
             if (!sendQueue.trouble().isEmpty() && !sendQueue.isIdle()) {
                 return;
             }

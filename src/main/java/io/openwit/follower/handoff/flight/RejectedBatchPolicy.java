@@ -7,7 +7,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.follower.handoff.DeliveryBacklog;
+import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffRecipient;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -56,7 +56,7 @@ final class RejectedBatchPolicy {
     /// A batch may crash the endpoint's process, so it is sent less and less often.
     private static final Backoff AFTER_BREAKS = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(2));
 
-    private final DeliveryBacklog<?> backlog;
+    private final HandoffDeliveryContext<?> backlog;
     private final HandoffRecipient recipient;
 
     /// Batches that were not taken when they were sent alone, and that are sent again.
@@ -92,7 +92,7 @@ final class RejectedBatchPolicy {
     /// @param isProven whether the endpoint has rejected a batch for good, and took others meanwhile
     private record Suspicion(long rejectedAtNanos, int taken, boolean isProven) {}
 
-    RejectedBatchPolicy(DeliveryBacklog<?> backlog) {
+    RejectedBatchPolicy(HandoffDeliveryContext<?> backlog) {
         this.backlog = backlog;
         recipient = backlog.recipient;
     }
@@ -207,7 +207,7 @@ final class RejectedBatchPolicy {
     /// Lets a rejected batch wait until it is sent again.
     ///
     /// @param whyNot the reason why it does not move to the dead letters
-    void postpone(SignalSendQueue sendQueue, FlightDelivery delivery, String why, String whyNot, long now) {
+    void postpone(FlightSendQueue sendQueue, FlightDelivery delivery, String why, String whyNot, long now) {
         int before = Math.max(0, delivery.history.rejections - 1);
         long pause = Backoff.USUAL.randomPauseNanos(before, backlog.random);
         if (delivery.history.rejections >= MAX_REJECTIONS) {
@@ -221,7 +221,7 @@ final class RejectedBatchPolicy {
     }
 
     /// Lets a batch wait that breaks its stream.
-    void postponeBroken(SignalSendQueue sendQueue, FlightDelivery delivery, String why, long now) {
+    void postponeBroken(FlightSendQueue sendQueue, FlightDelivery delivery, String why, long now) {
         sendQueue.awaitUntil(delivery,
                 now + AFTER_BREAKS.randomPauseNanos(delivery.history.breaks - 1, backlog.random));
         stuck.add(delivery.id);

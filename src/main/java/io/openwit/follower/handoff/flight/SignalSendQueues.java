@@ -11,9 +11,9 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.flight.FlightDelivery.InFlight;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,10 +27,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /// The send queues to one endpoint. Opens their streams, sends batches, hears the answers, and breaks off streams that
-/// are silent. When a stream ends, the batches that were in flight on it wait in a [SignalSendQueue] again.
+/// are silent. When a stream ends, the batches that were in flight on it wait in a [FlightSendQueue] again.
 ///
 /// Owned by the handoff's thread.
-final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable {
+final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable {
     /// A connection that cannot be made is given up after this many times the answer timeout, so that each address of
     /// the endpoint gets its turn.
     private static final int CONNECTING_TIMEOUTS = 4;
@@ -50,15 +50,15 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     private final String keys;
     private final FlightConnection connection;
     private final RejectedBatchPolicy rejections;
-    private final DeliveryBacklog<FlightDelivery> backlog;
+    private final HandoffDeliveryContext<FlightDelivery> backlog;
     private final Telemetry telemetry;
 
     private final ConcurrentLinkedQueue<FlightPutStream.Event<FlightDelivery>> events = new ConcurrentLinkedQueue<>();
-    private final Map<Signal, SignalSendQueue> usual = new EnumMap<>(Signal.class);
-    private final Map<Signal, SignalSendQueue> alone = new EnumMap<>(Signal.class);
+    private final Map<Signal, FlightSendQueue> usual = new EnumMap<>(Signal.class);
+    private final Map<Signal, FlightSendQueue> alone = new EnumMap<>(Signal.class);
 
     /// The send queues for batches that are sent alone come first.
-    private final List<SignalSendQueue> sendQueues = new ArrayList<>();
+    private final List<FlightSendQueue> sendQueues = new ArrayList<>();
 
     private final FlightStreamFailurePolicy failures;
 
@@ -81,7 +81,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
 
     /// @param connection to the endpoint; owned by this from now on
     /// @param sender this node
-    SignalSendQueues(FlightConnection connection, DeliveryBacklog<FlightDelivery> backlog,
+    SignalSendQueues(FlightConnection connection, HandoffDeliveryContext<FlightDelivery> backlog,
             RejectedBatchPolicy rejections, NodeId sender) {
         this.connection = connection;
         this.backlog = backlog;
@@ -95,8 +95,8 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         usedAtNanos = nowNanos;
         renewedAtNanos = nowNanos;
         for (Signal signal : Signal.values()) {
-            usual.put(signal, new SignalSendQueue(signal, false, backlog.random, nowNanos));
-            alone.put(signal, new SignalSendQueue(signal, true, backlog.random, nowNanos));
+            usual.put(signal, new FlightSendQueue(signal, false, backlog.random, nowNanos));
+            alone.put(signal, new FlightSendQueue(signal, true, backlog.random, nowNanos));
         }
         sendQueues.addAll(alone.values());
         sendQueues.addAll(usual.values());
@@ -105,15 +105,15 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
 
     /// The send queues for batches that are sent alone come first.
     @Override
-    public Iterator<SignalSendQueue> iterator() {
+    public Iterator<FlightSendQueue> iterator() {
         return sendQueues.iterator();
     }
 
     /// The send queues in which batches wait, in the order in which they may send: first those for batches that are
     /// sent alone, then the one with the lowest turn.
-    List<SignalSendQueue> inTurn(long now) {
-        List<SignalSendQueue> waiting = new ArrayList<>(sendQueues.size());
-        for (SignalSendQueue sendQueue : sendQueues) {
+    List<FlightSendQueue> inTurn(long now) {
+        List<FlightSendQueue> waiting = new ArrayList<>(sendQueues.size());
+        for (FlightSendQueue sendQueue : sendQueues) {
             if (sendQueue.waiting() > 0) {
                 waiting.add(sendQueue);
             }
@@ -128,12 +128,12 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     }
 
     /// The send queue whose stream has many batches in flight.
-    SignalSendQueue usual(Signal signal) {
+    FlightSendQueue usual(Signal signal) {
         return requireNonNull(usual.get(signal));
     }
 
     /// The send queue that sends each batch alone.
-    SignalSendQueue alone(Signal signal) {
+    FlightSendQueue alone(Signal signal) {
         return requireNonNull(alone.get(signal));
     }
 
@@ -190,7 +190,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     }
 
     private void hearEnd(TimedFlightPutStream stream, Status status, long now) {
-        SignalSendQueue sendQueue = stream.sendQueue;
+        FlightSendQueue sendQueue = stream.sendQueue;
         sendQueue.closed(stream);
         List<FlightDelivery> unanswered = List.copyOf(stream.inFlight());
         if (unanswered.isEmpty() && stream.sent() > 0) {
@@ -206,7 +206,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     /// for too long.
     void checkSilence(long now) {
         boolean isSlow = false;
-        for (SignalSendQueue sendQueue : sendQueues) {
+        for (FlightSendQueue sendQueue : sendQueues) {
             for (int i = sendQueue.streams().size() - 1; i >= 0; i--) {
                 isSlow |= checkSilence(sendQueue.streams().get(i), now);
             }
@@ -265,7 +265,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     }
 
     private void breakOff(TimedFlightPutStream stream, long now, String why) {
-        SignalSendQueue sendQueue = stream.sendQueue;
+        FlightSendQueue sendQueue = stream.sendQueue;
         stream.cancel(why);
         boolean connected = stream.sent() > 0;
         if (!connected && sendQueue.trouble().isEmpty()) {
@@ -290,7 +290,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
             return;
         }
         rested = true;
-        for (SignalSendQueue sendQueue : sendQueues) {
+        for (FlightSendQueue sendQueue : sendQueues) {
             for (TimedFlightPutStream stream : List.copyOf(sendQueue.streams())) {
                 stream.finish(now);
                 sendQueue.closed(stream);
@@ -311,7 +311,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
 
     /// Takes a batch back that is in flight. The others on its stream are sent again.
     void recall(FlightDelivery delivery) {
-        for (SignalSendQueue sendQueue : sendQueues) {
+        for (FlightSendQueue sendQueue : sendQueues) {
             for (TimedFlightPutStream stream : List.copyOf(sendQueue.streams())) {
                 if (stream.inFlight().contains(delivery)) {
                     String why = "batch " + delivery.id + " is set aside";
@@ -329,7 +329,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     // --- what is sent to it
 
     /// Opens a stream for the send queue. If that is impossible, the send queue pauses.
-    void open(SignalSendQueue sendQueue, long now) {
+    void open(FlightSendQueue sendQueue, long now) {
         Metadata headers;
         try {
             headers = connection.headers();
@@ -353,7 +353,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
 
     /// Whether a batch waits in any send queue.
     boolean haveWaiting() {
-        for (SignalSendQueue sendQueue : sendQueues) {
+        for (FlightSendQueue sendQueue : sendQueues) {
             if (sendQueue.waiting() > 0) {
                 return true;
             }
@@ -370,7 +370,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     ///
     /// @param bytes of the messages
     void send(TimedFlightPutStream stream, FlightDelivery delivery, OutgoingFlightBatch messages, int bytes, long now) {
-        SignalSendQueue sendQueue = stream.sendQueue;
+        FlightSendQueue sendQueue = stream.sendQueue;
         stream.send(delivery, messages, now);
         if (delivery.wasSent()) {
             count("resent");
@@ -391,7 +391,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
 
     /// Passes the batches that were sent to the connection. Until then, those of a stream are gathered.
     void flush() {
-        for (SignalSendQueue sendQueue : sendQueues) {
+        for (FlightSendQueue sendQueue : sendQueues) {
             for (TimedFlightPutStream stream : sendQueue.streams()) {
                 stream.flush();
             }
@@ -399,7 +399,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     }
 
     /// Ends the streams of a send queue, if their end is the answer.
-    void askForAnswers(SignalSendQueue sendQueue, long now) {
+    void askForAnswers(FlightSendQueue sendQueue, long now) {
         sendQueue.streams().forEach(stream -> askForAnswers(stream, now));
     }
 
@@ -417,7 +417,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     /// Ends the streams without waiting for answers.
     @Override
     public void close() {
-        for (SignalSendQueue sendQueue : sendQueues) {
+        for (FlightSendQueue sendQueue : sendQueues) {
             sendQueue.streams().forEach(stream -> stream.cancel("the sender is stopping"));
         }
         connection.close();

@@ -3,10 +3,10 @@ package io.openwit.follower.handoff.flight;
 import io.grpc.Metadata;
 import java.util.Queue;
 
-/// One open [FlightPutStream] of a [SignalSendQueue], with the times by which a silent endpoint is recognised. Owned by
+/// One open [FlightPutStream] of a [FlightSendQueue], with the times by which a silent endpoint is recognised. Owned by
 /// the handoff's thread.
 final class TimedFlightPutStream extends FlightPutStream<FlightDelivery> {
-    final SignalSendQueue sendQueue;
+    final FlightSendQueue sendQueue;
 
     /// When the endpoint last made progress, or when the wait for it began.
     private long progressAtNanos;
@@ -16,7 +16,7 @@ final class TimedFlightPutStream extends FlightPutStream<FlightDelivery> {
 
     /// @param nowNanos the monotonic clock
     TimedFlightPutStream(
-            FlightConnection connection, Metadata headers, SignalSendQueue sendQueue,
+            FlightConnection connection, Metadata headers, FlightSendQueue sendQueue,
             Queue<Event<FlightDelivery>> events,
             Runnable news, long nowNanos) {
         super(connection, headers, sendQueue.signal, events, news);

@@ -13,7 +13,7 @@ public interface OtlpClient extends AutoCloseable {
     ///
     /// @param tenant for the headers
     /// @param request protobuf in an array, from position to limit; borrowed until this returns
-    /// @param onReply called exactly once, by any thread, within [OtlpEndpoint#timeout]. It must not block
+    /// @param onReply called exactly once, by any thread, within [OtlpBackendConfig#timeout]. It must not block
     void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendRequestOutcome> onReply);
 
     /// Ends the requests in flight.

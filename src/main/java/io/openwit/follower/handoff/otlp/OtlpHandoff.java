@@ -8,8 +8,8 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.DeadLetterMoveResult;
-import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffProtocol;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.HandoffRecipient.Result;
@@ -44,7 +44,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     /// A batch of this age is a part of an old backlog.
     private static final long OLD_NANOS = 300_000_000_000L;
 
-    private final DeliveryBacklog<OtlpDelivery> backlog;
+    private final HandoffDeliveryContext<OtlpDelivery> backlog;
     private final HandoffRecipient recipient;
     private final OutputProgressFile progress;
     private final Clocks clocks;
@@ -67,7 +67,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     private record Rejection(OtlpDelivery delivery, String stage, String why) {}
 
     /// @param client to the endpoint; owned by this from now on, like `progress`
-    public OtlpHandoff(OtlpEndpoint endpoint, OtlpClient client, DeliveryBacklog<OtlpDelivery> backlog,
+    public OtlpHandoff(OtlpBackendConfig endpoint, OtlpClient client, HandoffDeliveryContext<OtlpDelivery> backlog,
             OutputProgressFile progress) {
         this.backlog = backlog;
         this.progress = progress;

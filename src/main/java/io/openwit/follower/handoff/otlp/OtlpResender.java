@@ -72,7 +72,7 @@ public final class OtlpResender implements Resender {
     /// @param client owned by this from now on
     /// @param patience the work ends with an [IOException] if the backend fails for this long
     public OtlpResender(
-            OtlpEndpoint endpoint,
+            OtlpBackendConfig endpoint,
             OtlpClient client,
             Duration patience,
             Clocks clocks,

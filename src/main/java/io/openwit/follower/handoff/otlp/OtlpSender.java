@@ -59,7 +59,7 @@ final class OtlpSender implements AutoCloseable {
 
     private static final long CLOSE_LOOK_MILLIS = 100;
 
-    private final OtlpEndpoint endpoint;
+    private final OtlpBackendConfig endpoint;
     private final OtlpClient client;
     private final int maxRejectedInARow;
     private final Observer observer;
@@ -110,7 +110,7 @@ final class OtlpSender implements AutoCloseable {
     /// @param maxRejectedInARow as [#MAX_REJECTED_IN_A_ROW]
     /// @param news called by the client's threads when a request has ended
     OtlpSender(
-            OtlpEndpoint endpoint,
+            OtlpBackendConfig endpoint,
             OtlpClient client,
             int maxRejectedInARow,
             Observer observer,

@@ -21,7 +21,7 @@ public final class OutputHeaderValidator {
 
     private OutputHeaderValidator() {}
 
-    public static boolean isName(String name, OtlpEndpoint.Protocol protocol) {
+    public static boolean isName(String name, OtlpBackendConfig.Protocol protocol) {
         return switch (protocol) {
             case HTTP -> HTTP_NAME.matcher(name).matches();
             case GRPC -> GRPC_NAME.matcher(name.toLowerCase(Locale.ROOT)).matches();

@@ -57,10 +57,11 @@ public final class ExcludedValueCondition implements RowCondition {
         DecodedColumn map = rows.column("attributes");
         DecodedColumn types = rows.column("attributes_types");
         DecodedColumn values = map.mapValues();
-        TextMatchCache plainKeys = new TextMatchCache(map.keys(), this::indexOf);
+        DictionaryColumnMatcher plainKeys = new DictionaryColumnMatcher(map.keys(), this::indexOf);
         // A repeated key is stored as `key#2`, and its type letter is a capital.
-        TextMatchCache repeatedKeys =
-                new TextMatchCache(map.keys(), key -> indexOf(key.substring(0, Math.max(0, key.lastIndexOf('#')))));
+        DictionaryColumnMatcher repeatedKeys =
+                new DictionaryColumnMatcher(map.keys(),
+                        key -> indexOf(key.substring(0, Math.max(0, key.lastIndexOf('#')))));
         return row -> {
             int first = map.first(row);
             int entries = map.end(row) - first;

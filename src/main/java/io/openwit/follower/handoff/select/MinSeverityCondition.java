@@ -39,7 +39,8 @@ public record MinSeverityCondition(int number) implements RowCondition {
     @Override
     public IntPredicate isMetIn(DecodedBatchRows rows) {
         DecodedColumn numbers = rows.column("severity");
-        TextMatchCache texts = new TextMatchCache(rows.column("severity_text"), LogSeverities::ofName);
+        DictionaryColumnMatcher texts =
+                new DictionaryColumnMatcher(rows.column("severity_text"), LogSeverities::ofName);
         return row -> {
             long given = numbers.isNull(row) ? 0 : numbers.number(row);
             long severity = isSpecified(given) ? given : texts.of(row);

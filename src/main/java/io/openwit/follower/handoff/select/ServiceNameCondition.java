@@ -26,7 +26,7 @@ public record ServiceNameCondition(List<String> patterns) implements RowConditio
 
     @Override
     public IntPredicate isMetIn(DecodedBatchRows rows) {
-        TextMatchCache names = new TextMatchCache(rows.column("service_name"), this::firstMatch);
+        DictionaryColumnMatcher names = new DictionaryColumnMatcher(rows.column("service_name"), this::firstMatch);
         return row -> names.of(row) >= 0;
     }
 

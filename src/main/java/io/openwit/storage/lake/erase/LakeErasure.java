@@ -31,9 +31,9 @@ public final class LakeErasure {
     ///
     /// @param copiers all steppers of this node that upload rows of the tables again
     /// @param maxQueued see [#MAX_QUEUED]
-    public record Parts(DataFileRewriter rewriter, StorageOnDisk store, List<ErasureAwareStepper> copiers,
+    public record Parts(LakeDataFileRewriter rewriter, StorageOnDisk store, List<ErasureBlockingStepper> copiers,
             int maxQueued) {
-        public Parts(DataFileRewriter rewriter, StorageOnDisk store, List<ErasureAwareStepper> copiers) {
+        public Parts(LakeDataFileRewriter rewriter, StorageOnDisk store, List<ErasureBlockingStepper> copiers) {
             this(rewriter, store, copiers, MAX_QUEUED);
         }
 

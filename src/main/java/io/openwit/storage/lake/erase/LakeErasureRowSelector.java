@@ -10,7 +10,7 @@ import io.openwit.storage.files.StagedBatchLocation;
 import io.openwit.storage.files.StorageLayout;
 import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.StorageStateFile;
-import io.openwit.storage.lake.ledger.PostgresLedger;
+import io.openwit.storage.lake.ledger.PostgresLakeLedger;
 import io.openwit.storage.parquet.LakeFileRowRemover;
 import java.io.IOException;
 import java.time.Instant;
@@ -101,7 +101,7 @@ public final class LakeErasureRowSelector implements LakeFileRowRemover.Choice {
     }
 
     /// Call this when the staging writer takes no more batches of the tenant.
-    static LakeErasureRowSelector open(Cuts order, ErasedTenants erased, StorageOnDisk store, PostgresLedger ledger)
+    static LakeErasureRowSelector open(Cuts order, ErasedTenants erased, StorageOnDisk store, PostgresLakeLedger ledger)
             throws IOException {
         StorageStateFile file = new StorageStateFile(store, KIND + "/" + order.tenant.value(), KIND);
         Optional<Limits> saved = file.read(Limits::parse, "the erasure takes all rows of senders without a cut");

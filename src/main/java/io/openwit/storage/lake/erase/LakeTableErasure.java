@@ -9,8 +9,8 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTableSchema;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.erase.DataFileRewriter.Live;
-import io.openwit.storage.lake.erase.DataFileRewriter.Result;
+import io.openwit.storage.lake.erase.LakeDataFileRewriter.Live;
+import io.openwit.storage.lake.erase.LakeDataFileRewriter.Result;
 import io.openwit.storage.parquet.LakeFileRowRemover;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -39,7 +39,7 @@ import org.apache.iceberg.Snapshot;
 ///    merges, files of dropped days, and uploads. It bars an upload with erased rows from being published.
 /// 3. It repeats both steps until step 1 finds nothing. None of the objects with erased rows can then join the table:
 ///    an upload is barred, and the result of a merge lacks its sources.
-/// 4. The [ObjectPurge] expires the snapshots and deletes these objects.
+/// 4. The [LakeErasurePurge] expires the snapshots and deletes these objects.
 ///
 /// The names of the objects that it has seen are in temporary files. A plan or a listing takes at most
 /// [LakeErasure.Parts#maxQueued] objects into memory, and is made again when they have been read. Owned by one thread.
@@ -60,8 +60,8 @@ final class LakeTableErasure {
         DONE
     }
 
-    private final DataFileRewriter rewriter;
-    private final List<ErasureAwareStepper> copiers;
+    private final LakeDataFileRewriter rewriter;
+    private final List<ErasureBlockingStepper> copiers;
     private final Signal signal;
     private final LakeErasureRowSelector rows;
     private final int maxQueued;
@@ -183,7 +183,7 @@ final class LakeTableErasure {
             if (hasMore) {
                 return Step.PLAN;
             }
-            copying = copiers.stream().map(ErasureAwareStepper::endOfStep).toList();
+            copying = copiers.stream().map(ErasureBlockingStepper::endOfStep).toList();
             return isSearched ? Step.PURGE : Step.AWAIT;
         }
         boolean wasSearched = isSearched;
@@ -284,7 +284,7 @@ final class LakeTableErasure {
 
     private Step purge() throws IOException {
         if (!affected.isEmpty()) {
-            new ObjectPurge(rewriter, signal, affected).run();
+            new LakeErasurePurge(rewriter, signal, affected).run();
         }
         forget();
         return Step.DONE;

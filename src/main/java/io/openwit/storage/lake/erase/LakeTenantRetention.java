@@ -11,8 +11,8 @@ import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTableSchema;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.erase.DataFileRewriter.Live;
-import io.openwit.storage.lake.erase.DataFileRewriter.Result;
+import io.openwit.storage.lake.erase.LakeDataFileRewriter.Live;
+import io.openwit.storage.lake.erase.LakeDataFileRewriter.Result;
 import io.openwit.storage.parquet.LakeFileRowRemover.Choice;
 import io.openwit.storage.parquet.LakeTableColumns;
 import java.io.IOException;
@@ -56,7 +56,7 @@ public final class LakeTenantRetention implements Stepper {
     private static final Logger LOG = Logger.getLogger(LakeTenantRetention.class.getName());
     private static final String ALARM_KEY = "tenant days of ";
 
-    private final DataFileRewriter rewriter;
+    private final LakeDataFileRewriter rewriter;
     private final BooleanSupplier holdsLease;
     private final Supplier<DroppedDays> dropped;
     private final int maxQueued;
@@ -107,11 +107,12 @@ public final class LakeTenantRetention implements Stepper {
     }
 
     /// @param dropped of the store's `Retention`, which waits until it trusts the clock
-    public LakeTenantRetention(DataFileRewriter rewriter, BooleanSupplier holdsLease, Supplier<DroppedDays> dropped) {
+    public LakeTenantRetention(LakeDataFileRewriter rewriter, BooleanSupplier holdsLease,
+            Supplier<DroppedDays> dropped) {
         this(rewriter, holdsLease, dropped, LakeErasure.MAX_QUEUED);
     }
 
-    LakeTenantRetention(DataFileRewriter rewriter, BooleanSupplier holdsLease, Supplier<DroppedDays> dropped,
+    LakeTenantRetention(LakeDataFileRewriter rewriter, BooleanSupplier holdsLease, Supplier<DroppedDays> dropped,
             int maxQueued) {
         this.maxQueued = maxQueued;
         this.rewriter = rewriter;

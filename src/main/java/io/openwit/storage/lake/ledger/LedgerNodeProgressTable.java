@@ -32,10 +32,10 @@ public final class LedgerNodeProgressTable {
                 select from openwit_lake_nodes own
                 where own.node = asked.node and own.heard_since <= since and own.seen_at > since))""";
 
-    private final PostgresLedger ledger;
+    private final PostgresLakeLedger ledger;
     private final NodeId node;
 
-    public LedgerNodeProgressTable(PostgresLedger ledger, NodeId node) {
+    public LedgerNodeProgressTable(PostgresLakeLedger ledger, NodeId node) {
         this.ledger = ledger;
         this.node = node;
     }
@@ -52,7 +52,7 @@ public final class LedgerNodeProgressTable {
             SqlWithParameters
                     .of(connection, REPORT, node.toString(), unpublished.get().toMillis(), SILENCE.toMillis() / 2)
                     .update();
-            return PostgresLedger.checkPrevious(connection, node, previous);
+            return PostgresLakeLedger.checkPrevious(connection, node, previous);
         }, connection -> SqlWithParameters.of(connection, "select repaired from openwit_lake").value(Long.class)
                 .orElseThrow());
     }

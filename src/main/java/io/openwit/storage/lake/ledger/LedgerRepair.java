@@ -30,7 +30,7 @@ public final class LedgerRepair {
     /// More than the publishes that may have waited for their commit.
     private static final long MAX_UNCOMMITTED = 10_000_000;
 
-    private final PostgresLedger ledger;
+    private final PostgresLakeLedger ledger;
     private final long number;
 
     /// A file that the ledger listed when the repair began.
@@ -38,13 +38,13 @@ public final class LedgerRepair {
     /// @param wasCommitted whether a table has had it
     public record ListedFile(String signal, long number, ObjectUrl url, LocalDate day, boolean wasCommitted) {}
 
-    private LedgerRepair(PostgresLedger ledger, long number) {
+    private LedgerRepair(PostgresLakeLedger ledger, long number) {
         this.ledger = ledger;
         this.number = number;
     }
 
     /// Stops all nodes, raises the counter, and deletes all claims.
-    public static LedgerRepair begin(PostgresLedger ledger, String finding) throws IOException {
+    public static LedgerRepair begin(PostgresLakeLedger ledger, String finding) throws IOException {
         return new LedgerRepair(ledger, ledger.transaction(connection -> {
             long number = SqlWithParameters.of(connection, BEGIN, finding).value(Long.class).orElseThrow();
             SqlWithParameters.of(connection, "delete from openwit_lake_claims").update();
@@ -53,7 +53,7 @@ public final class LedgerRepair {
     }
 
     /// When the last repair began, by the clock of Postgres; empty if there was none.
-    public static Optional<Instant> last(PostgresLedger ledger) throws IOException {
+    public static Optional<Instant> last(PostgresLakeLedger ledger) throws IOException {
         return ledger.value(Long.class, "select repaired from openwit_lake")
                 .filter(number -> number > 0)
                 .map(Instant::ofEpochMilli);

@@ -8,7 +8,7 @@ import java.util.List;
 
 /// The table `openwit_lake_peers`: the storage nodes that may have staged rows, and how a query reaches them.
 /// Thread-safe.
-public record StoragePeerTable(PostgresLedger ledger) {
+public record StoragePeerTable(PostgresLakeLedger ledger) {
     /// One start of a storage node.
     ///
     /// @param port 0 while the node has none

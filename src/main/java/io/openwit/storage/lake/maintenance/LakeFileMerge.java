@@ -36,7 +36,7 @@ final class LakeFileMerge implements Closeable {
     private final LakeMaintenanceContext context;
     private final LakeTable table;
     private final LakePartition partition;
-    private final DataFileFindings findings;
+    private final LakeFileFindings findings;
     private final Disk disk;
     private final Path directory;
 
@@ -45,7 +45,7 @@ final class LakeFileMerge implements Closeable {
 
     private record Source(BatchIdRanges batches, long weight) {}
 
-    LakeFileMerge(LakeMaintenanceContext context, LakeTable table, LakePartition partition, DataFileFindings findings) {
+    LakeFileMerge(LakeMaintenanceContext context, LakeTable table, LakePartition partition, LakeFileFindings findings) {
         this.context = context;
         this.table = table;
         this.partition = partition;
@@ -105,7 +105,7 @@ final class LakeFileMerge implements Closeable {
         } catch (DamagedFileException e) {
             String finding = OneLineText.of(String.valueOf(e.getMessage()).replace(copy.toString(), file.location()));
             LOG.warning("a file of the lake is not merged: " + finding);
-            findings.noteDamage(file, new DataFileFindings.Damage(partition.day(), finding));
+            findings.noteDamage(file, new LakeFileFindings.Damage(partition.day(), finding));
             return Optional.empty();
         }
     }

@@ -85,7 +85,7 @@ public final class LakeMaintenance implements Stepper {
         this.isExternal = isExternal;
         context = new LakeMaintenanceContext(lake, store, random, () -> isStopping || !holdsLease.getAsBoolean());
         alarms = store.telemetry.alarms();
-        notice = Job.every(RETRY, store.clocks, new RetentionWarning(context, () -> isStopping)::giveOnce);
+        notice = Job.every(RETRY, store.clocks, new LakeRetentionWarner(context, () -> isStopping)::giveOnce);
     }
 
     /// Runs one task that is due.

@@ -49,7 +49,7 @@ final class SmallFileMerger {
     private final Signal signal;
     private final String subject;
     private final LakeMergeCandidateFinder candidates;
-    private final DataFileFindings findings = new DataFileFindings();
+    private final LakeFileFindings findings = new LakeFileFindings();
 
     SmallFileMerger(LakeMaintenanceContext context, Signal signal) {
         this.context = context;
@@ -91,7 +91,7 @@ final class SmallFileMerger {
     }
 
     private void reportDamage() {
-        List<DataFileFindings.Damage> damage = findings.damage();
+        List<LakeFileFindings.Damage> damage = findings.damage();
         if (damage.isEmpty()) {
             clearAlarm();
         } else {

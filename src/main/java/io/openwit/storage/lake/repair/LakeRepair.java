@@ -13,8 +13,8 @@ import io.openwit.storage.lake.VersionHint;
 import io.openwit.storage.lake.ledger.LedgerRepair;
 import io.openwit.storage.lake.ledger.LedgerRepair.ListedFile;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
-import io.openwit.storage.lake.ledger.PostgresLedger;
-import io.openwit.storage.sql.ForeignFileBatchReader;
+import io.openwit.storage.lake.ledger.PostgresLakeLedger;
+import io.openwit.storage.sql.ForeignParquetBatchIdReader;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -44,8 +44,8 @@ public final class LakeRepair {
     private static final int MAX_LISTED = 1_000;
 
     private final Lake lake;
-    private final PostgresLedger ledger;
-    private final ForeignFileBatchReader column;
+    private final PostgresLakeLedger ledger;
+    private final ForeignParquetBatchIdReader column;
     private final Executor threads;
     private final Clocks clocks;
     private final ReentrantLock running = new ReentrantLock();
@@ -66,7 +66,7 @@ public final class LakeRepair {
     public record Changes(String finding, List<Signal> registered, long tableFiles, long keptFiles) {}
 
     /// @param threads download footers
-    public LakeRepair(Lake lake, ForeignFileBatchReader column, Executor threads, Clocks clocks) {
+    public LakeRepair(Lake lake, ForeignParquetBatchIdReader column, Executor threads, Clocks clocks) {
         this.lake = lake;
         this.column = column;
         this.threads = threads;

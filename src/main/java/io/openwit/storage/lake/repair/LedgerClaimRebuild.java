@@ -7,7 +7,7 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.ledger.LedgerRepair;
-import io.openwit.storage.sql.ForeignFileBatchReader;
+import io.openwit.storage.sql.ForeignParquetBatchIdReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -34,7 +34,7 @@ final class LedgerClaimRebuild {
 
     private final ObjectStore objects;
     private final LedgerRepair ledger;
-    private final ForeignFileBatchReader column;
+    private final ForeignParquetBatchIdReader column;
     private final Executor threads;
 
     private final ArrayDeque<Reading> inFlight = new ArrayDeque<>();
@@ -42,7 +42,7 @@ final class LedgerClaimRebuild {
 
     private record Reading(ObjectUrl url, FutureTask<Optional<FooterBatches>> footer) {}
 
-    LedgerClaimRebuild(ObjectStore objects, LedgerRepair ledger, ForeignFileBatchReader column, Executor threads) {
+    LedgerClaimRebuild(ObjectStore objects, LedgerRepair ledger, ForeignParquetBatchIdReader column, Executor threads) {
         this.objects = objects;
         this.ledger = ledger;
         this.column = column;

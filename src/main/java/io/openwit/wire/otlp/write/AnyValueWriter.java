@@ -24,13 +24,13 @@ final class AnyValueWriter {
     static final int KVLIST = 6;
     static final int BYTES = 7;
 
-    private final ProtobufFieldWriter out;
+    private final ColumnToProtobufWriter out;
     private final JsonTokenizer json = new JsonTokenizer();
 
     /// Stack with the keys and strings of the current JSON text.
     private final ByteSink scratch = new ByteSink((1 << 28) - 1);
 
-    AnyValueWriter(ProtobufFieldWriter out) {
+    AnyValueWriter(ColumnToProtobufWriter out) {
         this.out = out;
     }
 

@@ -14,11 +14,11 @@ import io.openwit.wire.encoding.MalformedRequestException;
 /// Rows of other writers have no types. Their values are written as what they are, and a struct like a map with the
 /// names of its members as keys.
 final class AttributesWriter {
-    final ProtobufFieldWriter out;
+    final ColumnToProtobufWriter out;
     final AnyValueWriter values;
     final ColumnAnyValueWriter plain;
 
-    AttributesWriter(ProtobufFieldWriter out) {
+    AttributesWriter(ColumnToProtobufWriter out) {
         this.out = out;
         values = new AnyValueWriter(out);
         plain = new ColumnAnyValueWriter(out);
@@ -67,7 +67,7 @@ final class AttributesWriter {
         }
     }
 
-    /// @return whether the entry was written, as in [ProtobufFieldWriter#shortText]
+    /// @return whether the entry was written, as in [ColumnToProtobufWriter#shortText]
     private boolean shortEntry(int number, byte type, byte[] keys, long key, byte[] texts, long text)
             throws MalformedRequestException {
         if (type == 's') {

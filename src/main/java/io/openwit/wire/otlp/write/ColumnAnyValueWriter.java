@@ -11,9 +11,9 @@ import java.time.Instant;
 /// GeneratedAttributeWriter. Times, and integers beyond 63 bits, become text, because OTLP has no type for them. Not
 /// thread-safe.
 final class ColumnAnyValueWriter {
-    private final ProtobufFieldWriter out;
+    private final ColumnToProtobufWriter out;
 
-    ColumnAnyValueWriter(ProtobufFieldWriter out) {
+    ColumnAnyValueWriter(ColumnToProtobufWriter out) {
         this.out = out;
     }
 

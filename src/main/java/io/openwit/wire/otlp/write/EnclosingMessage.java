@@ -24,7 +24,7 @@ abstract class EnclosingMessage extends OtlpMessageWriter {
 
     /// Opens the message, and writes the fields that precede the enclosed messages.
     ///
-    /// @return the argument for [ProtobufFieldWriter#closeMessage]
+    /// @return the argument for [ColumnToProtobufWriter#closeMessage]
     abstract int open(int row) throws MalformedRequestException;
 
     /// Writes the fields that follow the enclosed messages.

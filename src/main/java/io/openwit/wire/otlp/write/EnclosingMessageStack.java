@@ -9,7 +9,7 @@ import java.util.List;
 /// The messages that enclose the row which is being written, from the resource inwards. It knows how large the request
 /// will be when they are closed. Not thread-safe.
 final class EnclosingMessageStack {
-    private final ProtobufFieldWriter out;
+    private final ColumnToProtobufWriter out;
     private final EnclosingMessage[] messages;
     private final ValueRuns[] runs;
 
@@ -30,7 +30,7 @@ final class EnclosingMessageStack {
 
     private int sharedLength;
 
-    EnclosingMessageStack(ProtobufFieldWriter out, EnclosingMessage... messages) {
+    EnclosingMessageStack(ColumnToProtobufWriter out, EnclosingMessage... messages) {
         this.out = out;
         this.messages = messages;
         runs = Arrays.stream(messages).map(message -> new ValueRuns(message.shared)).toArray(ValueRuns[]::new);

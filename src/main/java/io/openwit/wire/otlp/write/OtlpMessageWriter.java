@@ -6,7 +6,7 @@ import io.openwit.wire.columnar.read.DecodedColumn;
 /// Writes one type of message from the columns of opened rows.
 abstract class OtlpMessageWriter {
     private final DecodedBatchRows rows;
-    final ProtobufFieldWriter out;
+    final ColumnToProtobufWriter out;
     final AttributesWriter attributes;
 
     OtlpMessageWriter(DecodedBatchRows rows, AttributesWriter attributes) {

@@ -18,7 +18,7 @@ import java.util.function.IntUnaryOperator;
 /// without a value had an empty one.
 public final class OtlpWriter {
     private final int rowCount;
-    private final ProtobufFieldWriter out = new ProtobufFieldWriter();
+    private final ColumnToProtobufWriter out = new ColumnToProtobufWriter();
     private final OtlpRowWriter rows;
     private final EnclosingMessageStack around;
 

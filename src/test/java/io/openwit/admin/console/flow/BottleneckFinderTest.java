@@ -274,7 +274,7 @@ class BottleneckFinderTest {
 
     @Test
     void troubleShowsAtOnceAndStaysWhileItComesAndGoes() {
-        VerdictDebouncer steady = new VerdictDebouncer();
+        FlowVerdictDebouncer steady = new FlowVerdictDebouncer();
         FlowVerdict ok = BottleneckFinder.of(node().figures());
         FlowVerdict busy = BottleneckFinder.of(node().with(node -> node.gateway = BUSY).figures());
         FlowVerdict alarm = BottleneckFinder.of(node().alarm(Alarm.TOKENS_FILE).figures());

@@ -6,9 +6,9 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.BatchEndpointRouter;
-import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffProtocol;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.NamedStorageEndpoint;
@@ -52,7 +52,7 @@ public final class SteppedHandoff implements AutoCloseable {
         FollowerCursor follower = wal.follower(to.follower(), true);
         HandoffRecipient storage =
                 new HandoffRecipient.Storage(to.endpoint().toString(), frame -> destinations.goesTo(to, frame));
-        DeliveryBacklog<FlightDelivery> backlog = new DeliveryBacklog<>(
+        HandoffDeliveryContext<FlightDelivery> backlog = new HandoffDeliveryContext<>(
                 follower, storage, config.maxBatches(), letters, Runnable::run, clocks, random, telemetry);
         HandoffProtocol wire =
                 new FlightHandoff(new FlightConnection(config, channel), backlog,

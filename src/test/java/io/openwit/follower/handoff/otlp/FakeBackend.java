@@ -28,7 +28,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Signal;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.follower.handoff.UsualWays;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -235,9 +235,9 @@ public final class FakeBackend implements AutoCloseable {
     }
 
     /// With the defaults of an output.
-    public OtlpEndpoint endpoint() {
-        OtlpEndpoint usual = UsualWays.otlp(url());
-        return new OtlpEndpoint(
+    public OtlpBackendConfig endpoint() {
+        OtlpBackendConfig usual = UsualWays.otlp(url());
+        return new OtlpBackendConfig(
                 url(), protocol, usual.compression(), usual.headers(), usual.tokenFile(), usual.maxRequestBytes(),
                 usual.maxInFlightBytes(), usual.timeout(), usual.paths());
     }

@@ -190,7 +190,7 @@ class OtlpRedriveTest {
                 return nanos;
             }
         };
-        OtlpEndpoint endpoint = UsualWays.otlp(URI.create("http://127.0.0.1:1"));
+        OtlpBackendConfig endpoint = UsualWays.otlp(URI.create("http://127.0.0.1:1"));
         try (OtlpResender resender =
                 new OtlpResender(endpoint, client, PATIENCE, hurried, new SplittableRandom(1))) {
             resender.countingFor(

@@ -32,7 +32,7 @@ class OutputReplayTest {
     @TempDir
     Path dir;
 
-    private final FakeBackend backend = FakeBackend.of(OtlpEndpoint.Protocol.HTTP);
+    private final FakeBackend backend = FakeBackend.of(OtlpBackendConfig.Protocol.HTTP);
     private SteppedOutput output;
     private Path copy;
     private String entry = "otlp: {endpoint: \"" + backend.url() + "\"}";

@@ -11,10 +11,10 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.DeadLetterCodec;
-import io.openwit.follower.handoff.DeliveryBacklog;
+import io.openwit.follower.handoff.BatchDeadLetterCodec;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffProtocol;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.TestBatches;
@@ -73,8 +73,8 @@ final class SteppedOutput implements AutoCloseable {
     Supplier<BackendRequestOutcome> toEmptyRequest = () -> TAKEN;
 
     Map<String, String> headers = Map.of();
-    int maxRequestBytes = OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES;
-    long maxInFlightBytes = OtlpEndpoint.DEFAULT_MAX_IN_FLIGHT_BYTES;
+    int maxRequestBytes = OtlpBackendConfig.DEFAULT_MAX_REQUEST_BYTES;
+    long maxInFlightBytes = OtlpBackendConfig.DEFAULT_MAX_IN_FLIGHT_BYTES;
     int maxBatches = Handoff.MAX_WINDOW;
     long maxLetterBytes = 1 << 30;
     OutputRowSelection selection = OutputRowSelection.ALL;
@@ -99,16 +99,17 @@ final class SteppedOutput implements AutoCloseable {
     /// Starts the output. A second call is a start after a kill.
     SteppedOutput start() throws IOException {
         open.clear();
-        OtlpEndpoint endpoint = new OtlpEndpoint(
-                URI.create("http://127.0.0.1:1"), OtlpEndpoint.Protocol.HTTP, OtlpEndpoint.Encoding.NONE, headers,
-                Optional.empty(), maxRequestBytes, maxInFlightBytes, OtlpEndpoint.DEFAULT_TIMEOUT, Map.of());
+        OtlpBackendConfig endpoint = new OtlpBackendConfig(
+                URI.create("http://127.0.0.1:1"), OtlpBackendConfig.Protocol.HTTP, OtlpBackendConfig.Encoding.NONE,
+                headers,
+                Optional.empty(), maxRequestBytes, maxInFlightBytes, OtlpBackendConfig.DEFAULT_TIMEOUT, Map.of());
         follower = wal.follower("output:" + NAME, true);
         letters =
                 new BatchDeadLetterStore(new FileSystemDisk(), data.resolve("letters"), maxLetterBytes, follower.name(),
                         telemetry);
         HandoffRecipient recipient =
                 new HandoffRecipient.Output(NAME, endpoint.toString(), selection, telemetry.metrics());
-        DeliveryBacklog<OtlpDelivery> backlog = new DeliveryBacklog<>(
+        HandoffDeliveryContext<OtlpDelivery> backlog = new HandoffDeliveryContext<>(
                 follower, recipient, maxBatches, letters, Runnable::run, clocks, new SplittableRandom(1), telemetry);
         HandoffProtocol wire =
                 new OtlpHandoff(endpoint, new Client(), backlog,
@@ -173,7 +174,7 @@ final class SteppedOutput implements AutoCloseable {
                 BitSet all = new BitSet();
                 all.set(0, letter.rows());
                 writer.begin();
-                writer.append(writer.open(letter.signal(), DeadLetterCodec.messages(letters.rows(letter))), all,
+                writer.append(writer.open(letter.signal(), BatchDeadLetterCodec.messages(letters.rows(letter))), all,
                         1 << 27);
                 rows.addAll(rowsOf(writer.request()));
             }

@@ -61,10 +61,10 @@ final class ErasingStorage implements AutoCloseable {
     static final int MAX_QUEUED = 3;
 
     final RunningStorage storage;
-    final DataFileRewriter rewriter;
+    final LakeDataFileRewriter rewriter;
     final LakeErasure.Parts parts;
     final LakeEraser eraser;
-    final List<ErasureAwareStepper> copiers = new ArrayList<>();
+    final List<ErasureBlockingStepper> copiers = new ArrayList<>();
 
     /// Runs before each put and delete of this node.
     volatile Hook before = (_, _) -> {};
@@ -87,7 +87,7 @@ final class ErasingStorage implements AutoCloseable {
                 Optional.empty(),
                 RunningStorage.CLOCKS).keep();
         StorageOnDisk store = storage.node.store();
-        rewriter = new DataFileRewriter(
+        rewriter = new LakeDataFileRewriter(
                 withHookedCommits(),
                 new LakeCommitter(lake, RunningStorage.CLOCKS, new SecureRandom(), storage.telemetry),
                 store, new SecureRandom());

@@ -368,7 +368,7 @@ class LakeErasureTest {
         byte[] downloaded = Files.readAllBytes(source);
         Eraser.Work work = first.order(3);
         List<Optional<String>> waits = new ArrayList<>();
-        first.copiers.add(new ErasureAwareStepper(new Stepper() {
+        first.copiers.add(new ErasureBlockingStepper(new Stepper() {
             @Override
             public boolean step() {
                 Awaitility.await().pollInSameThread().atMost(Duration.ofMinutes(1))

@@ -33,7 +33,7 @@ class RivalPublishersTest {
     void oneNodeWinsEachBatchAndTheNumbersHaveNoGap() throws Exception {
         try (MetadataDatabase database = new MetadataDatabase(SharedPostgres.newDatabase(), NODES);
                 ExecutorService threads = Executors.newFixedThreadPool(NODES)) {
-            PostgresLedger ledger = new PostgresLedger(database, "lake");
+            PostgresLakeLedger ledger = new PostgresLakeLedger(database, "lake");
             ledger.prepare();
 
             for (int batch = 1; batch <= BATCHES; batch++) {

@@ -159,7 +159,7 @@ class LakeMaintenanceTest {
     /// The warnings of a node without the lease, in its first steps and an hour later.
     private List<String> noticesOfAStart() throws IOException {
         List<String> notices = new ArrayList<>();
-        Logger log = Logger.getLogger(RetentionWarning.class.getName());
+        Logger log = Logger.getLogger(LakeRetentionWarner.class.getName());
         log.setFilter(line -> notices.add(line.getMessage()));
         try {
             node.holdsLease.set(false);

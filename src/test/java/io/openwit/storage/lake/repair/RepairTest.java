@@ -20,7 +20,7 @@ import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.lake.ledger.LedgerRepair;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
-import io.openwit.storage.lake.ledger.PostgresLedger;
+import io.openwit.storage.lake.ledger.PostgresLakeLedger;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -228,7 +228,7 @@ class RepairTest {
 
     @Test
     void aRepairEndsWhenALaterOneHasBegun() throws Exception {
-        PostgresLedger ledger = lake.lake.postgres();
+        PostgresLakeLedger ledger = lake.lake.postgres();
         LedgerRepair earlier = LedgerRepair.begin(ledger, "one");
         var _ = LedgerRepair.begin(ledger, "two");
 

@@ -15,7 +15,7 @@ import io.openwit.wire.otlp.OpenBatchProvider;
 import io.openwit.wire.otlp.OtlpJson;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.Reading;
-import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowContentLimits;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +46,7 @@ public class JsonBenchmark {
     private final OtlpJsonTranscoder transcoder = new OtlpJsonTranscoder();
     private final ByteSink sink = new ByteSink(16 << 20);
     private final OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, Reading.KEY);
-    private final RequestReadResult result = new RequestReadResult();
+    private final RequestRowOutcomes result = new RequestRowOutcomes();
     private final OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
     private final OpenBatchProvider target = new OneBatch(columns);
 

@@ -5,8 +5,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpClient;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 /// Gives a request its headers, compresses it, and passes it to the [BackendTransport] of its protocol. Owned by one
 /// thread.
 public final class BackendClient implements OtlpClient {
-    private final Supplier<OtlpEndpoint> current;
+    private final Supplier<OtlpBackendConfig> current;
     private final RequestCompressor compressor;
     private final BackendTransport transport;
     private boolean isClosed;
@@ -25,15 +25,15 @@ public final class BackendClient implements OtlpClient {
     /// Connects with the first request.
     ///
     /// @param tls used if the URL begins with `https://`; empty for the CAs of the JVM
-    public static OtlpClient to(OtlpEndpoint endpoint, Optional<ClientTls> tls, Clocks clocks) {
+    public static OtlpClient to(OtlpBackendConfig endpoint, Optional<ClientTls> tls, Clocks clocks) {
         return following(() -> endpoint, tls, clocks);
     }
 
     /// As [#to], for a backend whose headers change.
     ///
     /// @param current called for each request; its results differ only in their headers
-    public static OtlpClient following(Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, Clocks clocks) {
-        OtlpEndpoint endpoint = current.get();
+    public static OtlpClient following(Supplier<OtlpBackendConfig> current, Optional<ClientTls> tls, Clocks clocks) {
+        OtlpBackendConfig endpoint = current.get();
         BackendAddress address = BackendAddress.of(endpoint.url(), tls);
         BackendTransport transport = switch (endpoint.protocol()) {
             case HTTP -> new HttpBackendTransport(endpoint, address, clocks);
@@ -43,10 +43,10 @@ public final class BackendClient implements OtlpClient {
     }
 
     /// @param transport owned by this
-    BackendClient(Supplier<OtlpEndpoint> current, BackendTransport transport) {
+    BackendClient(Supplier<OtlpBackendConfig> current, BackendTransport transport) {
         this.current = current;
         this.transport = transport;
-        OtlpEndpoint endpoint = current.get();
+        OtlpBackendConfig endpoint = current.get();
         compressor = new RequestCompressor(endpoint.compression(), endpoint.maxRequestBytes());
     }
 
@@ -56,8 +56,8 @@ public final class BackendClient implements OtlpClient {
             onReply.accept(BackendReplyClassifier.closed(false));
             return;
         }
-        OtlpEndpoint endpoint = current.get();
-        ExportHeaders headers = new ExportHeaders(endpoint);
+        OtlpBackendConfig endpoint = current.get();
+        BackendRequestHeaders headers = new BackendRequestHeaders(endpoint);
         Map<String, String> values;
         try {
             values = headers.of(tenant);
@@ -66,7 +66,7 @@ public final class BackendClient implements OtlpClient {
             return;
         }
         BackendReplyClassifier replies =
-                new BackendReplyClassifier(endpoint, new SecretMasker(headers.secretsIn(values)));
+                new BackendReplyClassifier(endpoint, new BackendErrorSecretMasker(headers.secretsIn(values)));
         transport.send(signal, values, compressor.compress(request), replies, onReply);
     }
 

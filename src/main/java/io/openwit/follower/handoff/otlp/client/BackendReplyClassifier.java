@@ -4,7 +4,7 @@ import io.grpc.Status;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.tls.TlsFailureExplainer;
 import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
@@ -35,10 +35,10 @@ final class BackendReplyClassifier {
     private static final String FIREWALL = "a firewall may block the content of a row, so check its rules, or take the"
             + " batch out of the queue with `openwit deadletter set-aside`; otherwise " + ACCESS;
 
-    private final OtlpEndpoint endpoint;
-    private final SecretMasker hidden;
+    private final OtlpBackendConfig endpoint;
+    private final BackendErrorSecretMasker hidden;
 
-    BackendReplyClassifier(OtlpEndpoint endpoint, SecretMasker hidden) {
+    BackendReplyClassifier(OtlpBackendConfig endpoint, BackendErrorSecretMasker hidden) {
         this.endpoint = endpoint;
         this.hidden = hidden;
     }

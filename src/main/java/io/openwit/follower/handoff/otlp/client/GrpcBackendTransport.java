@@ -13,7 +13,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.net.ProxyChooser.Via;
 import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ final class GrpcBackendTransport implements BackendTransport {
     /// HTTP/2 passes no more than the high mark to the socket in one write. Netty's default is 64 KiB.
     private static final WriteBufferWaterMark SOCKET_WRITES = new WriteBufferWaterMark(512 << 10, 1 << 20);
 
-    private final OtlpEndpoint endpoint;
+    private final OtlpBackendConfig endpoint;
     private final BackendAddress address;
     private final Optional<Via> proxy;
     private final Clocks clocks;
@@ -68,7 +68,7 @@ final class GrpcBackendTransport implements BackendTransport {
         }
     }
 
-    GrpcBackendTransport(OtlpEndpoint endpoint, BackendAddress address, Clocks clocks) {
+    GrpcBackendTransport(OtlpBackendConfig endpoint, BackendAddress address, Clocks clocks) {
         this.endpoint = endpoint;
         this.address = address;
         this.clocks = clocks;
@@ -82,10 +82,10 @@ final class GrpcBackendTransport implements BackendTransport {
     public void send(
             Signal signal, Map<String, String> headers, ByteBuffer body, BackendReplyClassifier replies,
             Consumer<BackendRequestOutcome> onReply) {
-        Connection connection = connection(Objects.requireNonNull(headers.get(ExportHeaders.USER_AGENT)));
+        Connection connection = connection(Objects.requireNonNull(headers.get(BackendRequestHeaders.USER_AGENT)));
         Metadata metadata = new Metadata();
         headers.forEach((name, value) -> metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
-        OtlpGrpcCall call = new OtlpGrpcCall(replies, () -> isClosed, (reply, isAnswered) -> {
+        GrpcBackendCall call = new GrpcBackendCall(replies, () -> isClosed, (reply, isAnswered) -> {
             connection.usedNanos = clocks.monotonicNanos();
             if (!isAnswered) {
                 connection.hasFailed = true;

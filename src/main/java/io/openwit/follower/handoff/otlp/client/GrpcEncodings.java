@@ -5,7 +5,7 @@ import io.grpc.Compressor;
 import io.grpc.CompressorRegistry;
 import io.grpc.Decompressor;
 import io.grpc.DecompressorRegistry;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

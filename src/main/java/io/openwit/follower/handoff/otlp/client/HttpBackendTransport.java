@@ -21,7 +21,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.net.ProxyChooser.Via;
 import io.openwit.base.net.UrlHostParser;
 import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -47,7 +47,7 @@ final class HttpBackendTransport implements BackendTransport {
     /// Netty pools buffers of this size. A buffer of several MiB would be mapped and zeroed for each request.
     private static final int PIECE_BYTES = 128 << 10;
 
-    private final OtlpEndpoint endpoint;
+    private final OtlpBackendConfig endpoint;
     private final Clocks clocks;
     private final Optional<Via> proxy;
 
@@ -62,9 +62,9 @@ final class HttpBackendTransport implements BackendTransport {
     private final BackendConnections connections;
 
     /// The calls without a reply. Used by the event loop alone.
-    private final Set<OtlpHttpCall> calls = new HashSet<>();
+    private final Set<HttpBackendCall> calls = new HashSet<>();
 
-    HttpBackendTransport(OtlpEndpoint endpoint, BackendAddress address, Clocks clocks) {
+    HttpBackendTransport(OtlpBackendConfig endpoint, BackendAddress address, Clocks clocks) {
         this.endpoint = endpoint;
         this.clocks = clocks;
         proxy = address.proxies().forHttp(address.host(), address.port(), address.tls().isPresent());
@@ -77,7 +77,7 @@ final class HttpBackendTransport implements BackendTransport {
             Signal signal, Map<String, String> headers, ByteBuffer body, BackendReplyClassifier replies,
             Consumer<BackendRequestOutcome> onReply) {
         HttpRequest head = head(signal, headers, body.remaining());
-        OtlpHttpCall call = new OtlpHttpCall(head, copyOf(body), connections, replies, clocks, (ended, reply) -> {
+        HttpBackendCall call = new HttpBackendCall(head, copyOf(body), connections, replies, clocks, (ended, reply) -> {
             calls.remove(ended);
             onReply.accept(BackendAddress.naming(proxy, reply));
         });
@@ -90,7 +90,7 @@ final class HttpBackendTransport implements BackendTransport {
     @Override
     public void close() {
         Future<?> ended = loop.submit(() -> {
-            List.copyOf(calls).forEach(OtlpHttpCall::cancel);
+            List.copyOf(calls).forEach(HttpBackendCall::cancel);
             connections.close();
         });
         if (!ended.awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS)) {

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff.otlp.client;
 
 import com.github.luben.zstd.ZstdCompressCtx;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
 import io.openwit.wire.gzip.Libdeflate;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

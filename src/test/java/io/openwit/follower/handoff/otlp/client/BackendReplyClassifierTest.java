@@ -25,7 +25,8 @@ class BackendReplyClassifierTest {
     private static final List<Integer> SUCCESSES = List.of(200, 201, 202, 204);
 
     private final BackendReplyClassifier replies =
-            new BackendReplyClassifier(UsualWays.otlp(URI.create("http://127.0.0.1")), new SecretMasker(List.of()));
+            new BackendReplyClassifier(UsualWays.otlp(URI.create("http://127.0.0.1")),
+                    new BackendErrorSecretMasker(List.of()));
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """

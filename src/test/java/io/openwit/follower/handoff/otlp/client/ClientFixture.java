@@ -9,10 +9,10 @@ import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.FakeBackend;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.follower.handoff.otlp.OtlpClient;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -64,7 +64,8 @@ final class ClientFixture implements AutoCloseable {
     CompletableFuture<BackendRequestOutcome> start(Signal signal, byte[] request) {
         if (client == null) {
             client = BackendClient.to(
-                    new OtlpEndpoint(url, protocol, compression, headers, tokenFile, 1 << 20, 1 << 20, timeout, paths),
+                    new OtlpBackendConfig(url, protocol, compression, headers, tokenFile, 1 << 20, 1 << 20, timeout,
+                            paths),
                     tls, clocks);
         }
         byte[] lent = new byte[request.length + 8];

@@ -10,7 +10,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -3,7 +3,7 @@ package io.openwit.follower.handoff.otlp.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.luben.zstd.ZstdInputStream;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

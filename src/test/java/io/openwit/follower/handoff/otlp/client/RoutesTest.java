@@ -15,9 +15,9 @@ import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
 import io.openwit.follower.handoff.otlp.FakeBackend.Request;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -120,7 +120,7 @@ class RoutesTest {
     }
 
     private BackendRequestOutcome send(String url, Optional<ClientTls> tls, ProxyChooser proxies) {
-        OtlpEndpoint endpoint = new OtlpEndpoint(
+        OtlpBackendConfig endpoint = new OtlpBackendConfig(
                 URI.create(url), protocol, Encoding.NONE, Map.of(), Optional.empty(), 1 << 20, 1 << 20,
                 Duration.ofMinutes(1), Map.of());
         BackendAddress usual = BackendAddress.of(endpoint.url(), tls);

@@ -1,0 +1,99 @@
+package io.openwit.cli;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectStoreRejectedException;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.process.CommandException;
+import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.LocalDate;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The archive that a command reads, and the part of it.
+final class ArchiveSelectionOptions {
+    @Parameters(
+            paramLabel = "DIR",
+            description = "The data directory of a node, or its subdirectory archive. Or archive.url, with /NODE for"
+                    + " one node: s3://BUCKET/PATH[/NODE] or file:///PATH[/NODE].")
+    private String source;
+
+    @Option(names = "--day", paramLabel = "D",
+            description = "A UTC day of arrival, such as 2026-11-24. Default: all.")
+    private @Nullable String day;
+
+    @Option(names = "--tenant", paramLabel = "T", description = "Only this tenant. Default: all.")
+    private @Nullable String tenant;
+
+    @Option(names = "--signal", paramLabel = "S", description = "logs, traces or metrics. Default: all.")
+    private @Nullable String signal;
+
+    boolean isBucket() {
+        return source.contains("://");
+    }
+
+    ArchiveBucketReader open(ObjectStore store) throws CommandException {
+        try {
+            ArchiveBucketReader reader = new ArchiveBucketReader(store, ObjectUrl.parse(source));
+            if (reader.isEmpty()) {
+                throw CommandException.failed("there is no archive in " + source);
+            }
+            return reader;
+        } catch (IllegalArgumentException | ObjectStoreRejectedException e) {
+            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+        } catch (IOException e) {
+            throw unreadable(e);
+        }
+    }
+
+    ArchiveReader open(Disk disk) throws CommandException {
+        Path directory = Path.of(source);
+        if (!Files.isDirectory(directory)) {
+            throw CommandException.usage(directory
+                    + " is not a directory: give a node's data directory, or its subdirectory archive");
+        }
+        ArchiveReader reader = new ArchiveReader(disk, directory);
+        try {
+            if (reader.days().isEmpty()) {
+                throw CommandException.failed("there is no archive in " + directory);
+            }
+        } catch (IOException e) {
+            throw unreadable(e);
+        }
+        return reader;
+    }
+
+    ArchiveSelection selection(long fromArrivalNanos, long toArrivalNanos) throws CommandException {
+        try {
+            return new ArchiveSelection(
+                    Optional.ofNullable(day).map(LocalDate::parse),
+                    Optional.ofNullable(tenant).map(TenantId::new),
+                    Optional.ofNullable(signal).map(Signal::ofLabel),
+                    fromArrivalNanos,
+                    toArrivalNanos);
+        } catch (DateTimeException e) {
+            throw CommandException.usage("--day must be a day such as 2026-11-24, not " + day, e);
+        } catch (IllegalArgumentException e) {
+            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    ArchiveSelection selection() throws CommandException {
+        return selection(Long.MIN_VALUE, Long.MAX_VALUE);
+    }
+
+    CommandException unreadable(IOException e) {
+        return CommandException.failed("the archive in " + source + " cannot be read: " + FailureText.of(e), e);
+    }
+}

@@ -1,0 +1,59 @@
+package io.openwit.cli;
+
+import io.openwit.base.process.CommandException;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.follower.handoff.HandoffConfig.Compression;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// The options of a command that sends batches to Flight endpoints.
+final class FlightSenderOptions {
+    @Option(names = "--token-file", paramLabel = "FILE", description = "A file with the token for the Flight server.")
+    private @Nullable Path tokenFile;
+
+    @Mixin
+    private TlsOptions tls = new TlsOptions();
+
+    @Option(
+            names = "--server-cert",
+            paramLabel = "FILE",
+            description = "With TLS, in place of --ca: trusts exactly this certificate, whichever names it has.")
+    private @Nullable Path serverCertificate;
+
+    @Option(
+            names = "--acknowledge",
+            paramLabel = "per_batch|per_stream",
+            defaultValue = "per_batch",
+            description = "per_stream for servers that send no PutResult. Default: ${DEFAULT-VALUE}")
+    private Acknowledge acknowledge;
+
+    @Option(
+            names = "--compression",
+            paramLabel = "lz4|none",
+            defaultValue = "lz4",
+            description = "none for servers without Arrow's codecs. Default: ${DEFAULT-VALUE}")
+    private Compression compression;
+
+    /// @param endpoints that the command sends to at the same time; they share the memory for batches in flight
+    /// @throws CommandException a TLS file has a mistake
+    HandoffConfig to(FlightEndpoint endpoint, int endpoints) throws CommandException {
+        return new HandoffConfig(
+                endpoint,
+                Optional.ofNullable(tokenFile),
+                acknowledge,
+                HandoffConfig.DEFAULT_STREAM_BATCHES,
+                HandoffConfig.DEFAULT_MAX_IN_FLIGHT_BYTES / endpoints,
+                HandoffConfig.DEFAULT_ANSWER_TIMEOUT,
+                Handoff.MAX_WINDOW,
+                compression,
+                tls.read(Optional.ofNullable(serverCertificate), Optional.empty()),
+                Optional.empty(),
+                Optional.empty());
+    }
+}

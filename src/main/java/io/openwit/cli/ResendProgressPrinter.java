@@ -1,0 +1,125 @@
+package io.openwit.cli;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.terminal.ProgressBar;
+import io.openwit.follower.handoff.BatchToResend;
+import io.openwit.follower.handoff.Resender.Answer;
+import io.openwit.follower.handoff.Resender.RowResults;
+import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.ResendCheckpoint;
+import io.openwit.follower.resend.ResendProgress;
+import java.io.PrintWriter;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+
+/// Prints the progress and the sums of a command that sends batches again.
+final class ResendProgressPrinter implements Resend.Listener {
+    private static final long PAUSE_NANOS = 1_000_000_000L;
+
+    private final Source source;
+    private final PrintWriter out;
+    private final PrintWriter err;
+    private final Optional<ProgressBar> bar;
+    private final Clocks clocks = new SystemClocks();
+    private long shownAtNanos;
+    private Optional<Resend> resend = Optional.empty();
+    private long answeredRows;
+
+    /// Chooses the words of some lines.
+    enum Source {
+        WAL,
+        WAL_COPY,
+        ARCHIVE
+    }
+
+    ResendProgressPrinter(Source source, CommandLine command, Optional<ProgressBar> bar) {
+        this.source = source;
+        this.bar = bar;
+        out = command.getOut();
+        err = command.getErr();
+    }
+
+    static void printResumed(ResendCheckpoint state, PrintWriter out) {
+        if (state.size() > 0) {
+            out.println("continuing: " + state.size() + " batches were answered before (" + state.path() + ")");
+        }
+    }
+
+    /// As [#begin], after a line about earlier runs.
+    Resend resume(ResendCheckpoint state) {
+        printResumed(state, out);
+        return begin(state);
+    }
+
+    /// The loop that this reports on.
+    Resend begin(@Nullable ResendCheckpoint state) {
+        shownAtNanos = clocks.monotonicNanos();
+        resend = Optional.of(new Resend(Optional.ofNullable(state), this));
+        return resend.orElseThrow();
+    }
+
+    @Override
+    public void answered(Answer answer) {
+        switch (answer) {
+            case Answer.Taken(BatchToResend batch) -> answeredRows += batch.rows();
+            case Answer.Refused refusal when !refusal.isRejection() || source == Source.WAL_COPY ->
+                err.println((source == Source.ARCHIVE ? "refused: " : "not delivered: ") + refusal.why());
+            case Answer.Refused _,Answer.TakenInPart _,Answer.Unfinished _ -> {
+            } // the sums show these
+        }
+    }
+
+    @Override
+    public void damaged(String line) {
+        err.println("damaged: " + line);
+    }
+
+    @Override
+    public void undelivered(String why) {
+        err.println("not delivered: " + why);
+    }
+
+    /// Prints a line at most once a second, unless a bar shows the progress.
+    @Override
+    public void passed(long amount, ResendProgress counts) {
+        bar.ifPresent(shown -> shown.add(amount));
+        long now = clocks.monotonicNanos();
+        if (bar.filter(ProgressBar::isShown).isEmpty() && counts.batches() > 0 && now - shownAtNanos >= PAUSE_NANOS) {
+            shownAtNanos = now;
+            out.println(source == Source.WAL_COPY
+                    ? "answered " + counts.answered() + " batches so far, " + answeredRows + " rows"
+                    : "answered " + (counts.answered() + counts.answeredBefore()) + " of " + counts.batches()
+                            + " batches so far, " + sizeOf(counts));
+            out.flush();
+        }
+    }
+
+    /// @param isStorage false for an output, whose rows [#printRows] counts
+    void printSum(ResendProgress counts, boolean isStorage) {
+        String answers = " batches: " + counts.answered() + " answered, " + counts.answeredBefore()
+                + " answered before, " + counts.refused() + " refused";
+        String places = "; " + counts.damaged() + " damaged places";
+        String size = isStorage ? "; " + sizeOf(counts) : "";
+        long heard = counts.answered() + counts.answeredBefore() + counts.refused();
+        out.println(switch (source) {
+            case WAL -> counts.batches() + answers + places + size;
+            case WAL_COPY -> heard + answers + places + "; " + answeredRows + " rows";
+            case ARCHIVE -> counts.batches() + answers + ", " + counts.unsent() + " damaged" + size;
+        });
+    }
+
+    private static String sizeOf(ResendProgress counts) {
+        return counts.rows() + " rows, " + counts.bytes() + " bytes";
+    }
+
+    /// Prints what has become of the rows, also after a failure.
+    void printRows(OutputConfig output) {
+        RowResults rows = resend.map(Resend::results).orElse(RowResults.NONE);
+        rows.rejectedBy(output.address()).ifPresent(line -> err.println("rejected: " + line));
+        out.println("rows: " + rows.taken() + " taken, " + rows.refused() + " refused, " + rows.rejected()
+                + " rejected in a partial success");
+    }
+}

@@ -1,0 +1,247 @@
+package io.openwit.cluster;
+
+import com.google.common.collect.Maps;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.DuplicateLookup;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.Member;
+import io.openwit.base.model.MemberRole;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RoutingTable;
+import io.openwit.base.model.RowMask;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.cluster.control.RoutingPlanner;
+import io.openwit.cluster.control.RoutingPlanner.Fitness;
+import io.openwit.gateway.IngestNodeRoute;
+import io.openwit.gateway.IngestNodeRoutes;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the ingest nodes through gossip, keeps a connection to each, and decides which of them take new rows.
+///
+/// The thread `routing` steps it. [#current] and [#key] are thread-safe.
+public final class IngestNodeRouteUpdater implements Stepper {
+    /// How long a change in the cluster waits at most until it takes effect.
+    static final long LOOK_NANOS = 250_000_000L;
+
+    private static final Logger LOG = Logger.getLogger(IngestNodeRouteUpdater.class.getName());
+
+    private final Connector connector;
+    private final Supplier<ClusterView> cluster;
+    private final Telemetry telemetry;
+    private final ReroutedDuplicateLookup formerOwners;
+    private final Map<NodeId, Link> links = new TreeMap<>();
+    private volatile @Nullable IngestNodeRoutes routes;
+    private volatile @Nullable FingerprintKey key;
+
+    /// Connects to an ingest node, without waiting for it.
+    @FunctionalInterface
+    public interface Connector {
+        Connection open(HostPort address, NodeId expected);
+    }
+
+    /// The connection to one ingest node.
+    public interface Connection {
+        BatchConsumer consumer();
+
+        /// Asks the node which rows of a batch it has, as [DuplicateLookup#recognise] describes. A connection that
+        /// cannot ask gives no answer.
+        default Future<Optional<RowMask>> recognise(BatchHeader header) {
+            return DuplicateLookup.NO_ANSWER;
+        }
+
+        /// Whether the node does not answer the requests of this gateway. Thread-safe, and asked for each batch.
+        boolean isFailing();
+
+        /// Empty until the node has told the key.
+        Optional<FingerprintKey> fingerprintKey();
+
+        /// Answers the batches in flight with *Unavailable*. A direct call always gets its answer.
+        default void abandon(String why) {}
+
+        /// Does nothing for the ingest node of this process, which is stopped after the gateway.
+        default void close() {}
+    }
+
+    /// One ingest node as this gateway knows it.
+    ///
+    /// @param alive whether gossip heard the node when it was looked at last
+    private record Link(HostPort address, Connection connection, IngestNodeRoute route, boolean alive) {}
+
+    public IngestNodeRouteUpdater(Connector connector, Supplier<ClusterView> cluster, Clocks clocks,
+            Telemetry telemetry) {
+        this.connector = connector;
+        this.cluster = cluster;
+        this.telemetry = telemetry;
+        formerOwners = new ReroutedDuplicateLookup(clocks, telemetry.metrics());
+    }
+
+    /// The present routes; null until an ingest node takes rows.
+    public @Nullable IngestNodeRoutes current() {
+        return routes;
+    }
+
+    /// The key of all fingerprints; null until an ingest node has said it.
+    public @Nullable FingerprintKey key() {
+        return key;
+    }
+
+    @Override
+    public boolean step() {
+        ClusterView view = cluster.get();
+        List<Connection> lost = connect(view);
+        disconnect(view);
+        if (key == null) {
+            links.values().stream()
+                    .flatMap(link -> link.connection().fingerprintKey().stream())
+                    .findFirst()
+                    .ifPresent(told -> key = told);
+        }
+        Set<NodeId> failing = new HashSet<>(links.keySet());
+        failing.removeIf(node -> !route(node).failing().getAsBoolean());
+        Map<NodeId, Fitness> nodes = RoutingPlanner.fitness(view, RoutingPlanner.plan(view), failing);
+        nodes.keySet().retainAll(links.keySet());
+        formerOwners.see(nodes, links.values().stream().filter(Link::alive).map(Link::connection).toList());
+        RoutingPlanner.table(nodes).ifPresent(table -> publish(table, nodes));
+        // Clients wait for these answers. The new table comes first, so that no further batch takes their place.
+        lost.forEach(connection -> connection.abandon("the node does not answer gossip"));
+        report(nodes);
+        return false;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        LockSupport.parkNanos(this, LOOK_NANOS);
+    }
+
+    /// Connects to new nodes, and to those with another address than before.
+    ///
+    /// @return the connections to the nodes that gossip has lost since the last look
+    private List<Connection> connect(ClusterView view) {
+        List<Connection> lost = new ArrayList<>();
+        for (SeenMember seen : view.members()) {
+            Member member = seen.member();
+            Optional<HostPort> address = address(member);
+            if (address.isEmpty() || hasLeft(seen)) {
+                continue;
+            }
+            Link known = links.get(member.node());
+            if (known != null && known.address().equals(address.get())) {
+                if (known.alive() && !seen.alive()) {
+                    lost.add(known.connection());
+                }
+                links.put(member.node(),
+                        new Link(known.address(), known.connection(), known.route(), seen.alive()));
+                continue;
+            }
+            if (known != null) {
+                known.connection().close();
+            }
+            Connection connection = connector.open(address.get(), member.node());
+            IngestNodeRoute route =
+                    new IngestNodeRoute(member.node().value(), formerOwners.around(connection), connection::isFailing);
+            links.put(member.node(), new Link(address.get(), connection, route, seen.alive()));
+        }
+        return lost;
+    }
+
+    private static Optional<HostPort> address(Member member) {
+        String server = member.ports().get(RoutingPlanner.PORT_NAME);
+        if (server == null || !member.roles().contains(MemberRole.INGEST)) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(HostPort.parse(server));
+        } catch (IllegalArgumentException e) {
+            LOG.warning("a node is ignored, because its address is malformed: node=" + member.node() + " reason="
+                    + e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /// A stopping node has left when its port has closed, although gossip hears it until it has emptied its WAL.
+    private boolean hasLeft(SeenMember seen) {
+        Link link = links.get(seen.member().node());
+        return seen.member().state() == MemberState.LEAVING
+                && (!seen.alive() || link == null || link.connection().isFailing());
+    }
+
+    /// Closes the connections to nodes that have left or are forgotten. Those in the present table stay, because it
+    /// remains in force if no other node is known.
+    private void disconnect(ClusterView view) {
+        Set<NodeId> kept = new HashSet<>();
+        view.members().stream()
+                .filter(seen -> !hasLeft(seen))
+                .forEach(seen -> kept.add(seen.member().node()));
+        IngestNodeRoutes present = routes;
+        List<IngestNodeRoute> used = present == null ? List.of() : present.nodes();
+        links.values().removeIf(link -> {
+            boolean isForgotten = !kept.contains(new NodeId(link.route().name())) && !used.contains(link.route());
+            if (isForgotten) {
+                link.connection().close();
+            }
+            return isForgotten;
+        });
+    }
+
+    private void publish(RoutingTable table, Map<NodeId, Fitness> nodes) {
+        IngestNodeRoutes fresh = new IngestNodeRoutes(
+                table,
+                table.nodes().stream().map(name -> route(new NodeId(name))).toList(),
+                true,
+                true,
+                table.nodes().stream()
+                        .filter(name -> nodes.get(new NodeId(name)) == Fitness.FULL)
+                        .collect(Collectors.toSet()));
+        IngestNodeRoutes before = routes;
+        if (fresh.equals(before)) {
+            return;
+        }
+        routes = fresh;
+        if (before != null && before.nodes().equals(fresh.nodes())) {
+            return;
+        }
+        telemetry.metrics().routedNodes.set(table.nodes().size());
+        if (before != null && !before.table().equals(table)) {
+            telemetry.metrics().routingChanges.inc();
+        }
+        Map<NodeId, String> out = new TreeMap<>(Maps.transformValues(nodes, Fitness::label));
+        out.keySet().removeIf(node -> table.nodes().contains(node.value()));
+        LOG.log(Level.INFO, "routing changed: nodes={0} left_out={1}", new Object[] {table.nodes(), out});
+    }
+
+    private IngestNodeRoute route(NodeId node) {
+        return Objects.requireNonNull(links.get(node), () -> "no connection to " + node).route();
+    }
+
+    private void report(Map<NodeId, Fitness> nodes) {
+        if (routes == null || nodes.containsValue(Fitness.FREE)) {
+            telemetry.alarms().clear(Alarm.NO_FREE_INGEST_NODE);
+            return;
+        }
+        telemetry.alarms().raise(Alarm.NO_FREE_INGEST_NODE,
+                "no ingest node is free, so clients may be told to retry: "
+                        + Maps.transformValues(nodes, Fitness::label));
+    }
+}

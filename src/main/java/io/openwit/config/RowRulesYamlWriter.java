@@ -1,0 +1,123 @@
+package io.openwit.config;
+
+import static java.util.stream.Collectors.joining;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.model.TenantId;
+import io.openwit.gateway.rules.RowRuleSettings;
+import io.openwit.gateway.rules.ValidationSchemaReader;
+import io.openwit.wire.rules.TenantAttributeSchema;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/// Writes the sections `validation` and `normalisation` of a configuration as YAML. A configuration file and a
+/// [DraftRulesReader] read the text back to the same values.
+public final class RowRulesYamlWriter {
+    private static final Pattern PLAIN = Pattern.compile("(?!(?i:null)$)\\w[\\w.-]*");
+
+    /// YAML needs a `?` before a key of more than 1,024 characters.
+    private static final int MAX_SIMPLE_KEY = 1000;
+
+    private static final String VALIDATION_EXAMPLE = """
+              # schemas:
+              #   - tenant: "*"
+              #     signal: logs
+              #     attributes:
+              #       http.status_code: int
+              #     unknown: keep
+            """;
+
+    private static final String NORMALISATION_EXAMPLE = """
+              # drop: [password]
+              # hash: [user.email]
+              # redact: {find: [email, card, iban, ip, secret]}
+              # rename: {http.status_code: http.response.status_code}
+            """;
+
+    private final Config config;
+    private final StringBuilder yaml = new StringBuilder();
+
+    private RowRulesYamlWriter(Config config) {
+        this.config = config;
+    }
+
+    /// The keys that differ from their defaults. A section without such keys has an example in comments.
+    public static String of(Config config) {
+        RowRulesYamlWriter rules = new RowRulesYamlWriter(config);
+        rules.section(DraftRulesReader.VALIDATION, VALIDATION_EXAMPLE);
+        rules.section(DraftRulesReader.NORMALISATION, NORMALISATION_EXAMPLE);
+        return rules.yaml.toString();
+    }
+
+    private void section(String section, String example) {
+        entry(0, section, "");
+        List<ConfigKey<?>> changed = config.settings().stream()
+                .filter(setting -> setting.name().startsWith(section + "."))
+                .filter(setting -> !setting.value().equals(setting.key().defaultValue()))
+                .<ConfigKey<?>>map(Config.Setting::key)
+                .distinct()
+                .toList();
+        changed.forEach(key -> key(key, key.name().substring(section.length() + 1)));
+        yaml.append(changed.isEmpty() ? example : "");
+    }
+
+    private <T> void key(ConfigKey<T> key, String name) {
+        if (name.endsWith(">")) {
+            entry(1, name.substring(0, name.lastIndexOf('.')), "");
+            config.all(key).forEach((own, each) -> entry(2, own, value(key.type().show(each))));
+        } else if (key.equals(RowRuleSettings.SCHEMAS)) {
+            entry(1, name, "");
+            config.get(RowRuleSettings.SCHEMAS).forEach(this::schema);
+        } else if (config.get(key) instanceof List<?> items) {
+            entry(1, name, items.stream().map(item -> value(item.toString())).collect(joining(", ", "[", "]")));
+        } else {
+            entry(1, name, value(key.type().show(config.get(key))));
+        }
+    }
+
+    private void schema(TenantAttributeSchema entry) {
+        String tenant = entry.tenant().map(TenantId::value).orElse(ValidationSchemaReader.ALL_TENANTS);
+        yaml.append("    - tenant: ").append(value(tenant)).append('\n');
+        entry(3, "signal", entry.signal().label());
+        entry(3, "attributes", "");
+        new TreeMap<>(entry.schema().attributes())
+                .forEach((key, declared) -> entry(4, key,
+                        ValidationSchemaReader.show(declared, RowRulesYamlWriter::value)));
+        entry(3, "unknown", ValidationSchemaReader.label(entry.schema().unknown()));
+    }
+
+    /// @param value as YAML; empty if the lines below hold the value
+    private void entry(int level, String key, String value) {
+        String indent = "  ".repeat(level);
+        String name = scalar(key);
+        yaml.append(indent)
+                .append(name.length() > MAX_SIMPLE_KEY ? "? " + name + "\n" + indent : name)
+                .append(value.isEmpty() ? ":" : ": " + value)
+                .append('\n');
+    }
+
+    /// [YamlReader] expands variables in values, but not in keys.
+    private static String value(String text) {
+        return scalar(text.replace("${", "$${"));
+    }
+
+    private static String scalar(String text) {
+        if (PLAIN.matcher(text).matches()) {
+            return text;
+        }
+        return text.codePoints().mapToObj(RowRulesYamlWriter::escaped).collect(joining("", "\"", "\""));
+    }
+
+    private static String escaped(int character) {
+        if (character == '"' || character == '\\') {
+            return "\\" + (char) character;
+        }
+        boolean isReadable = (character >= ' ' && character <= '~') || Character.isLetterOrDigit(character);
+        if (isReadable) {
+            return Character.toString(character);
+        }
+        return String.format(Character.isBmpCodePoint(character) ? "\\u%04x" : "\\U%08x", character);
+    }
+}

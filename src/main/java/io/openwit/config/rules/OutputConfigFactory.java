@@ -1,0 +1,181 @@
+package io.openwit.config.rules;
+
+import static io.openwit.follower.output.OutputEntryKeys.EXCLUDE;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_ACCESS;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_ACKNOWLEDGE;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_COMPRESSION;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_ENDPOINT;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_MAX_IN_FLIGHT;
+import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_STREAM_BATCHES;
+import static io.openwit.follower.output.OutputEntryKeys.MAX_LAG;
+import static io.openwit.follower.output.OutputEntryKeys.MIN_SEVERITY;
+import static io.openwit.follower.output.OutputEntryKeys.ON_LAG;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_ACCESS;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_COMPRESSION;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_ENDPOINT;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_HEADERS;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_HEADERS_FILE;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_MAX_IN_FLIGHT;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_MAX_REQUEST;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_PATHS;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_PROTOCOL;
+import static io.openwit.follower.output.OutputEntryKeys.OTLP_TIMEOUT;
+import static io.openwit.follower.output.OutputEntryKeys.SAMPLE;
+import static io.openwit.follower.output.OutputEntryKeys.SERVICES;
+import static io.openwit.follower.output.OutputEntryKeys.SIGNALS;
+import static io.openwit.follower.output.OutputEntryKeys.TENANTS;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.model.Signal;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.tls.TlsFiles;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.follower.handoff.select.ExcludedValueCondition;
+import io.openwit.follower.handoff.select.MinSeverityCondition;
+import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.handoff.select.RowCondition;
+import io.openwit.follower.handoff.select.ServiceNameCondition;
+import io.openwit.follower.handoff.select.TraceSampler;
+import io.openwit.follower.output.OtlpOutputEndpoint;
+import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.output.OutputConfig.Backend;
+import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.follower.output.OutputEntryKeys.Access;
+import io.openwit.follower.output.OutputHeadersReader;
+import io.openwit.follower.output.OutputSettings;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/// Derives the settings of the outputs from the configuration. [OutputConfigCheck] checks them.
+public final class OutputConfigFactory {
+    static final String AUTHORIZATION = "Authorization";
+
+    private OutputConfigFactory() {}
+
+    /// The outputs of this node in the order of the configuration; none for a role without a WAL. Each call reads the
+    /// files with headers.
+    ///
+    /// @throws IllegalArgumentException a file with headers cannot be used; the message names the key
+    public static List<OutputConfig> of(Config config) {
+        return entries(config).stream().map(OutputConfigFactory::of).toList();
+    }
+
+    /// The settings of one entry of [OutputSettings#OUTPUTS], whatever the role.
+    ///
+    /// @throws IllegalArgumentException its file with headers cannot be used; the message names the key
+    public static OutputConfig of(OutputConfigEntry entry) {
+        return new OutputConfig(
+                entry.name(),
+                isOtlp(entry) ? new Backend.Otlp(otlp(entry)) : new Backend.Flight(flight(entry)),
+                tlsFiles(entry),
+                selection(entry),
+                entry.get(ON_LAG),
+                entry.get(MAX_LAG).map(OptionalLong::of).orElseGet(OptionalLong::empty));
+    }
+
+    /// The rows that an output gets.
+    public static OutputRowSelection selection(OutputConfigEntry entry) {
+        List<RowCondition> conditions = new ArrayList<>();
+        entry.get(MIN_SEVERITY).ifPresent(number -> conditions.add(new MinSeverityCondition(number)));
+        if (!entry.get(SERVICES).isEmpty()) {
+            conditions.add(new ServiceNameCondition(entry.get(SERVICES)));
+        }
+        if (!entry.all(EXCLUDE).isEmpty()) {
+            conditions.add(new ExcludedValueCondition(entry.all(EXCLUDE)));
+        }
+        if (entry.get(SAMPLE) < 1) {
+            conditions.add(new TraceSampler(entry.get(SAMPLE)));
+        }
+        return new OutputRowSelection(Set.copyOf(entry.get(SIGNALS)), Set.copyOf(entry.get(TENANTS)), conditions);
+    }
+
+    /// The entries that apply to this node. One file often serves all roles.
+    static List<OutputConfigEntry> entries(Config config) {
+        return config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() ? config.get(OutputSettings.OUTPUTS) : List.of();
+    }
+
+    static boolean isOtlp(OutputConfigEntry entry) {
+        return entry.get(OTLP_ENDPOINT).isPresent();
+    }
+
+    static Access access(OutputConfigEntry entry) {
+        return isOtlp(entry) ? OTLP_ACCESS : FLIGHT_ACCESS;
+    }
+
+    /// Whether the endpoint or the key `tls` asks for TLS.
+    static boolean usesTls(OutputConfigEntry entry) {
+        return entry.get(access(entry).tls().enabled()).orElse(false)
+                || entry.get(OTLP_ENDPOINT).filter(address -> address.scheme().namesTls()).isPresent()
+                || entry.get(FLIGHT_ENDPOINT).filter(FlightEndpoint::tls).isPresent();
+    }
+
+    static TlsFiles tlsFiles(OutputConfigEntry entry) {
+        return access(entry).tls().files(entry);
+    }
+
+    static Protocol protocol(OutputConfigEntry entry, OtlpOutputEndpoint address) {
+        return entry.get(OTLP_PROTOCOL).orElse(address.scheme().namesGrpc() ? Protocol.GRPC : Protocol.HTTP);
+    }
+
+    /// Empty if the output has no such file.
+    static Map<String, String> headersOfFile(OutputConfigEntry entry) throws InvalidConfigFileException {
+        Optional<Path> file = entry.get(OTLP_HEADERS_FILE);
+        return file.isEmpty() ? Map.of() : OutputHeadersReader.ofFile(file.get());
+    }
+
+    /// The headers of an OTLP output from all its keys, except the token.
+    static Map<String, String> headers(OutputConfigEntry entry, Map<String, String> ofFile) {
+        Map<String, String> headers = new HashMap<>(entry.get(OTLP_HEADERS));
+        headers.putAll(ofFile);
+        entry.get(OTLP_ENDPOINT).flatMap(OtlpOutputEndpoint::authorization)
+                .ifPresent(value -> headers.put(AUTHORIZATION, value));
+        return Map.copyOf(headers);
+    }
+
+    private static OtlpBackendConfig otlp(OutputConfigEntry entry) {
+        OtlpOutputEndpoint address = entry.get(OTLP_ENDPOINT).orElseThrow();
+        Map<String, String> headers;
+        try {
+            headers = headers(entry, headersOfFile(entry));
+        } catch (InvalidConfigFileException e) {
+            throw new IllegalArgumentException(
+                    entry.about(OTLP_HEADERS_FILE) + ": " + e.getMessage(), e);
+        }
+        Map<Signal, String> paths = new HashMap<>();
+        OTLP_PATHS.forEach((signal, key) -> entry.get(key).ifPresent(path -> paths.put(signal, path)));
+        return new OtlpBackendConfig(
+                address.url(usesTls(entry)),
+                protocol(entry, address),
+                entry.get(OTLP_COMPRESSION),
+                headers,
+                entry.get(OTLP_ACCESS.tokenFile()),
+                Math.toIntExact(entry.get(OTLP_MAX_REQUEST)),
+                entry.get(OTLP_MAX_IN_FLIGHT),
+                entry.get(OTLP_TIMEOUT),
+                paths);
+    }
+
+    private static HandoffConfig flight(OutputConfigEntry entry) {
+        FlightEndpoint endpoint = entry.get(FLIGHT_ENDPOINT).orElseThrow();
+        return new HandoffConfig(
+                usesTls(entry) ? endpoint.withTls() : endpoint,
+                entry.get(FLIGHT_ACCESS.tokenFile()),
+                entry.get(FLIGHT_ACKNOWLEDGE),
+                entry.get(FLIGHT_STREAM_BATCHES),
+                entry.get(FLIGHT_MAX_IN_FLIGHT),
+                HandoffConfig.DEFAULT_ANSWER_TIMEOUT,
+                Handoff.MAX_WINDOW,
+                entry.get(FLIGHT_COMPRESSION));
+    }
+}

@@ -1,0 +1,104 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.follower.archive.JoinedBatchHeader.Member;
+import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
+import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.SealedBatchDecoder;
+import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+
+/// Holds the small batches of each stream until the next force, and joins them. Alone, such a batch is mostly Arrow's
+/// metadata, and hardly compresses.
+///
+/// Owned by the archive's thread.
+final class ArchiveSmallBatchJoiner {
+    /// A batch that has more bytes without compression is not joined.
+    static final int MAX_OPENED_BYTES = 128 << 10;
+
+    private static final int MAX_SEALED_BYTES = 32 << 10;
+
+    /// When all streams together hold this much, their batches are written.
+    static final int MAX_HELD_BYTES = 4 << 20;
+
+    private final SequencedMap<Key, List<Held>> held = new LinkedHashMap<>();
+    private final SealedBatchDecoder opener = new SealedBatchDecoder(MAX_OPENED_BYTES);
+    private final BatchSealer sealer = new BatchSealer(BatchSealer.Codec.ZSTD);
+    private final Writer writer;
+    private int heldBytes;
+
+    private record Held(Member member, ByteBuffer rows) {}
+
+    interface Writer {
+        /// @param rows one Arrow batch with the rows of all members
+        void write(Key key, List<Member> members, ByteBuffer rows) throws IOException;
+    }
+
+    ArchiveSmallBatchJoiner(Writer writer) {
+        this.writer = writer;
+    }
+
+    /// @param rows borrowed until this returns
+    /// @return false if the batch is large; the earlier batches of its stream are then written
+    boolean offer(Key key, Member member, ByteBuffer rows) throws IOException {
+        if (rows.remaining() > MAX_SEALED_BYTES) {
+            flush(key);
+            return false;
+        }
+        List<Held> batches = held.computeIfAbsent(key, _ -> new ArrayList<>());
+        batches.add(new Held(member, ByteBuffer.allocate(rows.remaining()).put(rows.duplicate()).flip()));
+        heldBytes += rows.remaining();
+        if (heldBytes >= MAX_HELD_BYTES) {
+            flush();
+        } else if (batches.size() == JoinedBatchHeader.MAX_MEMBERS) {
+            flush(key);
+        }
+        return true;
+    }
+
+    void flush() throws IOException {
+        while (!held.isEmpty()) {
+            flush(held.firstEntry().getKey());
+        }
+    }
+
+    private void flush(Key key) throws IOException {
+        List<Held> batches = held.remove(key);
+        if (batches == null) {
+            return;
+        }
+        batches.forEach(batch -> heldBytes -= batch.rows.remaining());
+        for (int done = 0; done < batches.size();) {
+            SelectedRowsBatchBuilder copy = new SelectedRowsBatchBuilder();
+            int end = done;
+            while (batches.size() > 1 && end < batches.size() && add(key.signal(), batches.get(end), copy)) {
+                end++;
+            }
+            List<Held> some = batches.subList(done, Math.max(end, done + 1));
+            writer.write(key, some.stream().map(Held::member).toList(),
+                    some.size() > 1 ? copy.seal(sealer) : some.getFirst().rows);
+            done += some.size();
+        }
+    }
+
+    /// @return false if the batch expands beyond the limit, or differs from its header; it is then written as it is
+    private boolean add(Signal signal, Held batch, SelectedRowsBatchBuilder copy) {
+        try {
+            DecodedBatchRows rows = opener.open(signal, batch.rows.duplicate());
+            if (rows.rows() != batch.member.note().rows()) {
+                return false;
+            }
+            copy.add(rows, 0, rows.rows());
+            return true;
+        } catch (MalformedBatchException _) {
+            return false;
+        }
+    }
+}

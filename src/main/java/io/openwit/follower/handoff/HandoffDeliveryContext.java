@@ -1,0 +1,109 @@
+package io.openwit.follower.handoff;
+
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.stepper.Wakeup;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.Frame;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// What a [Handoff] shares with its [HandoffProtocol]: the batches of the WAL that one recipient has not answered, the
+/// dead letters for those that it rejects, and the clocks, random numbers and telemetry of its thread.
+///
+/// Owned by the handoff's thread, except for [#news].
+///
+/// @param <D> what the protocol keeps of a batch
+public final class HandoffDeliveryContext<D extends BatchDelivery> {
+    public final FollowerCursor follower;
+    public final HandoffRecipient recipient;
+    public final HandoffBatchReader reader;
+    public final DeliveryWindow<D> window;
+    public final DeadLetterWriter deadLetters;
+    public final Clocks clocks;
+    public final RandomGenerator random;
+    public final Telemetry telemetry;
+
+    private final Wakeup wakeup = new Wakeup();
+
+    /// @param follower of the WAL, with rows; owned by this from now on
+    /// @param maxBatches the size of the window
+    /// @param deadLetterThreads write the dead letters, which waits for the disk several times
+    public HandoffDeliveryContext(
+            FollowerCursor follower, HandoffRecipient recipient, int maxBatches, BatchDeadLetterStore deadLetters,
+            Executor deadLetterThreads,
+            Clocks clocks, RandomGenerator random, Telemetry telemetry) {
+        this.follower = follower;
+        this.recipient = recipient;
+        this.clocks = clocks;
+        this.random = random;
+        this.telemetry = telemetry;
+        reader = new HandoffBatchReader(follower);
+        window = new DeliveryWindow<>(maxBatches, follower);
+        this.deadLetters = new DeadLetterWriter(deadLetters, deadLetterThreads, this::news);
+    }
+
+    /// Reads the next new batch. The caller passes it to [#enter].
+    ///
+    /// @return null if there is none yet, or if the window is full
+    /// @throws IOException the WAL cannot be read; the call may be repeated
+    public @Nullable Frame next() throws IOException {
+        return window.full() ? null : reader.next(recipient::takes);
+    }
+
+    /// Takes a new batch into the window.
+    ///
+    /// @return null if it need not be sent
+    public @Nullable D enter(Frame frame, Function<Frame, D> deliveryOf) {
+        if (frame.headerOnly() || frame.isErased() || window.find(frame.id()) != null) {
+            window.pass(frame.end());
+            return null;
+        }
+        if (!recipient.takes(frame)) {
+            BatchHeader header = frame.header();
+            recipient.count(header.signal(), HandoffRecipient.Result.LEFT_OUT, header.rows() - frame.duplicates());
+            window.pass(frame.end());
+            return null;
+        }
+        D delivery = deliveryOf.apply(frame);
+        window.add(delivery);
+        return delivery;
+    }
+
+    /// Begins to write a dead letter, and counts its rows as `refused` when it is durable.
+    ///
+    /// @param rows of the frame; copied before this returns
+    /// @param stage as in [BatchDeadLetter]
+    /// @param ageNanos the time since the first rejection
+    public void writeDeadLetter(
+            Frame frame, SelectedRows rows, String stage, String why, long ageNanos,
+            DeadLetterWriter.Listener listener) {
+        BatchDeadLetter deadLetter = new BatchDeadLetter(
+                frame.id(), frame.origin(), frame.header().tenant(), frame.header().signal(), rows.count(),
+                Instant.ofEpochSecond(0, clocks.wallNanos() - ageNanos), stage, recipient.endpoint(), why, 0, 0);
+        deadLetters.write(deadLetter, rows.sealed(), (whyNot, now) -> {
+            if (whyNot.isEmpty()) {
+                recipient.count(deadLetter.signal(), HandoffRecipient.Result.REFUSED, deadLetter.rows());
+            }
+            listener.written(whyNot, now);
+        });
+    }
+
+    /// Wakes the handoff's thread. Thread-safe.
+    public void news() {
+        wakeup.wake();
+        follower.wake();
+    }
+
+    /// Waits for [#news], whatever the WAL has.
+    void awaitNews(long maxNanos) {
+        wakeup.await(maxNanos);
+    }
+}

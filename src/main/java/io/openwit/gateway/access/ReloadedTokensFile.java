@@ -1,0 +1,96 @@
+package io.openwit.gateway.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.limits.Quota;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/// A tokens file, which is read again when it changes. If the new file is invalid or has no list of tokens, the
+/// previous tokens stay valid, and the alarm `tokens-file` is raised. Thread-safe.
+public final class ReloadedTokensFile implements TokenLookup {
+    private final Clocks clocks;
+    private final WatchedConfigFiles<TokensAndQuotas> file;
+
+    /// @throws InvalidConfigFileException the file cannot be read or is invalid
+    public static ReloadedTokensFile open(Path file, Clocks clocks, Telemetry telemetry)
+            throws InvalidConfigFileException {
+        return new ReloadedTokensFile(
+                WatchedConfigFiles.open(
+                        Alarm.TOKENS_FILE,
+                        List.of(file),
+                        (contents, before) -> tokens(file, contents.getFirst(), before),
+                        clocks,
+                        telemetry),
+                clocks);
+    }
+
+    /// Reads a tokens file once.
+    public static TokensAndQuotas read(Path file) throws InvalidConfigFileException {
+        return tokens(file, WatchedConfigFiles.read(file), Optional.empty());
+    }
+
+    private ReloadedTokensFile(WatchedConfigFiles<TokensAndQuotas> file, Clocks clocks) {
+        this.file = file;
+        this.clocks = clocks;
+    }
+
+    /// Checks the file for changes. The caller steps it with a thread of its own.
+    public Stepper watcher() {
+        return file;
+    }
+
+    @Override
+    public Optional<Token> find(String presented) {
+        if (presented.length() > MAX_TOKEN_CHARS) {
+            return Optional.empty();
+        }
+        Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
+        return file.current().find(Token.digest(presented)).filter(token -> !token.expiredAt(now));
+    }
+
+    @Override
+    public Set<Signal> signalsOf(String tenant) {
+        Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
+        Set<Signal> signals = EnumSet.noneOf(Signal.class);
+        file.current().of(tenant).stream()
+                .filter(token -> !token.expiredAt(now))
+                .forEach(token -> signals.addAll(token.signals()));
+        return signals;
+    }
+
+    /// The quotas that are in force.
+    public Map<TenantId, Quota> quotas() {
+        return file.current().quotas();
+    }
+
+    private static TokensAndQuotas tokens(Path file, byte[] content, Optional<TokensAndQuotas> before)
+            throws InvalidConfigFileException {
+        TokensAndQuotas found;
+        try {
+            found = TokensFileParser.parse(file, UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString());
+        } catch (CharacterCodingException e) {
+            throw new InvalidConfigFileException(file + ": not UTF-8");
+        }
+        // A file that is being copied, or that a full disk has truncated, must not lock all clients out.
+        if (!found.hasList() && before.isPresent() && !before.get().tokens().isEmpty()) {
+            throw new InvalidConfigFileException(file + ": has no tokens; to revoke the last one, write tokens: []");
+        }
+        return found;
+    }
+}

@@ -1,0 +1,57 @@
+package io.openwit.storage.receive;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.storage.files.LakeBatchLookup;
+import io.openwit.storage.files.RetentionDecider;
+import io.openwit.storage.files.StoredBatchIndex;
+import io.openwit.wire.flight.FindMissingBatchesRpc;
+import io.openwit.wire.flight.FindMissingBatchesRpc.Wanted;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/// Answers a [FindMissingBatchesRpc]: which of the batches this storage has never taken, although it would still keep
+/// their rows. Thread-safe.
+final class FindMissingBatchesService {
+    private final String start = UUID.randomUUID().toString();
+    private final StoredBatchIndex known;
+    private final RetentionDecider retention;
+
+    FindMissingBatchesService(StoredBatchIndex known, RetentionDecider retention) {
+        this.known = known;
+        this.retention = retention;
+    }
+
+    /// Names this start of storage in each answer. A repair of the lake changes the name too, so that senders search
+    /// for lost rows.
+    String start() {
+        long repair = known.published().map(LakeBatchLookup::repair).orElse(0L);
+        return repair == 0 ? start : start + "-" + repair;
+    }
+
+    /// @throws IllegalArgumentException the request is malformed
+    /// @throws IOException storage cannot tell at the moment
+    byte[] answer(byte[] request) throws IOException {
+        Set<BatchId> missing = missing(FindMissingBatchesRpc.parseRequest(request));
+        return FindMissingBatchesRpc.encode(new FindMissingBatchesRpc.Answer(start(), missing));
+    }
+
+    private Set<BatchId> missing(List<Wanted> batches) throws IOException {
+        boolean wasComplete = known.remembersAll();
+        Set<BatchId> missing = new HashSet<>();
+        for (Wanted batch : batches) {
+            if (retention.keeps(batch.tenant(), batch.day()) && !known.hasTaken(batch.id())) {
+                missing.add(batch.id());
+            }
+        }
+        // An incomplete index takes every batch for known, and a look-up can find the damage that makes it incomplete.
+        if (!wasComplete || !known.remembersAll()) {
+            throw new IOException("storage is rebuilding its index of batches");
+        }
+        Optional<LakeBatchLookup> lake = known.published();
+        return lake.isPresent() ? lake.get().missing(missing) : missing;
+    }
+}

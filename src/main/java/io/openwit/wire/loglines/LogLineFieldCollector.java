@@ -1,0 +1,345 @@
+package io.openwit.wire.loglines;
+
+import static io.openwit.wire.transcode.LabelFieldWriter.SPAN_ID_BYTES;
+import static io.openwit.wire.transcode.LabelFieldWriter.TRACE_ID_BYTES;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.LogTag;
+import io.openwit.wire.encoding.OtlpTags.ResourceTag;
+import io.openwit.wire.encoding.OtlpTags.ValueTag;
+import io.openwit.wire.loglines.LogFieldNames.Field;
+import io.openwit.wire.loglines.LogFieldNames.Name;
+import io.openwit.wire.transcode.LabelFieldWriter;
+import java.util.Arrays;
+
+/// The fields that a log line has besides its attributes. Each field takes the value of the member with the lowest
+/// rank. Reused; not thread-safe.
+final class LogLineFieldCollector {
+    private static final int FIELDS = Field.values().length;
+
+    /// Rank of a field without a value.
+    private static final int NO_VALUE = Integer.MAX_VALUE;
+
+    private static final byte[] NO_TEXT = {};
+
+    /// Longer texts are no levels.
+    private static final int MAX_LEVEL_BYTES = 100;
+
+    final LogResourceAttributeCollector origin = new LogResourceAttributeCollector();
+
+    private final JsonTokenizer json;
+    private final JsonToAnyValue values;
+    private final LogTimeParser times;
+    private final ParsedLogLevel level = new ParsedLogLevel();
+    private final ByteSink resource;
+
+    /// The rank of each field's value, and the [Slice] of [#texts] with the value, if it is a text or an id.
+    private final int[] ranks = new int[FIELDS];
+
+    private final long[] text = new long[FIELDS];
+    private final ByteSink texts;
+
+    private long time;
+
+    /// The severity number of [Field#PRIORITY], which counts only in a line of syslog.
+    private int priority;
+
+    private boolean isOfSyslog;
+
+    /// Scratch space for an id.
+    private final byte[] id = new byte[TRACE_ID_BYTES];
+
+    /// The AnyValue of the body.
+    private ByteSink bodyIn;
+
+    private long body;
+
+    /// Whether the body is a text that may contain the end of its line.
+    private boolean bodyIsLine;
+
+    private boolean onlyLevel;
+
+    /// @param json the text to read; its owner opens and closes it
+    /// @param maxBytes largest size of a record in protobuf
+    LogLineFieldCollector(JsonTokenizer json, JsonToAnyValue values, int maxBytes) {
+        this.json = json;
+        this.values = values;
+        times = new LogTimeParser(json, values);
+        resource = new ByteSink(maxBytes);
+        texts = new ByteSink(maxBytes);
+        bodyIn = texts;
+    }
+
+    /// Begins a line.
+    void clear() {
+        resource.clear();
+        texts.clear();
+        level.clear();
+        origin.clear();
+        isOfSyslog = false;
+        Arrays.fill(ranks, NO_VALUE);
+    }
+
+    /// Releases the memory for the line.
+    void release() {
+        resource.release();
+        texts.release();
+    }
+
+    /// Notes the name of a member, which may tell what the level means.
+    void see(String plainName) {
+        level.see(plainName);
+        isOfSyslog |= LogFieldNames.isOfSyslog(plainName);
+    }
+
+    /// Offers the value of a member to the field that its name stands for. The position in the text is undefined
+    /// afterwards.
+    ///
+    /// @param at where the value begins in the text
+    /// @param in has the value as an AnyValue until the line has been written
+    /// @return whether the field has taken the value
+    boolean take(Name name, int at, ByteSink in, long value) throws LargeRequestException {
+        int field = name.field().ordinal();
+        boolean isOutranked = name.rank() >= ranks[field] && !name.equals(LogFieldNames.LEVEL);
+        if (isOutranked || onlyLevel && !isLevel(name.field())) {
+            return false;
+        }
+        if (name.field().isOrigin()) {
+            return isText(in, value) && origin.take(name, in.array(), textOf(in, value));
+        }
+        int before = texts.length();
+        json.goTo(at);
+        try {
+            boolean fits = switch (name.field()) {
+                case TIME -> takeTime();
+                case SEVERITY -> takeLevel(name);
+                case SEVERITY_NUMBER -> level.takeNumber(written());
+                case BODY -> takeBody(name, in, value);
+                case TRACE_ID -> takeId(TRACE_ID_BYTES);
+                case SPAN_ID -> takeId(SPAN_ID_BYTES);
+                case SERVICE -> takeText();
+                case PRIORITY -> takePriority();
+                case RESOURCE -> takeResource();
+                case HOST, NODE, NAMESPACE, POD, CONTAINER, APP, PROGRAM -> false;
+            };
+            if (fits) {
+                ranks[field] = name.field() == Field.SEVERITY ? level.rank() : name.rank();
+                text[field] = Slice.of(before, texts.length() - before);
+                return true;
+            }
+        } catch (LargeRequestException e) {
+            throw e;
+        } catch (MalformedRequestException e) {
+            // The value is valid JSON, so it only has another type than the field.
+        }
+        texts.truncate(before);
+        return false;
+    }
+
+    private static boolean isLevel(Field field) {
+        return field == Field.SEVERITY || field == Field.SEVERITY_NUMBER;
+    }
+
+    /// The text of the body, if the line has no level and the text begins like a JSON object; otherwise empty.
+    byte[] wrappedLine() {
+        if (!has(Field.BODY) || hasLevel()) {
+            return NO_TEXT;
+        }
+        byte[] from = bodyIn.array();
+        int at = Slice.at(body);
+        if (from[at] != ValueTag.STRING_VALUE) {
+            return NO_TEXT;
+        }
+        at = behindLength(from, at);
+        return at < Slice.end(body) && from[at] == '{' ? Arrays.copyOfRange(from, at, Slice.end(body)) : NO_TEXT;
+    }
+
+    /// Whether the line has a level, known or unknown.
+    boolean hasLevel() {
+        return has(Field.SEVERITY) || level.severity() > 0;
+    }
+
+    /// Begins or ends a search for a level. The level that was found is forgotten at the end.
+    void takeOnlyLevel(boolean only) {
+        onlyLevel = only;
+        level.clear();
+        ranks[Field.SEVERITY.ordinal()] = NO_VALUE;
+        ranks[Field.SEVERITY_NUMBER.ordinal()] = NO_VALUE;
+    }
+
+    /// Lets any other member win over those that have been taken, except over the origin.
+    void giveWay() {
+        origin.settle();
+        for (int i = 0; i < FIELDS; i++) {
+            ranks[i] = ranks[i] == NO_VALUE ? NO_VALUE : NO_VALUE - 1;
+        }
+    }
+
+    private boolean takeTime() throws MalformedRequestException {
+        long nanos = times.read(texts);
+        if (nanos == LogTimeParser.NONE) {
+            return false;
+        }
+        time = nanos;
+        return true;
+    }
+
+    private boolean takeLevel(Name name) throws MalformedRequestException {
+        boolean isText = json.next() == '"';
+        return level.take(name, written(), isText);
+    }
+
+    private boolean takePriority() throws MalformedRequestException {
+        int severity = LogSeverities.ofName(written());
+        priority = severity == LogSeverities.UNKNOWN ? priority : severity;
+        return severity != LogSeverities.UNKNOWN;
+    }
+
+    private boolean takeBody(Name name, ByteSink in, long value) {
+        if (Slice.length(value) == 0 || name.guarded() && !isText(in, value)) {
+            return false;
+        }
+        bodyIn = in;
+        body = value;
+        bodyIsLine = name.guarded();
+        return true;
+    }
+
+    private static boolean isText(ByteSink in, long value) {
+        return Slice.length(value) > 0 && in.array()[Slice.at(value)] == ValueTag.STRING_VALUE;
+    }
+
+    private static long textOf(ByteSink in, long value) {
+        int at = behindLength(in.array(), Slice.at(value));
+        return Slice.of(at, Slice.end(value) - at);
+    }
+
+    /// Takes an id in hex. Google Cloud writes the name of the trace: `projects/shop/traces/ID`, and Python's console
+    /// exporter `0xID`. A trace id of 64 bits, as Jaeger and Zipkin have them, gets zeros in front.
+    private boolean takeId(int bytes) throws MalformedRequestException {
+        int from = texts.length();
+        json.string(texts);
+        byte[] written = texts.array();
+        int digits = texts.length();
+        while (digits > from && JsonTokenizer.hexDigit(written[digits - 1]) >= 0) {
+            digits--;
+        }
+        int count = texts.length() - digits;
+        if ((count != 2 * bytes && count != 2 * SPAN_ID_BYTES)
+                || (digits > from && written[digits - 1] != '/' && written[digits - 1] != 'x')) {
+            return false;
+        }
+        Arrays.fill(id, (byte) 0);
+        int all = 0;
+        for (int i = bytes - count / 2; i < bytes; i++, digits += 2) {
+            id[i] = (byte) (JsonTokenizer.hexDigit(written[digits]) << 4 | JsonTokenizer.hexDigit(written[digits + 1]));
+            all |= id[i];
+        }
+        texts.truncate(from);
+        texts.put(id, 0, bytes);
+        return all != 0;
+    }
+
+    private boolean takeText() throws MalformedRequestException {
+        json.string(texts);
+        return true;
+    }
+
+    private boolean takeResource() throws MalformedRequestException {
+        values.writeEntries(ResourceTag.ATTRIBUTES, resource);
+        return true;
+    }
+
+    /// Reads a string or a number, appends it to [#texts] and returns it. Returns an empty text if it is too long for a
+    /// level.
+    private String written() throws MalformedRequestException {
+        int from = texts.length();
+        if (json.next() == '"') {
+            json.string(texts);
+        } else {
+            byte[] number = json.numberText().getBytes(UTF_8);
+            texts.put(number, 0, number.length);
+        }
+        int length = texts.length() - from;
+        return length > MAX_LEVEL_BYTES ? "" : new String(texts.array(), from, length, UTF_8);
+    }
+
+    boolean has(Field field) {
+        return ranks[field.ordinal()] != NO_VALUE;
+    }
+
+    /// The attributes of the line's resource, as GeneratedAttributeWriter of a Resource. Call it once for a line.
+    ByteSink resource() throws MalformedRequestException {
+        if (has(Field.SERVICE)) {
+            long service = text[Field.SERVICE.ordinal()];
+            LabelFieldWriter.attribute(ResourceTag.ATTRIBUTES, "service.name", texts.array(), service, resource);
+        }
+        origin.addTo(resource, 0);
+        return resource;
+    }
+
+    private void putText(int tag, Field field, ByteSink out) throws MalformedRequestException {
+        out.putField(tag, texts.array(), text[field.ordinal()]);
+    }
+
+    /// Writes the fields that a LogRecord has before its attributes.
+    void writeHead(ByteSink out) throws MalformedRequestException {
+        if (has(Field.TIME)) {
+            out.putTag(LogTag.TIME_UNIX_NANO);
+            out.putFixed64(time);
+        }
+        boolean hasOnlyPriority = isOfSyslog && has(Field.PRIORITY) && !hasLevel();
+        int severity = hasOnlyPriority ? priority : level.severity();
+        if (severity > 0) {
+            out.putTag(LogTag.SEVERITY_NUMBER);
+            out.putVarint(severity);
+        }
+        if (hasOnlyPriority || (has(Field.SEVERITY) && !level.isSeverityNumber())) {
+            putText(LogTag.SEVERITY_TEXT, hasOnlyPriority ? Field.PRIORITY : Field.SEVERITY, out);
+        }
+        if (has(Field.BODY)) {
+            putBody(out);
+        }
+    }
+
+    /// Writes the fields that a LogRecord has after its attributes.
+    void writeIds(ByteSink out) throws MalformedRequestException {
+        if (has(Field.TRACE_ID)) {
+            putText(LogTag.TRACE_ID, Field.TRACE_ID, out);
+        }
+        if (has(Field.SPAN_ID)) {
+            putText(LogTag.SPAN_ID, Field.SPAN_ID, out);
+        }
+    }
+
+    /// The position of a text whose tag is at `at`, behind its length.
+    private static int behindLength(byte[] from, int at) {
+        int i = at + 1;
+        while (from[i] < 0) {
+            i++;
+        }
+        return i + 1;
+    }
+
+    private void putBody(ByteSink out) throws MalformedRequestException {
+        byte[] from = bodyIn.array();
+        int at = Slice.at(body);
+        int end = Slice.end(body);
+        int value = out.openShort(LogTag.BODY);
+        if (bodyIsLine) {
+            // Docker keeps the end of the line in the text.
+            at = behindLength(from, at);
+            end -= end > at && from[end - 1] == '\n' ? 1 : 0;
+            end -= end > at && from[end - 1] == '\r' ? 1 : 0;
+            out.putTag(ValueTag.STRING_VALUE);
+            out.putVarint(end - at);
+        }
+        out.put(from, at, end - at);
+        out.closeShort(value);
+    }
+}

@@ -1,0 +1,78 @@
+package io.openwit.wire.redact;
+
+import java.util.regex.Pattern;
+
+/// What the key of a value says about the search in it. Of two hints for one value, the later constant counts.
+public enum FieldNameRedactionHint {
+    NONE,
+
+    /// The value may look like an address or a card, and is neither.
+    TECHNICAL,
+
+    /// The name often has a harmless value, as `signature` does. Only a long generated value is a secret.
+    SIGNATURE,
+
+    /// The name has other meanings too, as `token` does. A value that is not a short word is a secret.
+    TOKEN,
+
+    /// The value is a part of a password's object, or its name is a plural. A count, such as a length, is no secret.
+    PASSWORD_OR_COUNT,
+
+    /// The value follows a password's name in a list of two strings. The name of another field is no secret.
+    PASSWORD_OR_FIELD,
+
+    /// Any value but a placeholder is a secret.
+    PASSWORD,
+
+    /// The operator has excepted the key.
+    EXCEPTED;
+
+    private static final Pattern PLACEHOLDER = Pattern.compile(
+            "(?i)|null|nil|none|undefined|true|false|yes|no|\\*+|\\?|\\$\\d|\\[(?:redacted|filtered)]?");
+    private static final Pattern COUNT = Pattern.compile("\\d{1,3}");
+    private static final Pattern FIELD = Pattern.compile(
+            "(?i)e?mail|user|login|phone|(?:user|first|last|full)?[-_]?(?:name|id)|(?:password_?)?confirm(?:ation)?");
+
+    public static FieldNameRedactionHint of(String key) {
+        SearchedText name = SearchedText.of(key);
+        return SecretNameClassifier.hint(name, name.length());
+    }
+
+    /// The stronger of two hints.
+    public FieldNameRedactionHint or(FieldNameRedactionHint other) {
+        return compareTo(other) >= 0 ? this : other;
+    }
+
+    /// The hint for a member of an object that has this hint.
+    public FieldNameRedactionHint ofMember(String key) {
+        SearchedText name = SearchedText.of(key);
+        FieldNameRedactionHint inherited = SecretNameClassifier.isReference(name, name.length()) ? NONE : ofAnyMember();
+        return this == EXCEPTED || key.equals("value") ? this : inherited.or(SecretNameClassifier.hint(name, name.length()));
+    }
+
+    /// What all members of an object inherit from its hint.
+    FieldNameRedactionHint ofAnyMember() {
+        return namesPassword() ? PASSWORD_OR_COUNT : namesSecret() ? this : NONE;
+    }
+
+    public boolean namesSecret() {
+        return this == SIGNATURE || this == TOKEN || namesPassword();
+    }
+
+    public boolean namesPassword() {
+        return this == PASSWORD || this == PASSWORD_OR_COUNT || this == PASSWORD_OR_FIELD;
+    }
+
+    /// Whether a value with this hint is a secret. Only the value's head decides.
+    boolean fits(SearchedText text, int from, int to) {
+        int end = Math.min(to, from + SearchedText.HEAD_BYTES);
+        return switch (this) {
+            case NONE, TECHNICAL, EXCEPTED -> false;
+            case SIGNATURE -> SecretFormatFinder.looksGenerated(text, from, end);
+            case TOKEN -> SecretFormatFinder.looksLikeToken(text, from, end);
+            case PASSWORD_OR_COUNT -> !COUNT.matcher(text.string(from, end)).matches() && PASSWORD.fits(text, from, to);
+            case PASSWORD_OR_FIELD -> !FIELD.matcher(text.string(from, end)).matches() && PASSWORD.fits(text, from, to);
+            case PASSWORD -> !PLACEHOLDER.matcher(text.string(from, end)).matches();
+        };
+    }
+}

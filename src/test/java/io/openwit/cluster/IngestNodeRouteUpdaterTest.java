@@ -1,0 +1,162 @@
+package io.openwit.cluster;
+
+import static io.openwit.cluster.SeenMembers.ingest;
+import static io.openwit.cluster.SeenMembers.leader;
+import static io.openwit.cluster.SeenMembers.silent;
+import static io.openwit.cluster.SeenMembers.view;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.wal.ManualClocks;
+import io.openwit.wal.TestBatches;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class IngestNodeRouteUpdaterTest {
+    private final Telemetry telemetry = new Telemetry(new ManualClocks(), OpenTelemetry.noop());
+    private final Map<String, FakeConnection> connections = new HashMap<>();
+    private ClusterView cluster = view();
+    private final IngestNodeRouteUpdater routes =
+            new IngestNodeRouteUpdater(this::connect, () -> cluster, new ManualClocks(), telemetry);
+
+    @Test
+    void gatewayHasNoRoutesUntilAnIngestNodeIsReady() {
+        see(leader(), ingest("n1", 1, "n1:50051", MemberState.JOINING));
+        assertThat(routes.current()).isNull();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+
+        see(leader(), ingest("n1"));
+
+        assertThat(routed()).containsExactly("n1");
+        assertThat(connections).containsOnlyKeys("n1:50051");
+    }
+
+    @Test
+    void fingerprintKeyComesFromTheFirstNodeThatTellsIt() {
+        see(ingest("n1"), ingest("n2"));
+        assertThat(routes.key()).isNull();
+
+        connection("n2").key = Optional.of(new FingerprintKey(1, 2));
+        routes.step();
+        connection("n1").key = Optional.of(new FingerprintKey(3, 4));
+        routes.step();
+
+        assertThat(routes.key()).isEqualTo(new FingerprintKey(1, 2));
+    }
+
+    @Test
+    void silentNodeLosesItsRouteAndItsBatchesAreAbandonedOnce() {
+        see(ingest("n1"), ingest("n2"));
+
+        see(silent(ingest("n1")), ingest("n2"));
+        routes.step();
+
+        assertThat(routed()).containsExactly("n2");
+        assertThat(connection("n1").abandoned).isEqualTo(1);
+        assertThat(connection("n1").isClosed).isFalse();
+        assertThat(telemetry.metrics().routingChanges.get()).isEqualTo(1);
+    }
+
+    @Test
+    void failingAndDrainingNodesGetNoRowsUntilTheyRecover() {
+        see(ingest("n1"), ingest("n2"), ingest("n3"));
+
+        connection("n1").isFailing = true;
+        see(leader(new NodeId("n2")), ingest("n1"), ingest("n2"), ingest("n3"));
+        assertThat(routed()).containsExactly("n3");
+
+        connection("n1").isFailing = false;
+        see(leader(), ingest("n1"), ingest("n2"), ingest("n3"));
+        assertThat(routed()).containsExactly("n1", "n2", "n3");
+    }
+
+    @Test
+    void routeKnowsThatItsNodeFailsBeforeTheNextLook() {
+        see(ingest("n1"), ingest("n2"));
+
+        connection("n1").isFailing = true;
+
+        assertThat(routes.current().nodes()).map(route -> route.failing().getAsBoolean()).containsExactly(true, false);
+    }
+
+    @Test
+    void nodeAtANewAddressGetsANewConnection() {
+        see(ingest("n1"));
+
+        see(ingest("n1", 2, "elsewhere:50051", MemberState.READY));
+
+        assertThat(connection("n1").isClosed).isTrue();
+        assertThat(routed()).containsExactly("n1");
+        routes.current().nodes().getFirst().node().consume(TestBatches.of("a"));
+        assertThat(connection("elsewhere").batches).isEqualTo(1);
+    }
+
+    @Test
+    void lastNodeKeepsItsRouteAndConnectionUntilAnotherOneIsReady() {
+        SeenMember stopped = silent(ingest("n1", 1, "n1:50051", MemberState.LEAVING));
+        see(ingest("n1"));
+
+        see(stopped);
+        assertThat(routed()).containsExactly("n1");
+        assertThat(connection("n1").isClosed).isFalse();
+        assertThat(telemetry.alarms().standing()).containsOnlyKeys(Alarm.NO_FREE_INGEST_NODE.label());
+
+        see(stopped, ingest("n2"));
+        routes.step();
+        assertThat(routed()).containsExactly("n2");
+        assertThat(connection("n1").isClosed).isTrue();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    /// Gossip hears a stopping node until it has emptied its WAL, long after its port has closed.
+    @Test
+    void stoppingNodeKeepsItsConnectionOnlyAsLongAsItAnswers() {
+        see(ingest("n1"), ingest("n2"));
+
+        see(ingest("n1", 1, "n1:50051", MemberState.LEAVING), ingest("n2"));
+        routes.step();
+        assertThat(connection("n1").isClosed).isFalse();
+
+        connection("n1").isFailing = true;
+        routes.step();
+        routes.step();
+        assertThat(connection("n1").isClosed).isTrue();
+    }
+
+    @Test
+    void memberWithAMalformedAddressIsIgnored() {
+        see(ingest("n1", 1, "no-port", MemberState.READY), ingest("n2"));
+
+        assertThat(routed()).containsExactly("n2");
+    }
+
+    private void see(SeenMember... members) {
+        cluster = view(members);
+        routes.step();
+    }
+
+    private List<String> routed() {
+        return routes.current().table().nodes();
+    }
+
+    private FakeConnection connection(String host) {
+        return connections.get(host + ":50051");
+    }
+
+    private FakeConnection connect(HostPort address, NodeId expected) {
+        FakeConnection connection = new FakeConnection();
+        assertThat(connections.put(address.toString(), connection)).as("second connection to " + expected).isNull();
+        return connection;
+    }
+}
