@@ -60,9 +60,9 @@ class LogSendersTest {
                     List.of(node.select("string_agg(body)", rows).getFirst().split(",")).forEach(missing::remove);
                     assertThat(missing).as("lines of " + sender.service + " that are missing").isEmpty();
                 });
-                assertThat(node.select("tenant, severity, resource['host'], resource['host.name']", rows))
+                assertThat(node.select("tenant, severity, resource['host.name'], resource['host']", rows))
                         .as(sender.service)
-                        .containsExactly("acme 13 köln-1");
+                        .containsExactly("acme 13 köln-1" + (sender.service.startsWith("loki") ? " köln-1" : ""));
             }
         }
     }
