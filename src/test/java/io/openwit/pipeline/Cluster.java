@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.follower.handoff.CutProxy;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.NodeProcess.How;
@@ -77,7 +76,7 @@ final class Cluster implements AutoCloseable {
         this.site = site;
         secret = Files.writeString(directory.resolve("gossip.secret"), "0123456789abcdef".repeat(4));
         for (String name : ROLES.keySet()) {
-            gossip.put(name, site.addressOf(name) + ":" + KafkaBrokerProcess.freePort());
+            gossip.put(name, site.addressOf(name) + ":" + ReservedPorts.next());
         }
         seeds = "[" + gossip.get("n1") + ", " + gossip.get("n2") + "]";
         postgres = new PostgresProcess(directory.resolve("postgres"));
