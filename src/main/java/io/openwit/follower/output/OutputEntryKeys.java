@@ -45,7 +45,7 @@ public final class OutputEntryKeys {
 
     private static final ConfigKeySection ENTRY = new ConfigKeySection();
 
-    /// The keys by which an output proves who it is, and verifies its backend.
+    /// The keys for the token and the TLS settings of an output.
     public record Access(ConfigKey<Optional<Path>> tokenFile, TlsConfigKeys tls) {}
 
     public static final ConfigKey<String> NAME = ENTRY.key(
