@@ -8,6 +8,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.cli.Main;
 import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.output.WalReplay;
@@ -16,7 +17,9 @@ import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;
+import io.openwit.pipeline.NodeProcess;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
@@ -36,12 +39,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.flight.CallStatus;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -246,6 +251,24 @@ class WalReplayTest {
 
         assertThat(ended.code()).isEqualTo(1);
         assertThat(ended.errors()).contains("bad rows", "that storage has rejected", "that the output has rejected");
+    }
+
+    @Test
+    @Tag(Effort.WIDE)
+    void theNodesTokenInTheEnvironmentIsNotSentToAFlightServer() throws Exception {
+        wal.append(TestBatches.logs(ACME, "a"));
+        List<String> line = NodeProcess.How.plain().in(List.of("env", "OPENWIT_TOKEN=owt_secret")).java(Main.class);
+        line.addAll(List.of("wal", "replay", copy().toString(), "--endpoint", "grpc://127.0.0.1:" + storage.port()));
+
+        Process process = new ProcessBuilder(line).redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+        try {
+            assertThat(process.waitFor(2, TimeUnit.MINUTES)).isTrue();
+        } finally {
+            process.destroyForcibly();
+        }
+
+        assertThat(storage.tokens()).isNotEmpty().noneMatch(token -> token.contains("owt_secret"));
     }
 
     @Test
