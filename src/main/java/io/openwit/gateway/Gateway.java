@@ -172,7 +172,7 @@ public final class Gateway implements AutoCloseable {
         return authentication;
     }
 
-    /// As [#authenticate(Peer, Signal)], as a stage of a trace.
+    /// As [#authenticate(UnauthenticatedClient, Signal)], as a stage of a trace.
     ///
     /// @param signal null for a stream, whose requests name their signals one by one
     public AuthenticationResult authenticate(UnauthenticatedClient peer, @Nullable Signal signal, RequestTrace trace) {

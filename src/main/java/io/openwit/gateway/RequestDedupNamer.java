@@ -18,14 +18,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | the request has | its name is | so a retry is |
 /// |---|---|---|
-/// | an `Idempotency-Key`, or a place in Kafka | made from that, and from its content if it has several [RequestSections] | recognised |
+/// | an `Idempotency-Key`, or a place in Kafka | made from that, plus content if it has several sections | recognised |
 /// | only rows that their content identifies, such as spans | none | recognised row by row |
 /// | exact times | none; or its content, if it has several sections or pieces | recognised as a whole |
 /// | coarse times | new | recognised if it was refused after some rows were taken, or its answer was lost |
 /// | no times | new | recognised if it was refused after some rows were taken |
 ///
-/// In the last two cases [ExpectedRetries] passes the name on to the next equal request, once. No name
-/// depends on the routes, so a retry is recognised by each node that still has the same resources.
+/// [RequestSections] defines the sections. In the last two cases [ExpectedRetries] passes the name on to the next equal
+/// request, once. No name depends on the routes, so a retry is recognised by each node that still has the same
+/// resources.
 ///
 /// Synchronised on itself: a worker names the rows, other threads report outcomes, and the source may report at any
 /// time that the client is gone.

@@ -2,7 +2,7 @@
 ///
 /// ```
 ///  receive      DoPut ─► StorageFlightService ─► IncomingBatchValidator ─► StagingWriter ──force──► PutResult
-///                      ┌───── landing/NNNN.land ──────────────┘
+///                      ┌───── landing/NNNN.land ─────────────────────────────────┘
 ///                      ▼
 ///  maintenance  ParquetConverter ─► parquet/tenant=T/signal=S/day=D/NNNN.parquet
 ///                                    │ ParquetHousekeeper: merges small files, drops old days

@@ -34,7 +34,7 @@ public final class Frame {
         return new WalPosition(head.position());
     }
 
-    /// The place of this frame, to which [FollowerCursor#rewind(Bookmark)] returns.
+    /// The place of this frame, to which [FollowerCursor#rewind(FrameBookmark)] returns.
     public FrameBookmark bookmark() {
         return new FrameBookmark(position(), new WalPosition(group.first()), framesLeft);
     }

@@ -17,8 +17,9 @@ import java.util.logging.Logger;
 /// them.
 ///
 /// ```
-/// URL/erasures/ID/TENANT/CUT    a copy of the file of the Erasure, named by ErasureBucketHistory.id and the node's own
-/// cut ```
+/// URL/erasures/ID/TENANT/CUT    a copy of the file of the TenantErasureRecord, named by
+///                               ErasureBucketHistory.id and the node's own cut
+/// ```
 ///
 /// @param directory `URL/erasures/ID`
 public record BucketErasureRecords(ObjectStore store, ObjectUrl directory, NodeId node) {

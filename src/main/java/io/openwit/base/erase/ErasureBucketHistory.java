@@ -23,8 +23,8 @@ import java.util.logging.Logger;
 /// them.
 ///
 /// ```
-/// DATA_DIR/buckets/lake-1a2b3c4d    a ChecksummedTextFormat with the URL; the operator deletes it to give the bucket
-/// up DATA_DIR/buckets/id               see [#id]
+/// DATA_DIR/buckets/lake-1a2b3c4d    the URL, in ChecksummedTextFormat; the operator deletes it to give the bucket up
+/// DATA_DIR/buckets/id               see [#id]
 /// ```
 ///
 /// Thread-safe once the node has started.

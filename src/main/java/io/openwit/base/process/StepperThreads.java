@@ -29,7 +29,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// The threads that run the steppers of this process. Each [Stepper] has its own thread, named after what it does. A
+/// The threads that run the steppers of this process. Each [Stepper] has its own thread, named after what it does. An
 /// [OnDemandStepper] borrows one for its steps. No step is ever interrupted, because an interrupt would close the file
 /// that the step is writing. Thread-safe.
 ///

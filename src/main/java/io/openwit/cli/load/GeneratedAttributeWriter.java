@@ -19,7 +19,7 @@ final class GeneratedAttributeWriter {
         return out.copy();
     }
 
-    /// The contents of GeneratedAttributeWriter with the same key, one for each value.
+    /// The contents of KeyValues with the same key, one for each value.
     static byte[][] prepared(String key, String... values) {
         return Arrays.stream(values).map(value -> prepared(key, value)).toArray(byte[][]::new);
     }

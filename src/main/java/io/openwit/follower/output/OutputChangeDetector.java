@@ -27,7 +27,7 @@ import java.util.stream.LongStream;
 /// | an output | then |
 /// |---|---|
 /// | is new | it begins at the end of the WAL |
-/// | has a new name, and the [OutputConfig#identity] of one that is gone | it takes over position, gaps and dead letters |
+/// | has a new name, and the [OutputConfig#identity] of a removed one | it takes over position, gaps and dead letters |
 /// | is gone, and has undelivered batches | these become a gap; without the archive, the node does not start |
 ///
 /// A crash between two steps may leave a gap of batches that were delivered, but never loses a batch.

@@ -37,7 +37,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the paths of all [HttpIngestProtocol]s: checks the head of each request, and refuses the request or lets a
+/// Serves the paths of all [HttpIngestProtocol]s: checks the head of each request, and refuses the request or lets an
 /// [IncomingHttpExportCall] receive its body. Thread-safe; it never blocks an event loop.
 final class HttpExportHandler {
     /// The label of this source in metrics.

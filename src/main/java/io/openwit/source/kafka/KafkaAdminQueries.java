@@ -192,7 +192,8 @@ final class KafkaAdminQueries implements AutoCloseable {
 
     private @Nullable Admin open() {
         Map<String, String> theirs = new HashMap<>(properties);
-        theirs.keySet().removeIf(name -> !JavaClientProperties.isKnown(name)); // most of these say how records are fetched
+        // Most of the unknown properties say how records are fetched.
+        theirs.keySet().removeIf(name -> !JavaClientProperties.isKnown(name));
         Properties all = new Properties();
         try {
             all.putAll(JavaClientProperties.of(theirs));

@@ -1,16 +1,15 @@
 /// Writes sealed rows as Parquet files, merges such files, and removes rows from them.
 ///
 /// ```
-///  batches ─► DictionaryExpandedSize ─► RowGroupPlanner                                     which rows form a row
-///  group
+///  batches ─► DictionaryExpandedSize ─► RowGroupPlanner                                   which rows form a row group
 ///
-///  sealed rows ─► SealedLeafValueReader ─┐
-///                               ├─► ColumnChunkWriter ─► PageWriter ─► file      ParquetWriter
-///  small row groups             │
-///     ColumnPageReader ─► ColumnChunkReader ┘                                           ParquetMerge
-///  large row groups ─► CopiedRowGroup ──────────────────────────► file
+///  sealed rows ─► SealedLeafValueReader ────┐
+///                                           ├─► ColumnChunkWriter ─► PageWriter ─► file   ParquetWriter
+///  small row groups                         │
+///     ColumnPageReader ─► ColumnChunkReader ┘                                             ParquetMerge
+///  large row groups ─► CopiedRowGroup ───────────────────────────────────────────► file
 ///
-///  ColumnChunkReader ─► FilteredColumnValues ─► ColumnChunkWriter, without some rows               ParquetRowRemover
+///  ColumnChunkReader ─► FilteredColumnValues ─► ColumnChunkWriter, without some rows      ParquetRowRemover
 /// ```
 ///
 /// [ParquetFileChecksums] and [LargePageChecksums] protect the files. [ParquetConsistencyCheck] checks the files of

@@ -14,8 +14,8 @@ import java.util.Arrays;
 /// ```
 /// while (at < end) {
 ///     long head = wire.head(at, end);
-///     at = Wire.behind(head);
-///     switch (Wire.tag(head)) {
+///     at = ProtobufReader.behind(head);
+///     switch (ProtobufReader.tag(head)) {
 ///         case SpanTag.NAME -> at = wire.slice(at, end, names, i);
 ///         …
 ///         default -> at = wire.skip(head, end);

@@ -21,7 +21,7 @@ public final class ProtobufValidator {
         this.maxDepth = maxDepth;
     }
 
-    /// @param depth number of AnyValueReader around the message
+    /// @param depth number of AnyValues around the message
     public void message(MessageType type, long content, int depth) throws MalformedRequestException {
         message(type, Slice.at(content), Slice.end(content), depth);
     }
@@ -29,7 +29,7 @@ public final class ProtobufValidator {
     /// Merges two parts of a submessage. Each part must be well formed on its own.
     ///
     /// @param first 0 if there is no first part yet
-    /// @param depth number of AnyValueReader around the submessage
+    /// @param depth number of AnyValues around the submessage
     public long merge(MessageType type, long first, long second, int depth) throws MalformedRequestException {
         if (first == 0) {
             return second;
@@ -59,7 +59,7 @@ public final class ProtobufValidator {
         return unknown;
     }
 
-    /// @param depth number of AnyValueReader around the message
+    /// @param depth number of AnyValues around the message
     private void message(MessageType type, int from, int end, int depth) throws MalformedRequestException {
         int inside = type == OtlpMessageSchemas.ANY_VALUE ? depth + 1 : depth;
         if (inside > maxDepth) {

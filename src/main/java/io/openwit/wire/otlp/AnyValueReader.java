@@ -24,7 +24,7 @@ import io.openwit.wire.rules.Sha256TextHasher;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Reads AnyValueReader. It opens one level, and renders nested values as canonical JSON while it adds them to the
+/// Reads AnyValues. It opens one level, and renders nested values as canonical JSON while it adds them to the
 /// fingerprint.
 ///
 /// A letter names the type of a value: s string, i int, d double, b bool, x bytes, a array, k kvlist, n unset.
@@ -203,7 +203,8 @@ public final class AnyValueReader {
 
     /// Renders a nested value as JSON. The fingerprint of its content is written as two words in front of the JSON.
     ///
-    /// @param owner as from `Secrets.inside`. The JSON has no secrets, but the fingerprint is that of the value as sent
+    /// @param owner as from `AttributeDropAndHashRules.inside`. The JSON has no secrets, but the fingerprint is that of
+    ///     the value as sent
     /// @return slice of the JSON in `texts`, for [#add] and for storing it
     long rendered(byte kind, long value, Bytes texts, @Nullable Verdict owner) throws MalformedRequestException {
         // A malformed request can end the rendering early and leave entries on the stack.

@@ -95,8 +95,7 @@ final class AttributeListCollector {
         }
     }
 
-    /// Adds a KeyValue and the GeneratedAttributeWriter directly after it in the same field. Usually this is the whole
-    /// list.
+    /// Adds a KeyValue and the KeyValues directly after it in the same field. Usually this is the whole list.
     ///
     /// @param tag tag of the field, below 128
     /// @param at position after the tag of the first KeyValue

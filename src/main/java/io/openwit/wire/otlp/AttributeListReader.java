@@ -144,7 +144,7 @@ final class AttributeListReader {
         }
     }
 
-    /// Reads the `i`th values of a group. Their GeneratedAttributeWriter are stored from `from` to `end`.
+    /// Reads the `i`th values of a group. Their KeyValues are stored from `from` to `end`.
     ///
     /// @return whether all have been read; a list whose value was not read loses its keys
     private boolean readPlace(SameKeyAttributeLists group, int i, int from, int end) throws MalformedRequestException {

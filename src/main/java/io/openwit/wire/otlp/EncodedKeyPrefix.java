@@ -6,7 +6,7 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 
 /// The first bytes of a KeyValue with a certain key, up to the length of its value. It assumes the usual encoding, with
-/// lengths of one byte. Many GeneratedAttributeWriter are compared with it at once, word by word.
+/// lengths of one byte. Many KeyValues are compared with it at once, word by word.
 ///
 /// ```
 /// tag of the key │ its length │ key │ tag of the value
@@ -54,7 +54,7 @@ final class EncodedKeyPrefix {
 
     /// Finds the first KeyValue that does not begin with this prefix.
     ///
-    /// @param entries slices of the GeneratedAttributeWriter
+    /// @param entries slices of the KeyValues
     /// @return its index, from `from` on, or `end` if there is none
     int findOther(byte[] protobuf, long[] entries, int from, int end) {
         int found = other(protobuf, entries, from, end, length, first, last, mask);

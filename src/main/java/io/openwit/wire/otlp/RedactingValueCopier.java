@@ -14,7 +14,7 @@ import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.Sha256TextHasher;
 import org.jspecify.annotations.Nullable;
 
-/// Copies AnyValueReader in protobuf without the secrets in them, for [RedactingRequestCopier]. Not thread-safe.
+/// Copies AnyValues in protobuf without the secrets in them, for [RedactingRequestCopier]. Not thread-safe.
 final class RedactingValueCopier {
     private final RequestReaderState row;
     private final ProtobufReader protobuf;

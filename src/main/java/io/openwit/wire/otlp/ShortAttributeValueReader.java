@@ -7,9 +7,9 @@ import io.openwit.wire.encoding.OtlpTags.ValueTag;
 /// Reads values of one type whose keys are known, as long as they have the usual encoding: lengths of one byte, and
 /// nothing after the value. The bytes before a value are then known, so they are compared instead of parsed.
 ///
-/// The values of `from` to `end` are slices of GeneratedAttributeWriter. Each value begins `head` bytes after the start
-/// of its KeyValue. The methods replace each slice by the content of its value, as in [AnyValueReader#content]. They
-/// return the index of the first value with another type or encoding, or `end`.
+/// The values of `from` to `end` are slices of KeyValues. Each value begins `head` bytes after the start of its
+/// KeyValue. The methods replace each slice by the content of its value, as in [AnyValueReader#content]. They return
+/// the index of the first value with another type or encoding, or `end`.
 final class ShortAttributeValueReader {
     /// Tags of AnyValue's members, shifted to the second byte of the head.
     private static final int STRING = ValueTag.STRING_VALUE << 8;

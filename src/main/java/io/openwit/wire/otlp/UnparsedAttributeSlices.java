@@ -6,8 +6,7 @@ import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
 import java.util.Arrays;
 
-/// The GeneratedAttributeWriter of attribute lists as slices of the wire, before they are read. Reused; not
-/// thread-safe.
+/// The KeyValues of attribute lists as slices of the wire, before they are read. Reused; not thread-safe.
 final class UnparsedAttributeSlices {
     /// Bits of a field's first two bytes that hold its tag, and the bit that says that its length has a second byte.
     private static final int SHORT_HEAD = 0x80ff;
@@ -15,7 +14,7 @@ final class UnparsedAttributeSlices {
     private final RequestReaderState row;
     private final ProtobufReader protobuf;
 
-    /// Number of GeneratedAttributeWriter in all lists, and their slices in the order received.
+    /// Number of KeyValues in all lists, and their slices in the order received.
     private int entries;
 
     private long[] sources = new long[1024];
@@ -46,8 +45,7 @@ final class UnparsedAttributeSlices {
         sources[entries++] = entry;
     }
 
-    /// Adds the GeneratedAttributeWriter of a field from `from` on, as long as each length has one byte and the array
-    /// has room.
+    /// Adds the KeyValues of a field from `from` on, as long as each length has one byte and the array has room.
     ///
     /// @return the position after them
     int addShort(int tag, int from, int end) {

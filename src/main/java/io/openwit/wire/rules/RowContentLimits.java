@@ -16,7 +16,7 @@ import io.openwit.base.model.TenantId;
 /// @param maxPartBytes a part with a larger weight is split; see [io.openwit.wire.columnar.OpenBatchColumns#partBytes]
 /// @param maxRowBytes size of a row with its resource and scope; the longest values are cut until the row fits
 /// @param maxSharedAttributes most attributes of a resource or scope, which are stored again with each of its rows
-/// @param maxDepth deepest nesting of AnyValueReader; a plain body has depth 1
+/// @param maxDepth deepest nesting of AnyValues; a plain body has depth 1
 /// @param retention a row that happened more than its tenant's days before its arrival is rejected
 public record RowContentLimits(
         int maxAttributes,

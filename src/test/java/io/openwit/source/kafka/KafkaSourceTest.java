@@ -1187,7 +1187,8 @@ abstract class KafkaSourceTest {
         run();
         await().atMost(LIMIT).until(() -> partitionsByMember().equals(List.of(1)));
         KafkaClient second = open(broker.address());
-        if (client == KafkaClientOpener.LIBRDKAFKA) { // The Java client joins only when it is polled, and receives everything at once.
+        // The Java client joins only when it is polled, and receives everything at once.
+        if (client == KafkaClientOpener.LIBRDKAFKA) {
             await().atMost(LIMIT).until(() -> partitionsByMember().stream().sorted().toList().equals(List.of(0, 1)));
             TimeUnit.MILLISECONDS.sleep(200); // until the answer has arrived
         }

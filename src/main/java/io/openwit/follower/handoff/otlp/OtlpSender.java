@@ -32,7 +32,9 @@ import org.jspecify.annotations.Nullable;
 /// | `Taken` | are done, also with a `partial_success` |
 /// | `Failed` | are sent again after a pause of their [OutputRowQueue], before any younger rows |
 /// | `Failed` and throttled | the same, in requests that the queue's [ThrottledRequestRowLimit] may make smaller |
-/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is rejected, but see [BackendMisconfigurationProbe] |
+/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is rejected |
+///
+/// For an exception to the last case, see [BackendMisconfigurationProbe].
 ///
 /// Times are those of the monotonic clock. Owned by one thread.
 final class OtlpSender implements AutoCloseable {

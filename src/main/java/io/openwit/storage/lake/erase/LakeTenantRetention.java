@@ -106,7 +106,7 @@ public final class LakeTenantRetention implements Stepper {
         }
     }
 
-    /// @param dropped of the store's `Retention`, which waits until it trusts the clock
+    /// @param dropped of the store's `RetentionDecider`, which waits until it trusts the clock
     public LakeTenantRetention(LakeDataFileRewriter rewriter, BooleanSupplier holdsLease,
             Supplier<DroppedDays> dropped) {
         this(rewriter, holdsLease, dropped, LakeErasure.MAX_QUEUED);

@@ -15,7 +15,7 @@ import org.apache.arrow.vector.types.pojo.Field;
 
 /// Opens all columns of sealed rows, one batch after another in the same memory. Not thread-safe.
 ///
-/// It checks every length, offset and dictionary index, so a damaged batch cannot lead to reads outside of an
+/// It checks every length, offset and dictionary index, so a damaged batch cannot lead to reads outside of a
 /// [DecodedColumn]. Dictionaries are not expanded: opened rows take as much memory as their buffers without
 /// compression.
 public final class SealedBatchDecoder {

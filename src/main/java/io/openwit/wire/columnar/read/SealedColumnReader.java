@@ -19,8 +19,8 @@ import org.apache.arrow.vector.types.pojo.Field;
 
 /// Reads single columns of sealed rows. It decompresses only the buffers that are asked for.
 ///
-/// The sealed rows must have been checked, also by [#check], or come from a `Sealer`. Other rows can lead to exceptions
-/// or wrong values, but never to reads outside of arrays.
+/// The sealed rows must have been checked, also by [#check], or come from a `BatchSealer`. Other rows can lead to
+/// exceptions or wrong values, but never to reads outside of arrays.
 public final class SealedColumnReader {
     private static final Map<Signal, Map<Field, Place>> PLACES = new EnumMap<>(Signal.class);
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Source: OTLP specification, "JSON Protobuf Encoding"; protobuf's JSON mapping.
 public final class OtlpJsonWriter {
-    /// Deepest nesting of AnyValueReader.
+    /// Deepest nesting of AnyValues.
     private static final int MAX_DEPTH = 256;
 
     private final ProtobufReader protobuf = new ProtobufReader();
@@ -50,7 +50,7 @@ public final class OtlpJsonWriter {
         }
     }
 
-    /// @param depth number of AnyValueReader around the message
+    /// @param depth number of AnyValues around the message
     private void message(MessageType type, int from, int end, int depth) throws MalformedRequestException {
         int inside = type == OtlpMessageSchemas.ANY_VALUE ? depth + 1 : depth;
         if (inside > MAX_DEPTH) {

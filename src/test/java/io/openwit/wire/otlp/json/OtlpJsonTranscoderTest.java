@@ -639,7 +639,7 @@ class OtlpJsonTranscoderTest {
         int length = transcoder.toProtobuf(signal, around, 7, json.length, sink);
         assertThat(length).isEqualTo(sink.length());
         assertThat(sink.array().length).isGreaterThanOrEqualTo(length + ByteSink.SLACK_BYTES);
-        // OTLP's own limit is 64 AnyValueReader; protobuf-java would stop at 100 messages of any kind.
+        // OTLP's own limit is 64 AnyValues; protobuf-java would stop at 100 messages of any kind.
         CodedInputStream in =
                 CodedInputStream.newInstance(sink.array(), 0, length);
         in.setRecursionLimit(1000);
