@@ -16,6 +16,7 @@ import io.openwit.cli.bench.KafkaBench;
 import io.openwit.cli.bench.NoisyTenantBench;
 import io.openwit.cli.bench.PipelineBench;
 import io.openwit.cli.bench.ProtocolsBench;
+import io.openwit.cli.bench.StagesBench;
 import io.openwit.cli.bench.SustainedLoadTarget;
 import io.openwit.cli.bench.WalBench;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -40,6 +42,7 @@ import picocli.CommandLine.ParameterException;
         subcommands = {
             BenchCommand.Wal.class,
             BenchCommand.Decode.class,
+            BenchCommand.Stages.class,
             BenchCommand.Pipeline.class,
             BenchCommand.Tenants.class,
             BenchCommand.Kafka.class,
@@ -177,6 +180,34 @@ final class BenchCommand extends Subcommand {
         }
     }
 
+    /// `bench stages`.
+    @Command(
+            name = "stages",
+            description = {
+                "Measures each stage of a row alone on one thread: from JSON to protobuf, decoding, sealing, opening,"
+                        + " writing OTLP and compressing.",
+                "Each figure is the least of many short runs. Takes about two minutes for each build."
+            })
+    static final class Stages extends Bench {
+        @Option(names = "--against", paramLabel = "JAR",
+                description = "The openwit.jar of another build. The two builds take turns, and their results are"
+                        + " compared.")
+        private @Nullable Path against;
+
+        @Option(names = "--only", paramLabel = "TEXT", description = "Measures the stages whose name contains TEXT.")
+        private String only = "";
+
+        Stages() {
+            super(2);
+        }
+
+        @Override
+        public Integer call() throws CommandException, IOException {
+            print(new StagesBench(time(), only, this::progress).run(Optional.ofNullable(against)));
+            return ExitCode.DONE;
+        }
+    }
+
     /// `bench pipeline`.
     @Command(
             name = "pipeline",
@@ -273,10 +304,10 @@ final class BenchCommand extends Subcommand {
     @Command(
             name = "doors",
             description = {
-                "Measures a node's CPU time for the same log records as OTLP, Loki push and Elasticsearch bulk, and for"
-                        + " a sample of Prometheus remote write.",
+                "Measures a node's CPU time for the same log records as OTLP, JSON lines, Loki push and Elasticsearch"
+                        + " bulk, and for a sample of Prometheus remote write.",
                 "A request has 1,000 records, or 2,000 series with ten labels and one sample. The CPU time counts as in"
-                        + " bench peers. Takes about three minutes, and up to 8 GiB of the disk."
+                        + " bench peers. Takes about four minutes, and up to 11 GiB of the disk."
             })
     static final class Sources extends DiskBench {
         Sources() {

@@ -31,7 +31,7 @@ class SourceBodiesTest {
 
             String groups =
                     "select count(*) from (select service_name, %s, count(*) n from %s group by all) where n = %d";
-            String logs = groups.formatted("time, severity, body, trace_id, span_id", "logs", 8);
+            String logs = groups.formatted("time, severity, body, trace_id, span_id", "logs", 12);
             String samples = groups.formatted("name, value, attributes, resource", "metrics", 4);
             await().untilAsserted(() -> assertThat(Sql.of(node).number(logs)).isEqualTo(1_000));
             await().untilAsserted(() -> assertThat(Sql.of(node).number(samples)).isEqualTo(2_000));

@@ -3,6 +3,8 @@ package io.openwit.cli.load;
 /// A format in which senders post rows to the HTTP port.
 public enum LoadRequestFormat {
     OTLP("OTLP", "/v1/logs", "application/x-protobuf"),
+    OTLP_JSON("OTLP/JSON", "/v1/logs", "application/json"),
+    JSON_LINES("JSON lines", "/v1/logs", "application/x-ndjson"),
     LOKI_PROTOBUF("Loki protobuf", "/loki/api/v1/push", "application/x-protobuf"),
     LOKI_JSON("Loki JSON", "/loki/api/v1/push", "application/json"),
     BULK("Elasticsearch bulk", "/es/_bulk", "application/x-ndjson"),

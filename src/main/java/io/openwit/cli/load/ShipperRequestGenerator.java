@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
 
-/// Writes the log records of [OtlpGenerator] as senders of Loki and Elasticsearch do. Loki gets the resource as labels,
-/// and the other fields as structured metadata. A document of bulk has all fields, with those of its resource.
+/// Writes the log records of [OtlpGenerator] in the formats of log shippers. Loki gets the resource as labels, and the
+/// other fields as structured metadata. A JSON line or a document of bulk has all fields, with those of its resource.
 final class ShipperRequestGenerator {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MAX_BYTES = 4 << 20;
@@ -38,13 +38,18 @@ final class ShipperRequestGenerator {
             throw new IllegalStateException("the generated request is malformed", e);
         }
         JsonNode resources = JSON.readTree(json.array(), 0, json.length()).path("resourceLogs");
-        if (format == LoadRequestFormat.BULK) {
-            return bulk(resources);
-        }
-        return format == LoadRequestFormat.LOKI_JSON ? utf8(loki(resources).toString()) : lokiProtobuf(loki(resources));
+        return switch (format) {
+            case OTLP_JSON -> Arrays.copyOf(json.array(), json.length());
+            case JSON_LINES -> lines("", resources);
+            case BULK -> lines("{\"create\":{\"_index\":\"logs\"}}\n", resources);
+            case LOKI_JSON -> utf8(loki(resources).toString());
+            case LOKI_PROTOBUF -> lokiProtobuf(loki(resources));
+            case OTLP, REMOTE_WRITE_1, REMOTE_WRITE_2 -> throw new IllegalArgumentException("no shipper's logs: " + format);
+        };
     }
 
-    private static byte[] bulk(JsonNode resources) {
+    /// @param action the line before each document; may be empty
+    private static byte[] lines(String action, JsonNode resources) {
         StringBuilder lines = new StringBuilder();
         for (JsonNode resource : resources) {
             for (JsonNode row : resource.at(RECORDS)) {
@@ -53,7 +58,7 @@ final class ShipperRequestGenerator {
                         .put("message", row.at("/body/stringValue").asText());
                 document.setAll(fields(row));
                 document.setAll(fields(resource.path("resource")));
-                lines.append("{\"create\":{\"_index\":\"logs\"}}\n").append(document).append('\n');
+                lines.append(action).append(document).append('\n');
             }
         }
         return utf8(lines.toString());

@@ -14,7 +14,7 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /// Compresses whole requests at a fast level, into one array that it reuses. Owned by one thread.
-final class RequestCompressor implements AutoCloseable {
+public final class RequestCompressor implements AutoCloseable {
 
     private static final int ZSTD_LEVEL = 1;
 
@@ -24,7 +24,7 @@ final class RequestCompressor implements AutoCloseable {
     private @Nullable ZstdCompressCtx zstd;
 
     /// @param maxRequestBytes a larger request gets an array of its own
-    RequestCompressor(Encoding encoding, int maxRequestBytes) {
+    public RequestCompressor(Encoding encoding, int maxRequestBytes) {
         this.encoding = encoding;
         maxKeptBytes = worstCase(maxRequestBytes);
     }
@@ -42,7 +42,7 @@ final class RequestCompressor implements AutoCloseable {
     ///
     /// @param request in an array, from position to limit; neither is changed
     /// @return in an array, from position to limit; valid until the next call, and while `request` is
-    ByteBuffer compress(ByteBuffer request) {
+    public ByteBuffer compress(ByteBuffer request) {
         byte[] content = request.array();
         int offset = request.arrayOffset() + request.position();
         int length = request.remaining();
