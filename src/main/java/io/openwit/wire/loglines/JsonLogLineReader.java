@@ -27,7 +27,7 @@ public final class JsonLogLineReader {
     private final LogFieldNameCache keys = new LogFieldNameCache();
     private final ByteSink attributes;
 
-    /// Values inside objects, as AnyValueReader.
+    /// Values inside objects, as AnyValues.
     private final ByteSink inner;
 
     /// Place in [#leftOut] of the value that [#unwrap] has replaced by its members.
@@ -277,7 +277,7 @@ public final class JsonLogLineReader {
                 || (known.field().isOrigin() && !(movesHostName && known.equals(LogFieldNames.HOST_NAME)));
     }
 
-    /// The attributes of the line's resource, as GeneratedAttributeWriter of a Resource. Call it once for a line.
+    /// The attributes of the line's resource, as KeyValues of a Resource. Call it once for a line.
     ByteSink resource() throws MalformedRequestException {
         return fields.resource();
     }

@@ -41,7 +41,7 @@ public final class JsonToAnyValue {
         scratch.truncate(from);
     }
 
-    /// Reads an object and writes its members as GeneratedAttributeWriter.
+    /// Reads an object and writes its members as KeyValues.
     ///
     /// @param tag the tag to write before each KeyValue
     void writeEntries(int tag, ByteSink out) throws MalformedRequestException {

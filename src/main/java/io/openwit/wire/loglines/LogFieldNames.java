@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// The names under which loggers and log shippers write the fields of a log record.
 ///
 /// Upper and lower case make no difference, and neither do `_`, `-` and `.` within a name: `log.level` is also
-/// `ParsedLogLevel`. A name with a `.` is also a member of an object: `{"log":{"level":"info"}}`.
+/// `LogLevel`. A name with a `.` is also a member of an object: `{"log":{"level":"info"}}`.
 ///
 /// Source: the documentation or the source code of each logger.
 public final class LogFieldNames {

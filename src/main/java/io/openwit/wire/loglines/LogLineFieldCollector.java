@@ -273,7 +273,7 @@ final class LogLineFieldCollector {
         return ranks[field.ordinal()] != NO_VALUE;
     }
 
-    /// The attributes of the line's resource, as GeneratedAttributeWriter of a Resource. Call it once for a line.
+    /// The attributes of the line's resource, as KeyValues of a Resource. Call it once for a line.
     ByteSink resource() throws MalformedRequestException {
         if (has(Field.SERVICE)) {
             long service = text[Field.SERVICE.ordinal()];

@@ -78,7 +78,7 @@ public final class LogResourceAttributeCollector {
 
     /// Appends the attributes that the resource does not have yet.
     ///
-    /// @param resource has the GeneratedAttributeWriter of a Resource from `from` to its end
+    /// @param resource has the KeyValues of a Resource from `from` to its end
     public void addTo(ByteSink resource, int from) throws MalformedRequestException {
         long given = Slice.of(from, resource.length() - from);
         add(SERVICE, has(Field.APP) ? Field.APP : has(Field.CONTAINER) ? Field.CONTAINER : Field.PROGRAM, resource,

@@ -9,7 +9,7 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.Arrays;
 import java.util.Base64;
 
-/// Writes texts with their type letters as AnyValueReader: the reverse of `AnyValueReader`, which describes the letters
+/// Writes texts with their type letters as AnyValues: the reverse of `AnyValueReader`, which describes the letters
 /// and the JSON. Not thread-safe.
 final class AnyValueWriter {
     /// Deepest nesting of values. No reader accepts more.

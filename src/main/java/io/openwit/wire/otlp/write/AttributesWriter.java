@@ -7,7 +7,7 @@ import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.DecodedColumn.Kind;
 import io.openwit.wire.encoding.MalformedRequestException;
 
-/// Writes maps with their types as lists of GeneratedAttributeWriter: the reverse of `AttributeColumnWriter`.
+/// Writes maps with their types as lists of KeyValues: the reverse of `AttributeColumnWriter`.
 ///
 /// An upper-case type letter marks a repeated key: `k#2` is written as `k` again.
 ///

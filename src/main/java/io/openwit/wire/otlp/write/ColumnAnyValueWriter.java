@@ -7,8 +7,8 @@ import io.openwit.wire.columnar.read.DecodedColumn.Kind;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.time.Instant;
 
-/// Writes the values of any column as AnyValueReader: numbers as numbers, lists as arrays, structs and maps as lists of
-/// GeneratedAttributeWriter. Times, and integers beyond 63 bits, become text, because OTLP has no type for them. Not
+/// Writes the values of any column as AnyValues: numbers as numbers, lists as arrays, structs and maps as lists of
+/// KeyValues. Times, and integers beyond 63 bits, become text, because OTLP has no type for them. Not
 /// thread-safe.
 final class ColumnAnyValueWriter {
     private final ColumnToProtobufWriter out;
@@ -70,7 +70,7 @@ final class ColumnAnyValueWriter {
         out.bytes(AnyValueWriter.STRING, text, 0, text.length);
     }
 
-    /// Writes the entries of a map as GeneratedAttributeWriter.
+    /// Writes the entries of a map as KeyValues.
     ///
     /// @param number number of the repeated field
     void entries(int number, DecodedColumn map, int at) throws MalformedRequestException {
@@ -86,7 +86,7 @@ final class ColumnAnyValueWriter {
         }
     }
 
-    /// Writes the members of a struct as GeneratedAttributeWriter. Every row of a column has all members, so a null
+    /// Writes the members of a struct as KeyValues. Every row of a column has all members, so a null
     /// stands for an attribute that the row does not have.
     void members(int number, DecodedColumn struct, int at) throws MalformedRequestException {
         if (struct.isNull(at)) {
