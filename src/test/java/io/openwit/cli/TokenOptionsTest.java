@@ -69,6 +69,13 @@ final class TokenOptionsTest {
         assertThat(received).containsExactly("Bearer owt_secret");
     }
 
+    @Test
+    void aTokenInTheArgumentsLosesTheEndOfItsLine() throws Exception {
+        Ended.openwit(directory, arguments("cluster --url URL --token owt_secret\r"));
+
+        assertThat(received).containsExactly("Bearer owt_secret");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"", "owt_secret\n  - {id: a}\n"})
     void aFileWithMoreOrLessThanATokenIsRejectedAndNotQuoted(String content) throws Exception {

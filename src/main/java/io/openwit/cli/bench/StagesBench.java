@@ -115,7 +115,8 @@ public record StagesBench(Duration time, String only, Consumer<String> progress)
     }
 
     private static BenchTable table(Map<String, Result> own, Map<String, Result> other) {
-        BenchTable table = new BenchTable("CPU time of each stage alone for a row, on one thread; the least of many runs");
+        BenchTable table =
+                new BenchTable("CPU time of each stage alone for a row, on one thread; the least of many runs");
         Result decoder = own.get(BenchStages.DECODER);
         own.forEach((name, result) -> {
             String figure = format("%,5.0f ns", result.nanos);

@@ -27,7 +27,7 @@ public final class TokenOptions {
     /// @throws CommandException the token cannot be read
     public Optional<String> read() throws CommandException {
         if (file == null) {
-            return token == null ? ofEnvironment() : Optional.of(token);
+            return token == null ? ofEnvironment() : Optional.of(token.isEmpty() ? "" : checked("--token", token));
         }
         if (token != null) {
             throw CommandException.usage("give either --token or --token-file");

@@ -44,7 +44,8 @@ final class ShipperRequestGenerator {
             case BULK -> lines("{\"create\":{\"_index\":\"logs\"}}\n", resources);
             case LOKI_JSON -> utf8(loki(resources).toString());
             case LOKI_PROTOBUF -> lokiProtobuf(loki(resources));
-            case OTLP, REMOTE_WRITE_1, REMOTE_WRITE_2 -> throw new IllegalArgumentException("no shipper's logs: " + format);
+            case OTLP, REMOTE_WRITE_1, REMOTE_WRITE_2 ->
+                throw new IllegalArgumentException("no shipper's logs: " + format);
         };
     }
 

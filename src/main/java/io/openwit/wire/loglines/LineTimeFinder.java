@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -52,7 +53,7 @@ final class LineTimeFinder {
 
     /// What may name a zone after a time: a region, a name of Windows, a number with a sign, or a short word.
     private static final Pattern ZONE = Pattern.compile("(?: ?|(?<apart>]? {0,2}[(\\[]?|,(?![+-])"
-            + "|]? {0,8}[|;\\t] ?|[ ,\"-]{1,4}(?=[+-]\\d\\d:\\d\\d)))(?<name>" + REGION
+            + "|]? {0,8}[|;\\t] ?|[ ,\"-]{1,4}(?=[+-](?:\\d\\d:\\d\\d|[01]\\d(?:00|30|45)\\b)|[A-Z])))(?<name>" + REGION
             + "|(?:[A-Z][a-z]{0,15}\\.? ){1,3}(?:Standard|Daylight|Summer|European) Time"
             + "|(?<number>[+-]\\d[\\d:]{0,8})|(?<word>[A-Za-z]{1,5})\\b)");
 
@@ -60,6 +61,9 @@ final class LineTimeFinder {
     private static final Pattern LIKE_ABBREVIATION = Pattern.compile("(?!(?:GET|PUT|POST|SET|RESET|START|INIT|EXIT|QUIT"
             + "|ABORT|WAIT|SENT|CRIT|ALERT|AUDIT|EVENT|TEST|HOST|PORT|ROOT|LIST|REST|MQTT|JWT|NET|NOT|OUT|INPUT)$)"
             + "(?:[A-Z]{2,4}T|[ECMP]T|[ce]es?t|[pcm][sd]t|[ijk]st)");
+
+    /// Zones that are also words. In a column of its own, such a name may mean either.
+    private static final Set<String> LIKE_WORDS = Set.of("CAT", "EAT", "MET", "WET", "WEST", "WIT", "Z");
 
     /// A clock, a date with separators, the digits of a date, or the seconds since 1970 or since the boot.
     /// Chinese, Japanese and Korean separate the numbers of a date with characters outside ASCII.
@@ -124,13 +128,12 @@ final class LineTimeFinder {
         Matcher name = ZONE.matcher(line).region(time.end(), line.length());
         boolean hasName = time.group("offset") == null && time.group("innerZone") == null && time.group("host") == null
                 && name.lookingAt() && isZone(name, isYearless && !line.startsWith(":", name.end()));
-        // A number that is no plain offset is not read as one.
-        String number = hasName ? name.group("number") : null;
-        String written = time.group("time") + (hasName && number == null ? ' ' + name.group("name") : "");
+        String unread = hasName && isDoubtful(name) ? name.group("name") : null;
+        String written = time.group("time") + (hasName && unread == null ? ' ' + name.group("name") : "");
         Head head = isYearless ? withYear(written) : ofValue(written, zone);
-        ImportTimeWarning doubt = number == null || head.nanos() == LogTimeParser.NONE
+        ImportTimeWarning doubt = unread == null || head.nanos() == LogTimeParser.NONE
                 ? head.doubt()
-                : new ImportTimeWarning(ImportTimeWarning.Kind.UNKNOWN_ZONE, number);
+                : new ImportTimeWarning(ImportTimeWarning.Kind.UNKNOWN_ZONE, unread);
         return new Found(new Head(head.nanos(), level == null ? "" : level, doubt), hasName ? name.end() : time.end());
     }
 
@@ -139,6 +142,11 @@ final class LineTimeFinder {
         String word = name.group("word");
         return word == null || TimeZoneNameResolver.isAbbreviation(word)
                 || (!mayBeHost && name.group("apart") == null && LIKE_ABBREVIATION.matcher(word).matches());
+    }
+
+    /// Recognises a number that is no plain offset, and a word in a column of its own.
+    private static boolean isDoubtful(Matcher name) {
+        return name.group("number") != null || (name.group("apart") != null && LIKE_WORDS.contains(name.group("name")));
     }
 
     Head withYear(String time) {

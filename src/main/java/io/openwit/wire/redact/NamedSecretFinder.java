@@ -16,6 +16,15 @@ final class NamedSecretFinder {
     /// Matches the noun in prose such as `the --password option`, which is not the option's value.
     private static final Pattern NOUN_FOR_OPTION = Pattern.compile(" (?:option|flag|argument)\\.?(?:[\\s\"]|$)");
 
+    private static final Pattern HTTP_STATUS = Pattern.compile(": [1-5]\\d\\d(?:[\\s\",]|$)");
+
+    /// Most bytes of the attributes in an opening tag.
+    private static final int MAX_TAG_BYTES = 256;
+
+    private static final String IN_TAG_NAME = SecretNameAsValueDetector.IN_NAME + ":";
+    private static final String CDATA = "<![CDATA[";
+    private static final Pattern CDATA_HEAD = Pattern.compile("(?s).*?(?=]]>|\\z)");
+
     private NamedSecretFinder() {}
 
     static int afterSign(SearchedText text, int sign) {
@@ -65,6 +74,9 @@ final class NamedSecretFinder {
                 && (isPasswdFile(text, sign) || isNounSecret(text, sign))) {
             return FieldNameRedactionHint.TOKEN;
         }
+        if (isPathBeforeStatus(text, sign)) {
+            return FieldNameRedactionHint.NONE;
+        }
         return hint == FieldNameRedactionHint.SIGNATURE && signsUrl(text, sign) ? FieldNameRedactionHint.PASSWORD
                 : hint;
     }
@@ -91,6 +103,11 @@ final class NamedSecretFinder {
         return text.has(name - 1, "/passwd") || text.has(name, "passwd.");
     }
 
+    /// Recognises `GET /api/forgot-password: 200`.
+    private static boolean isPathBeforeStatus(SearchedText text, int sign) {
+        return text.has(sign, HTTP_STATUS) && text.at(text.startOfWord(sign, "_-") - 1) == '/';
+    }
+
     /// Recognises `cannot get secret: not found`.
     private static boolean isNounSecret(SearchedText text, int sign) {
         String noun = " secret";
@@ -103,7 +120,8 @@ final class NamedSecretFinder {
         boolean isWorkingDirectory = text.hasBefore(sign, "PWD") && text.has(sign, "=/");
         boolean isOwnReplacement = text.hasBefore(sign + 1, "<secret:");
         boolean isSyslogTagWithPid = text.hasBefore(sign + 1, "]:") && text.isDigit(sign - 2);
-        return isScopeOperator || isWorkingDirectory || isOwnReplacement || isSyslogTagWithPid;
+        boolean isPassedGoTest = text.hasBefore(sign, "--- PASS");
+        return isScopeOperator || isPassedGoTest || isWorkingDirectory || isOwnReplacement || isSyslogTagWithPid;
     }
 
     /// Recognises `password= user=ann`.
@@ -153,17 +171,42 @@ final class NamedSecretFinder {
         return hint.namesSecret() ? SecretValueMarker.markQuoted(text, quote, hint) : NOT_FOUND;
     }
 
-    /// Marks the content of `<password>x</password>`.
+    /// Marks the content of `<password>x</password>`. The tag may have attributes, and the content may be CDATA.
     private static int inXmlElement(SearchedText text, int tagEnd) {
-        FieldNameRedactionHint hint = SecretNameClassifier.hint(text, tagEnd);
-        int name = hint.namesSecret() ? text.startOfWord(tagEnd, SecretNameAsValueDetector.IN_NAME + ":") : tagEnd;
-        boolean isOpeningTag = name < tagEnd && text.at(name - 1) == '<';
+        int nameEnd = text.isIn(tagEnd - 1, QUOTES) ? endOfNameBeforeAttributes(text, tagEnd) : tagEnd;
+        FieldNameRedactionHint hint = SecretNameClassifier.hint(text, nameEnd);
+        int name = hint.namesSecret() ? text.startOfWord(nameEnd, IN_TAG_NAME) : nameEnd;
+        boolean isOpeningTag = name < nameEnd && text.at(name - 1) == '<';
         if (!isOpeningTag) {
             return NOT_FOUND;
         }
-        int end = text.next(tagEnd, '<', '<');
-        boolean isClosed = text.has(end, "</" + text.string(name, tagEnd + 1));
-        return isClosed && hint.fits(text, tagEnd + 1, end) ? text.mark(tagEnd + 1, end, SensitiveKind.SECRET)
-                : NOT_FOUND;
+        int from = tagEnd + 1;
+        if (text.has(from, CDATA)) {
+            return inCdata(text, from + CDATA.length(), hint);
+        }
+        int end = text.next(from, '<', '<');
+        boolean isClosed = text.has(end, "</" + text.string(name, nameEnd) + '>');
+        return isClosed && hint.fits(text, from, end) ? text.mark(from, end, SensitiveKind.SECRET) : NOT_FOUND;
+    }
+
+    private static int inCdata(SearchedText text, int from, FieldNameRedactionHint hint) {
+        int end = text.after(from, CDATA_HEAD);
+        if (!hint.fits(text, from, end)) {
+            return NOT_FOUND;
+        }
+        while (end < text.length() && !text.has(end, "]]>")) {
+            end++;
+        }
+        return text.mark(from, end, SensitiveKind.SECRET);
+    }
+
+    /// Returns `tagEnd` if no tag begins shortly before it.
+    private static int endOfNameBeforeAttributes(SearchedText text, int tagEnd) {
+        for (int at = tagEnd - 1; at >= Math.max(0, tagEnd - MAX_TAG_BYTES) && text.at(at) != '>'; at--) {
+            if (text.at(at) == '<') {
+                return text.afterWord(at + 1, IN_TAG_NAME);
+            }
+        }
+        return tagEnd;
     }
 }

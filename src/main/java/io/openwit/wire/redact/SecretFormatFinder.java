@@ -34,6 +34,7 @@ final class SecretFormatFinder {
 
     private static final Pattern USER_AND_PASSWORD = Pattern.compile("[ -9;-~]*+:\\P{Cntrl}*+\n?");
     private static final Pattern PRINTED_OBJECT = Pattern.compile("\\{|@(?:\\p{XDigit}+\\b|.*\\.)");
+    private static final Pattern EXCEPTION_NAME = Pattern.compile("[A-Za-z.$]+(?:Exception|Error):?");
     private static final Pattern PATH = Pattern.compile("[L/]?(?:[a-z]{2,}/){2}");
 
     private SecretFormatFinder() {}
@@ -130,7 +131,11 @@ final class SecretFormatFinder {
     /// Tells a token from a word, a mail address, and an object that is printed as `Name@1f` or `Name{…}`.
     static boolean looksLikeToken(SearchedText text, int from, int end) {
         boolean isShortWord = end - from < MIN_KEY_BYTES && !text.hasDigit(from, end);
-        return end - from >= MIN_TOKEN_BYTES && !isShortWord && !PRINTED_OBJECT.matcher(text.string(from, end)).find();
+        if (end - from < MIN_TOKEN_BYTES || isShortWord) {
+            return false;
+        }
+        String value = text.string(from, end);
+        return !PRINTED_OBJECT.matcher(value).find() && !EXCEPTION_NAME.matcher(value).matches();
     }
 
     /// Recognises a long value in hex or base64, but not a path such as `java/lang/Base64`.

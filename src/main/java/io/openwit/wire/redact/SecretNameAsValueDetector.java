@@ -15,6 +15,9 @@ public final class SecretNameAsValueDetector {
     /// What a name has besides letters and digits.
     static final String IN_NAME = "_-.[]";
 
+    /// The name in a record may be a path, as in AWS's Parameter Store and in JSON Patch.
+    private static final String IN_NAME_OF_RECORD = IN_NAME + "/";
+
     /// Most bytes between the name and the value's key in a text.
     private static final int MAX_DISTANCE = 256;
 
@@ -32,7 +35,7 @@ public final class SecretNameAsValueDetector {
 
     /// The hint that the name in a record gives to the value.
     public static FieldNameRedactionHint hintOfName(SearchedText name) {
-        return name.startOfWord(name.length(), IN_NAME) == 0 ? hintOfSecret(name, name.length())
+        return name.startOfWord(name.length(), IN_NAME_OF_RECORD) == 0 ? hintOfSecret(name, name.length())
                 : FieldNameRedactionHint.NONE;
     }
 
@@ -72,6 +75,8 @@ public final class SecretNameAsValueDetector {
             depth -= nesting(text, at);
             if (depth < 0) {
                 break;
+            } else if (text.has(at, "\",")) {
+                at = openingQuote(text, at, sign - MAX_DISTANCE);
             } else if (depth == 0 && isSign(text, at)) {
                 int keyEnd = SecretNameClassifier.endOfName(text, at, GAP);
                 boolean isOfPreviousRecord = hasName && isValueKey(text, keyEnd);
@@ -111,6 +116,16 @@ public final class SecretNameAsValueDetector {
         return hint;
     }
 
+    /// The start of the string that ends at `closing`; `closing` itself if it does not begin after `limit`.
+    private static int openingQuote(SearchedText text, int closing, int limit) {
+        for (int at = closing - 1; at >= Math.max(limit, 0); at--) {
+            if (text.at(at) == '"' && text.width(at) <= text.width(closing)) {
+                return at;
+            }
+        }
+        return closing;
+    }
+
     private static int nesting(SearchedText text, int i) {
         return text.at(i) == '{' ? 1 : text.at(i) == '}' ? -1 : 0;
     }
@@ -135,7 +150,7 @@ public final class SecretNameAsValueDetector {
 
     private static FieldNameRedactionHint hintOfNameAfter(SearchedText text, int sign) {
         int from = text.after(sign + 1, GAP + ">");
-        int end = text.afterWord(from, IN_NAME);
+        int end = text.afterWord(from, IN_NAME_OF_RECORD);
         boolean isPartOfString = text.isIn(from - 1, QUOTES) && !text.isIn(end, QUOTES);
         return isPartOfString ? FieldNameRedactionHint.NONE : hintOfSecret(text, end);
     }

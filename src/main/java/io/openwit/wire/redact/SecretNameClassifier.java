@@ -14,7 +14,7 @@ final class SecretNameClassifier {
     /// Last words of variables that describe a secret, such as `PASSWORD_FILE`.
     private static final Pattern DESCRIPTION = Pattern.compile("(?i)id|name|arn|ref|file|path|dir|ur[il]|type|policy"
             + "|algo.*|enc(?:od|rypt).*|hash.+|method|regex|pattern|status|error|reset|ttl|age|date|time.*|expir.*"
-            + "|chang.*|updat.*|creat.*|modif.*");
+            + "|chang.*|updat.*|creat.*|modif.*|scheme|set|duration|page|link|form|message|msg|strength|rules?");
 
     /// @param isSuffix whether the word before it decides
     private record Ending(String word, FieldNameRedactionHint hint, boolean isSuffix) {}

@@ -54,6 +54,9 @@ final class ImportedTimesTest {
             America/Halifax  | 2026-01-31 06:00:00 AST x
             UTC              | 2026-01-31 11:00:00 BST x
             UTC              | `2026-01-31 11:00:00 | CET | x`
+            UTC              | '2026-01-31 11:00:00','Europe/Berlin','x'
+            UTC              | 2026-01-31 11:00:00 - CET - INFO x
+            UTC              | 2026-01-31 10:00:00,-1234,x
             UTC              | `2026-01-31 10:00:00 | INFO | x`
             Asia/Manila      | 2026-01-31 18:00:00 PST [817] LOG:  x
             Asia/Shanghai    | 2026-01-31 02:00:00 PST [817] LOG:  x
@@ -105,6 +108,9 @@ final class ImportedTimesTest {
             UTC           | +01:00       | `2026-01-31 11:00:00 | +01:00 | x`
             UTC           | +0100        | 2026-01-31 11:00:00;+0100;x
             UTC           | -05:00       | 2026-01-31 05:00:00,-05:00,x
+            UTC           | +0100        | 2026-01-31 11:00:00,+0100,x
+            UTC           | +0100        | '2026-01-31 11:00:00','+0100','x'
+            UTC           | CAT          | `2026-01-31 10:00:00 | CAT | x`
             UTC           | YEKT         | 2026-01-31 15:00:00 YEKT x
             UTC           | Europe/Bonn  | 2026-01-31 11:00:00 Europe/Bonn x
             UTC           | ET           | 2026-01-31 05:00:00 ET x

@@ -139,6 +139,9 @@ class SecretsInTextsTest {
                 EnvVar{Name:DB_PASSWORD,Value:«x»,ValueFrom:nil,} {Name:DB_PASSWORD Value:«y»}
                 name=DB_PASSWORD value=«x» name=HOST value=db
                 - name: DB_PASSWORD¶  value: «x»¶- name: API_KEY¶  valueFrom: a¶- value: db
+                {"name":"DB_PASSWORD","description":"main - db, see {docs","value":"«x»"}
+                {"Name":"/prod/db/password","Type":"SecureString","Value":"«x»"}
+                <ws:Password Type="urn:a#PasswordText">«x»</ws:Password> <password><![CDATA[«a<b»]]></password>
                 <add key="password" value="«x»"/><add key="host" value="db"/>
                 <user><name>ann</name><ns:Password>«x y»</ns:Password></user> use <password> here
                 [('host', 'a'), ('x-api-key', '«x»'), (b'authorization', b'Bearer «y»')]
@@ -175,6 +178,11 @@ class SecretsInTextsTest {
                 passwd[1234]: password changed; passwd[12]: done; /etc/passwd.old: permission denied
                 Rotated secrets: database-credentials; weak passwords: none found; api_keys=3
                 password_length=12 PASSWORD_FILE=/run/secrets/db1 SECRET_NAME=MyAppSecret2026Prod token_type=bearer
+                password_scheme=pbkdf2_sha256 password_set=2026-12-01T10:00:00Z change_password_duration=123.45ms
+                forgot_password_page=/account/forgot-password {"password_message":"Must be at least 8 characters"}
+                Failed to refresh token: java.net.SocketTimeoutException: Read timed out
+                --- PASS: TestCreateUserWithEmail (0.01s) GET /api/forgot-password: 200 in 12ms
+                <label for="password">Your password</label> <input type="password">a</input>
                 sig=15 sig=SIGTERM signature: invalid signature=(Ljava/lang/String;)V /a?code=404&key=user_name
                 {"type":"password","id":"a"} ["user","password","email"] ("Wrong password", "ann")
                 {"name":"Reset password","id":1,"value":"a"} {"name":"password"} {"value":"a"}

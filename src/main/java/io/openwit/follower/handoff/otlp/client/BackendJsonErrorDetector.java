@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /// Recognises the usual ways in which a JSON answer reports an error although its status is one of success.
+/// One instance reads one answer.
 ///
 /// Design note: in doubt a member is an error. That mistake raises an alarm that quotes the answer, whereas the
 /// opposite mistake loses rows silently.
@@ -14,13 +15,14 @@ final class BackendJsonErrorDetector {
     /// Members such as `errors`, `error_message`, `hasErrors` and `failed`, which must be empty.
     private static final Pattern ERROR_NAME =
             Pattern.compile(
-                    "(has|is|num|total)?(err|fail|fault).*|.*(error|failed|failure|exception|reject|dropped).*");
+                    "(has|is|num|total)?(err|fail|fault).*|.*(error|failed|failure|exception|reject|refused|dropped|discarded|invalid).*");
 
     private static final Pattern SUCCESS_NAME =
             Pattern.compile("(is)?(ok|success|succeeded|acknowledged)|.*accepted");
     private static final Pattern CODE_NAME = Pattern.compile("(status|response|result)?code|(http)?status");
     private static final Pattern TEXT_NAME =
             Pattern.compile("status|state|result|message|msg|detail|text|reason|title");
+    private static final Pattern STATUS_NAME = Pattern.compile("status|state|result");
 
     private static final Pattern EMPTY_VALUE = Pattern.compile("|null|false|0|none|ok|success");
 
@@ -29,26 +31,40 @@ final class BackendJsonErrorDetector {
 
     private static final Pattern NUMBER = Pattern.compile("-?\\d+");
 
-    /// A status or a message of the answer itself must be empty or a number, or have a word of success.
-    private static final Pattern SUCCESS_WORD = Pattern.compile("^(|null|true|\\d+)$|\\b(ok|done|success\\w*|succeeded"
-            + "|accepted|created|received|stored|ingested|processed|(en)?queued|pending|waiting)\\b");
+    /// Unless a member states the success, each text of the answer itself must be empty or a number, or have such a
+    /// word.
+    private static final Pattern SUCCESS_WORD = Pattern.compile("^(|null|true|\\d+|pending|waiting)$"
+            + "|\\b(ok|done|success\\w*|succeeded|accepted|created|received|stored|ingested|processed|(en)?queued"
+            + "|completed?|saved|written)\\b");
 
     /// A word of failure, unless it is counted as in "no errors", "0 rejected" or "failed: 0".
     private static final Pattern FAILURE_WORD = Pattern.compile("(?<!\\b(no|0|without) )"
             + "(error|fail|fatal|reject|refus|denied|forbidden|blocked|drop|discard|invalid|missing|exceed|expired"
             + "|unauth|unavailable|unsupported|unsuccessful|unable|cannot|too.?(many|large)"
-            + "|\\bbad|\\bnot(?![ei])|\\bno (?!err|fail)|false)"
+            + "|n['’]t\\b|^0 (?!err|fail|rej)\\w|\\bbad|\\bnot(?![ei])|\\bno (?!err|fail)|false)"
             + "(?![a-z]{0,8}[:= ]{1,3}0\\b)");
 
-    private BackendJsonErrorDetector() {}
+    private boolean statesSuccess;
+    private boolean hasUnclearText;
 
-    /// Whether a member reports an error, at any depth. If it does not, the parser stands at the end of its value.
+    /// Reads a member of the answer itself. If it reports no error, the parser stands at the end of its value.
     ///
     /// @param name as [#enterMember] returns it
     /// @param json stands at the beginning of the member's value
-    static boolean areIn(String name, JsonParser json) throws IOException {
-        boolean isOwnText = json.currentToken().isScalarValue() && TEXT_NAME.matcher(name).matches();
-        return (isOwnText && !SUCCESS_WORD.matcher(valueOf(json)).find()) || areIn(name, json, false);
+    /// @return whether the member reports an error, at any depth
+    boolean reportsError(String name, JsonParser json) throws IOException {
+        statesSuccess |= json.currentToken().isScalarValue() && isSuccess(name, valueOf(json));
+        return reportsError(name, json, false, true);
+    }
+
+    /// Notes a member that only an OTLP response has.
+    void noteSuccess() {
+        statesSuccess = true;
+    }
+
+    /// Whether the members so far have a text that may report an error, and none of them states a success.
+    boolean isInDoubt() {
+        return hasUnclearText && !statesSuccess;
     }
 
     /// Moves from a member's name to its value, and returns the name in lower case without separators.
@@ -59,14 +75,19 @@ final class BackendJsonErrorDetector {
     }
 
     /// The parser limits the depth of this recursion.
-    private static boolean areIn(String name, JsonParser json, boolean isInsideError) throws IOException {
+    ///
+    /// @param isOwn whether the value belongs to a member of the answer itself, and not to one of an object in it
+    private boolean reportsError(String name, JsonParser json, boolean isInsideError, boolean isOwn)
+            throws IOException {
         boolean mustBeEmpty = isInsideError || ERROR_NAME.matcher(name).matches();
         if (json.currentToken().isScalarValue()) {
             String value = valueOf(json);
+            hasUnclearText |= isOwn && TEXT_NAME.matcher(name).matches() && !SUCCESS_WORD.matcher(value).find();
             return mustBeEmpty ? !EMPTY_VALUE.matcher(value).matches() : isFailure(name, value);
         }
         while (!json.nextToken().isStructEnd()) {
-            if (areIn(json.hasToken(JsonToken.FIELD_NAME) ? enterMember(json) : name, json, mustBeEmpty)) {
+            boolean isMember = json.hasToken(JsonToken.FIELD_NAME);
+            if (reportsError(isMember ? enterMember(json) : name, json, mustBeEmpty, isOwn && !isMember)) {
                 return true;
             }
         }
@@ -75,6 +96,14 @@ final class BackendJsonErrorDetector {
 
     private static String valueOf(JsonParser json) throws IOException {
         return json.getText().strip().toLowerCase(Locale.ROOT);
+    }
+
+    private static boolean isSuccess(String name, String value) {
+        if (SUCCESS_NAME.matcher(name).matches()) {
+            return value.equals("true");
+        }
+        boolean isStatus = CODE_NAME.matcher(name).matches() || STATUS_NAME.matcher(name).matches();
+        return isStatus && !value.isEmpty() && !value.equals("null") && GOOD_CODE.matcher(value).matches();
     }
 
     private static boolean isFailure(String name, String value) {
@@ -89,6 +118,6 @@ final class BackendJsonErrorDetector {
         if (CODE_NAME.matcher(name).matches() && (!isText || NUMBER.matcher(value).matches())) {
             return !GOOD_CODE.matcher(value).matches();
         }
-        return isText && FAILURE_WORD.matcher(value).find();
+        return (isText || name.equals("description")) && FAILURE_WORD.matcher(value).find();
     }
 }

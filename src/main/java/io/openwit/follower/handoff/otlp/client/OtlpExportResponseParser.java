@@ -66,15 +66,17 @@ final class OtlpExportResponseParser {
         try (JsonParser json = JSON.createParser(body.newInput())) {
             Optional<BackendRequestOutcome.Taken> taken =
                     json.nextToken() == JsonToken.START_OBJECT ? Optional.of(ALL_ROWS) : Optional.empty();
+            BackendJsonErrorDetector errors = new BackendJsonErrorDetector();
             while (taken.isPresent() && json.nextToken() == JsonToken.FIELD_NAME) {
                 String name = BackendJsonErrorDetector.enterMember(json);
                 if (name.equals("partialsuccess")) {
                     taken = partialSuccess(json);
-                } else if (BackendJsonErrorDetector.areIn(name, json)) {
+                    errors.noteSuccess();
+                } else if (errors.reportsError(name, json)) {
                     return Optional.empty();
                 }
             }
-            return json.nextToken() == null ? taken : Optional.empty();
+            return json.nextToken() == null && !errors.isInDoubt() ? taken : Optional.empty();
         } catch (IOException | NumberFormatException notJson) {
             return Optional.empty();
         }

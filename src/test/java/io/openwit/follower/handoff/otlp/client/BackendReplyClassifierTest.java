@@ -127,6 +127,8 @@ class BackendReplyClassifierTest {
         "{'ingested':2,'failed':0,'failures':[]}", "{'message':'12 rows stored, 0 rejected, no errors'}",
         "{'message':'stored: 12, failed: 0'}", "{'code':200,'status':[{'name':'errors','successful':1,'failed':0}]}",
         "{'result':12,'error':{'code':0,'message':''}}", "{'code':'OK','data':{'deduplicated':false}}",
+        "{'status':'ok','message':'Logs saved'}", "{'message':'1 record written','success':true}",
+        "{'partialSuccess':{},'message':'Traces exported'}", "{'code':0,'msg':'成功'}", "{'status':'completed'}",
         "{'name':'otel-ingestion-job','data':{'payload':{'authCheck':{'validKey':true}}},'opts':{'attempts':6,"
                 + "'removeOnFail':100000,'backoff':{'type':'exponential'}},'id':'7','progress':0,'returnvalue':null,"
                 + "'stacktrace':[],'failedReason':null}",
@@ -158,7 +160,10 @@ class BackendReplyClassifierTest {
         "{'message':'Authentication required'}", "{'type':'error','description':'bad token'}",
         "{'lastError':'disk full'}", "{'validationErrors':['x']}", "{'itemsReceived':5,'itemsAccepted':0}",
         "{'Output':{'__type':'com.amazon.coral.service#UnknownOperationException'},'Version':'1.0'}",
-        "{'message':'no rows stored'}",
+        "{'message':'no rows stored'}", "{'accepted':3,'refused':2}", "{'ingested':0,'invalid':1}",
+        "{'received':1,'discarded':1}", "{'message':'0 records accepted'}", "{'message':'Couldn’t be processed'}",
+        "{'message':'Account suspended, pending payment'}", "{'message':['Quota reached']}",
+        "{'description':'Invalid API key'}", "{'success':true,'message':'quota exceeded'}",
     })
     void anyOtherTextKeepsTheRowsAndIsQuoted(String text) {
         String body = text.replace('\'', '"');
