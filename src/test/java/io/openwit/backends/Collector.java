@@ -41,7 +41,7 @@ final class Collector {
                 .replace("/etc/otelcol", directory)
                 .replace("http://backend.example:4318", sink.url())
                 .with("exporters.otlp_http.compression", "none")
-                // An exporter that gives up repeats rows in a way that the node cannot count.
+                // An exporter that gives up makes the node repeat rows.
                 .with("exporters.otlp_http.timeout", "10m")
                 // The Collector would serve its own metrics on a fixed port.
                 .with("service.telemetry.metrics.level", "none");

@@ -205,6 +205,24 @@ class CollectorTest {
     }
 
     @ParameterizedTest
+    @EnumSource
+    void rowsThatTheCollectorHasStoppedWaitingForAreRepeatedAndCounted(Protocol protocol) throws Exception {
+        RecipeFile impatient = collector.exportingTo(sink).with("exporters.otlp_http.timeout", "1s");
+        try (BackendProcess backend = collector.process(impatient);
+                WatchedOutput output = startNode(collector.output(protocol));
+                NumberedLoad load = new NumberedLoad(output.node())) {
+            backend.start();
+
+            sink.holdAnAnswer();
+            await().until(() -> sink.repeats() > 0);
+            sink.release();
+
+            assertArrived(load.finish(), output);
+            assertThat(sink.repeats()).isLessThanOrEqualTo(output.resentRows());
+        }
+    }
+
+    @ParameterizedTest
     @CsvSource({"GRPC, gzip", "GRPC, zstd", "GRPC, none", "HTTP, gzip", "HTTP, zstd", "HTTP, none"})
     void anOutageASlowAnswerAndFailuresBehindTheCollectorRepeatNoRow(Protocol protocol, String compression)
             throws Exception {

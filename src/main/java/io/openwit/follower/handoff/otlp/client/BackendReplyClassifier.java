@@ -11,6 +11,7 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Says what the end of one request means for its rows, in words without the request's secrets. Thread-safe.
@@ -34,6 +35,9 @@ final class BackendReplyClassifier {
             + " it judges a request by its first series, and a request joins the series of several senders";
     private static final String FIREWALL = "a firewall may block the content of a row, so check its rules, or take the"
             + " batch out of the queue with `openwit deadletter set-aside`; otherwise " + ACCESS;
+
+    /// The words of Go with which a Collector says that its own backend has not answered, and so may have the rows.
+    private static final Pattern STOPPED_WAITING = Pattern.compile("context (deadline exceeded|canceled)|Client.Timeout");
 
     private final OtlpBackendConfig endpoint;
     private final BackendErrorSecretMasker hidden;
@@ -67,6 +71,9 @@ final class BackendReplyClassifier {
             return errorKind == BackendErrorKind.OTHER && body.isPage()
                     ? failed(what, "check endpoint and headers", false)
                     : refused("HTTP " + status, what, errorKind);
+        }
+        if (status / 100 == 5 && STOPPED_WAITING.matcher(words).find()) {
+            return failed(what, BACKEND, delay, true);
         }
         return errorKind == BackendErrorKind.MESSAGE_SIZE && delay.isEmpty()
                 ? new BackendRequestOutcome.TooLarge(what)
@@ -111,7 +118,7 @@ final class BackendReplyClassifier {
                     false);
             // The backend has stopped waiting for its own work, which may still succeed.
             case DEADLINE_EXCEEDED, CANCELLED -> failed(what, "check the backend and timeout", delay, true);
-            default -> failed(what, BACKEND, delay, false);
+            default -> failed(what, BACKEND, delay, STOPPED_WAITING.matcher(words).find());
         };
     }
 
