@@ -2,6 +2,7 @@ package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.process.ExitCode;
 import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,17 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Effort.WIDE)
 class BenchTest {
     private static final Pattern BACKLOG = Pattern.compile("at the end +([0-9,]+) rows");
+
+    @Test
+    void aStageIsMeasuredAloneAndAFileThatIsNoBuildIsNamed(@TempDir Path directory) throws Exception {
+        Ended bench = Ended.process(directory, "bench", "stages", "--seconds", "1", "--only", "logs: decode");
+        Ended refused = Ended.process(directory, "bench", "stages", "--against", "other.jar");
+
+        assertThat(bench.code()).as(bench.errors()).isZero();
+        assertThat(bench.out()).containsPattern("logs: decode +[1-9][0-9,]+ ns, 1.00 of the decoder");
+        assertThat(refused.code()).isEqualTo(ExitCode.USAGE);
+        assertThat(refused.errors()).contains("other.jar is not the openwit.jar of a build");
+    }
 
     @Test
     void thePipelineIsMeasuredForAMomentAndThenAtThePaceOfItsStorage(@TempDir Path directory) throws Exception {

@@ -18,6 +18,13 @@ public final class ByteSink {
     /// Largest capacity of a sink: the largest length that fits in [#LENGTH_BYTES].
     public static final int MAX_BYTES = (1 << 28) - 1;
 
+    /// For a message of the size of a log record or a span, 128 bytes to 16 KiB: the bytes of its length.
+    public static final int ROW_LENGTH_BYTES = 2;
+
+    private static final int MAX_TAG_BYTES = 2;
+    private static final int MAX_VARINT_BYTES = 10;
+    private static final int MAX_HEAD_BYTES = MAX_TAG_BYTES + LENGTH_BYTES;
+
     private static final int FIRST_BYTES = 1 << 12;
 
     /// Up to this many bytes are copied as four words.
@@ -103,6 +110,15 @@ public final class ByteSink {
         }
     }
 
+    /// Removes the content, and releases the memory if the sink has grown beyond its first array. A Kafka record may be
+    /// a single line, which costs less than a new array.
+    public void trim() {
+        length = 0;
+        if (bytes.length > FIRST_BYTES + SLACK_BYTES) {
+            release();
+        }
+    }
+
     public void put(int value) throws MalformedRequestException {
         ensure(1);
         bytes[length++] = (byte) value;
@@ -114,20 +130,9 @@ public final class ByteSink {
         length += count;
     }
 
-    /// Writes four bytes, such as tags and lengths, and then a [Slice] of `from`.
-    public void putWithHead(int head, byte[] from, long content) throws MalformedRequestException {
-        int count = Slice.length(content);
-        ensure(Integer.BYTES + count);
-        int at = length;
-        byte[] to = bytes;
-        length = at + Integer.BYTES + count;
-        LittleEndian.putInt(to, at, head);
-        copy(from, Slice.at(content), to, at + Integer.BYTES, count);
-    }
-
     /// May overwrite the bytes after the copy. Most texts are short, and a loop or a call to arraycopy would branch on
     /// lengths that the processor cannot predict.
-    private static void copy(byte[] from, int offset, byte[] to, int at, int count) {
+    public static void copy(byte[] from, int offset, byte[] to, int at, int count) {
         if (count <= SHORT_BYTES && offset <= from.length - SHORT_BYTES && at <= to.length - SHORT_BYTES) {
             LittleEndian.putLong(to, at, LittleEndian.getLong(from, offset));
             LittleEndian.putLong(to, at + 8, LittleEndian.getLong(from, offset + 8));
@@ -140,32 +145,39 @@ public final class ByteSink {
 
     /// @param tag at most 14 bits
     public void putTag(int tag) throws MalformedRequestException {
-        ensure(2);
-        if (tag < 0x80) {
-            bytes[length++] = (byte) tag;
-        } else {
-            bytes[length++] = (byte) (tag | 0x80);
-            bytes[length++] = (byte) (tag >>> 7);
-        }
+        ensure(MAX_TAG_BYTES);
+        length = putVarint(bytes, length, tag);
     }
 
     public void putVarint(long value) throws MalformedRequestException {
-        ensure(10);
+        ensure(MAX_VARINT_BYTES);
+        length = putVarint(bytes, length, value);
+    }
+
+    /// Writes to an array that has the room.
+    ///
+    /// @return the position after the varint
+    public static int putVarint(byte[] to, int from, long value) {
+        int at = from;
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
-            bytes[length++] = (byte) (rest | 0x80);
+            to[at++] = (byte) (rest | 0x80);
             rest >>>= 7;
         }
-        bytes[length++] = (byte) rest;
+        to[at] = (byte) rest;
+        return at + 1;
     }
 
     /// Writes a whole field with a length.
     ///
     /// @param content a [Slice] of `from`
     public void putField(int tag, byte[] from, long content) throws MalformedRequestException {
-        putTag(tag);
-        putVarint(Slice.length(content));
-        put(from, Slice.at(content), Slice.length(content));
+        int count = Slice.length(content);
+        ensure(MAX_HEAD_BYTES + count);
+        byte[] to = bytes;
+        int at = putVarint(to, putVarint(to, length, tag), count);
+        length = at + count;
+        copy(from, Slice.at(content), to, at, count);
     }
 
     public void putFixed32(int value) throws MalformedRequestException {
@@ -182,12 +194,24 @@ public final class ByteSink {
 
     /// Writes a whole field with a number, which has 8 bytes or is a varint, as the tag says.
     public void putNumber(int tag, long value) throws MalformedRequestException {
-        putTag(tag);
         if ((tag & 7) == 0) {
-            putVarint(value);
+            putVarintField(tag, value);
         } else {
-            putFixed64(value);
+            putFixed64Field(tag, value);
         }
+    }
+
+    /// Writes a tag and a varint: a whole field, or the beginning of one whose length is known.
+    public void putVarintField(int tag, long value) throws MalformedRequestException {
+        ensure(MAX_TAG_BYTES + MAX_VARINT_BYTES);
+        length = putVarint(bytes, putVarint(bytes, length, tag), value);
+    }
+
+    public void putFixed64Field(int tag, long value) throws MalformedRequestException {
+        ensure(MAX_TAG_BYTES + Long.BYTES);
+        int at = putVarint(bytes, length, tag);
+        LittleEndian.putLong(bytes, at, value);
+        length = at + Long.BYTES;
     }
 
     /// Reserves room for a message's length; [#closeMessage] fills it in.
@@ -223,45 +247,49 @@ public final class ByteSink {
 
     /// Like [#openShort()], after the tag of its field.
     public int openShort(int tag) throws MalformedRequestException {
-        putTag(tag);
-        return openShort();
+        return openGuessed(tag, 1);
     }
 
     public void closeShort(int start) throws MalformedRequestException {
         int size = length - start;
         if (size < 0x80) {
             bytes[start - 1] = (byte) size;
-            return;
-        }
-        int extra = extraLengthBytes(size);
-        ensure(extra);
-        System.arraycopy(bytes, start, bytes, start + extra, size);
-        length = start - 1;
-        putVarint(size);
-        length += size;
-    }
-
-    /// Like [#openShort(int)], for content that usually has 128 bytes to 16 KiB. [#closeMedium] moves other content.
-    public int openMedium(int tag) throws MalformedRequestException {
-        openShort(tag);
-        return openShort();
-    }
-
-    public void closeMedium(int start) throws MalformedRequestException {
-        int size = length - start;
-        if (size >= 1 << 7 && size < 1 << 14) {
-            bytes[start - 2] = (byte) (size | 0x80);
-            bytes[start - 1] = (byte) (size >>> 7);
         } else {
-            System.arraycopy(bytes, start, bytes, start - 1, size);
-            length--;
-            closeShort(start - 1);
+            closeGuessed(start, 1);
         }
+    }
+
+    /// Like [#openShort(int)], for content whose length probably takes so many bytes.
+    public int openGuessed(int tag, int lengthBytes) throws MalformedRequestException {
+        ensure(MAX_TAG_BYTES + lengthBytes);
+        length = putVarint(bytes, length, tag) + lengthBytes;
+        return length;
+    }
+
+    /// Writes the length in its shortest form, and moves the content if the guess was wrong.
+    public void closeGuessed(int start, int lengthBytes) throws MalformedRequestException {
+        int size = length - start;
+        int shift = 1 + extraLengthBytes(size) - lengthBytes;
+        if (shift != 0) {
+            ensure(shift);
+            System.arraycopy(bytes, start, bytes, start + shift, size);
+            length += shift;
+        }
+        putVarint(bytes, start - lengthBytes, size);
     }
 
     /// How many bytes [#closeShort] adds to content of this size.
     public static int extraLengthBytes(int size) {
         return (31 - Integer.numberOfLeadingZeros(size | 1)) / 7;
+    }
+
+    /// Appends bytes that the caller then writes to [#array].
+    ///
+    /// @return where they begin
+    public int reserve(int count) throws MalformedRequestException {
+        ensure(count);
+        length += count;
+        return length - count;
     }
 
     /// Sets the length after the caller has written to [#array] itself. `end` must leave room for the slack.

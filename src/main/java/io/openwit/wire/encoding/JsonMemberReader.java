@@ -22,7 +22,7 @@ public final class JsonMemberReader {
 
     private final JsonTokenizer json;
 
-    /// The current name: a slice of the JSON text, or of [#escapedName] if it has escapes or non-ASCII characters.
+    /// The current name: a slice of the JSON text, or of [#escapedName] if it has escapes.
     private byte[] nameBytes = {};
     private int nameFrom;
     private int nameLength;
@@ -52,6 +52,7 @@ public final class JsonMemberReader {
             setName(json.bytes(), Slice.at(plain), Slice.length(plain));
         } else {
             escapedName.clear();
+            json.expect('"');
             json.restOfString(escapedName, MAX_NAME_BYTES);
             setName(escapedName.array(), 0, escapedName.length());
         }

@@ -74,8 +74,15 @@ public final class JsonNumberParser {
         return i - from > MAX_BYTES ? -1 : i;
     }
 
-    private static int digitsEnd(byte[] in, int from, int to) {
+    public static int digitsEnd(byte[] in, int from, int to) {
         int i = from;
+        for (; i < to && i <= in.length - Long.BYTES; i += Long.BYTES) {
+            long others = noDigits(LittleEndian.getLong(in, i) ^ ZEROS);
+            if (others != 0) {
+                return Math.min(to, i + (Long.numberOfTrailingZeros(others) >>> 3));
+            }
+        }
+        i = Math.min(i, Math.max(from, to));
         while (i < to && in[i] >= '0' && in[i] <= '9') {
             i++;
         }
@@ -87,6 +94,10 @@ public final class JsonNumberParser {
     ///
     /// @throws ArithmeticException the number has a fraction or does not fit; the message is for the client
     static long integer(byte[] in, int from, int to, boolean signed) {
+        long plain = digits(in, from, to);
+        if (plain >= 0) {
+            return plain;
+        }
         boolean negative = in[from] == '-';
         int digits = negative ? from + 1 : from;
         if (to - digits <= SAFE_DIGITS) {
@@ -139,6 +150,10 @@ public final class JsonNumberParser {
     ///
     /// @throws ArithmeticException the number is beyond the largest double; the message is for the client
     public static double decimal(byte[] in, int from, int to) {
+        double plain = plainDecimal(in, from, to);
+        if (!Double.isNaN(plain)) {
+            return plain;
+        }
         int i = in[from] == '-' ? from + 1 : from;
         long mantissa = 0;
         int point = to - 1;
@@ -178,11 +193,11 @@ public final class JsonNumberParser {
         return (whole | fraction) < 0 ? Double.NaN : quotient(whole * (long) POWERS_OF_TEN[places] + fraction, places);
     }
 
-    /// Parses 1 to 18 digits, eight at a time.
+    /// Parses 1 to 19 digits, eight at a time.
     ///
-    /// @return negative for any other text, and if the array has less than 8 bytes from `from` on
+    /// @return negative for any other text, beyond the largest `long`, and if the array has less than 8 bytes from `from` on
     public static long digits(byte[] in, int from, int to) {
-        if (to <= from || to - from >= SAFE_DIGITS || from > in.length - Long.BYTES) {
+        if (to <= from || to - from > SAFE_DIGITS || from > in.length - Long.BYTES) {
             return -1;
         }
         int padding = -(to - from) & 7;
@@ -194,12 +209,17 @@ public final class JsonNumberParser {
         return value;
     }
 
+    /// Marks the bytes above 9. Only the lowest mark is exact, because a carry can set further ones.
+    private static long noDigits(long digits) {
+        return (digits | digits + 0x0606060606060606L) & 0xF0F0F0F0F0F0F0F0L;
+    }
+
     /// Joins neighbours to numbers of two, four and eight digits.
     ///
     /// @param digits one in each byte, the first in the lowest
     /// @return negative if a byte is above 9
     private static long eightDigits(long digits) {
-        if (((digits | digits + 0x0606060606060606L) & 0xF0F0F0F0F0F0F0F0L) != 0) {
+        if (noDigits(digits) != 0) {
             return -1;
         }
         long twos = (digits * 10 + (digits >>> 8)) & 0x00FF00FF00FF00FFL;

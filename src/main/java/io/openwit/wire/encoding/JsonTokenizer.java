@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
-import java.util.Arrays;
 
 /// Reads one JSON text strictly, token by token, from a borrowed array. Reused; not thread-safe.
 ///
@@ -22,27 +21,12 @@ public final class JsonTokenizer {
 
     private static final long ONES = 0x0101010101010101L;
     private static final long HIGH_BITS = 0x8080808080808080L;
-    private static final long SPACES = ' ' * ONES;
-    private static final long QUOTES = '"' * ONES;
     private static final long BACKSLASHES = '\\' * ONES;
 
     /// Stands for half of a surrogate pair. No character in UTF-8 contains this byte.
     private static final int INVALID_BYTE = 0xFF;
 
     private static final byte[] HEX_DIGITS = hexDigits();
-
-    /// A sequence of tokens without white space between them, for [#take].
-    ///
-    /// @param words the tokens, eight bytes a word, padded with zeros
-    /// @param length number of bytes of the tokens
-    public record Tokens(long[] words, int length) {
-        public static Tokens of(String ascii) {
-            byte[] padded = Arrays.copyOf(ascii.getBytes(US_ASCII), ascii.length() + 7 & -8);
-            long[] words = new long[padded.length / 8];
-            Arrays.setAll(words, i -> LittleEndian.getLong(padded, 8 * i));
-            return new Tokens(words, ascii.length());
-        }
-    }
 
     private final boolean lenient;
 
@@ -192,35 +176,27 @@ public final class JsonTokenizer {
 
     /// Reads a sequence of tokens, such as a member's name and its colon, if the text continues with exactly these
     /// bytes.
-    public boolean take(Tokens tokens) {
-        next();
-        long[] words = tokens.words;
-        int last = words.length - 1;
-        if (at > end - 8 * words.length) {
-            return false;
+    public boolean take(JsonTokens tokens) {
+        int behind = tokens.endIn(bytes, at, end);
+        if (behind < 0) {
+            int from = at;
+            nextBehindSpace();
+            behind = at == from ? -1 : tokens.endIn(bytes, at, end);
         }
-        for (int i = 0; i < last; i++) {
-            if (LittleEndian.getLong(bytes, at + 8 * i) != words[i]) {
-                return false;
-            }
-        }
-        long difference = LittleEndian.getLong(bytes, at + 8 * last) ^ words[last];
-        if (difference << 8 * (8 * words.length - tokens.length) != 0) {
-            return false;
-        }
-        at += tokens.length;
-        return true;
+        at = Math.max(at, behind);
+        return behind >= 0;
     }
 
     // --- strings ---
 
-    /// Reads a string without copying it, if it has only ASCII characters and no escapes. Otherwise reads only its
-    /// opening quote; [#restOfString] reads the rest.
+    /// Reads a string without copying it, if one comes next that has no escapes or control characters.
     ///
-    /// @return a [Slice] of [#bytes], or -1
-    long plainString() throws MalformedRequestException {
-        expect('"');
-        int from = at;
+    /// @return a [Slice] of [#bytes]; negative if nothing has been read
+    public long plainString() {
+        if (next() != '"') {
+            return -1;
+        }
+        int from = at + 1;
         int to = plainEnd(from);
         if (to == end || bytes[to] != '"') {
             return -1;
@@ -236,32 +212,11 @@ public final class JsonTokenizer {
 
     /// Reads a string and appends its content in UTF-8.
     public void string(ByteSink out) throws MalformedRequestException {
-        expect('"');
-        // Copies while it scans, as long as the sink has room. Most strings are short, so a second loop would cost as
-        // much as the first.
-        byte[] target = out.array();
-        int from = at;
-        int to = out.length();
-        int last = Math.min(end - 8, from + target.length - ByteSink.SLACK_BYTES - 8 - to);
-        int i = from;
-        while (i <= last) {
-            long word = LittleEndian.getLong(bytes, i);
-            LittleEndian.putLong(target, to, word);
-            long special = special(word);
-            if (special != 0) {
-                int plain = Long.numberOfTrailingZeros(special) >>> 3;
-                i += plain;
-                to += plain;
-                break;
-            }
-            i += 8;
-            to += 8;
-        }
-        out.written(to);
-        at = i;
-        if (i < end && bytes[i] == '"') {
-            at = i + 1;
+        long plain = plainString();
+        if (plain >= 0) {
+            out.put(bytes, Slice.at(plain), Slice.length(plain));
         } else {
+            expect('"');
             restOfString(out, Integer.MAX_VALUE);
         }
     }
@@ -272,16 +227,10 @@ public final class JsonTokenizer {
         int run = at;
         while (true) {
             at = plainEnd(at);
-            while (at < end && bytes[at] < 0) {
-                at++;
-            }
             if (at == end) {
                 throw malformed("a string is not closed");
             }
             byte b = bytes[at];
-            if (b >= ' ' && b != '"' && b != '\\') {
-                continue;
-            }
             if (lenient && b < ' ' && b != '\n') {
                 at++;
                 continue;
@@ -302,29 +251,60 @@ public final class JsonTokenizer {
         }
     }
 
-    /// Returns the position of the first byte from `from` on that is not a plain ASCII character: a quote, a backslash,
-    /// a control character or part of a multi-byte character. Returns the end if there is none.
+    /// Returns the position of the first byte from `from` on that is not plain: a quote, a backslash or a
+    /// control character. Returns the end if there is none.
     private int plainEnd(int from) {
+        // Most strings end in their first 16 bytes, and need no loop.
+        if (from > end - 16) {
+            return plainEndOfLong(from);
+        }
+        int plain = plainBytes(bytes, from);
+        return plain < 16 ? from + plain : plainEndOfLong(from + 16);
+    }
+
+    /// How many of 16 bytes are plain before the first other one. It has no branch.
+    private static int plainBytes(byte[] text, int at) {
+        int first = Long.numberOfTrailingZeros(special(LittleEndian.getLong(text, at))) >>> 3;
+        int second = Long.numberOfTrailingZeros(special(LittleEndian.getLong(text, at + 8))) >>> 3;
+        return first + (second & -(first >>> 3));
+    }
+
+    private int plainEndOfLong(int from) {
         int i = from;
-        for (; i <= end - 8; i += 8) {
-            long word = LittleEndian.getLong(bytes, i);
-            long special = special(word);
-            if (special != 0) {
-                return i + (Long.numberOfTrailingZeros(special) >>> 3);
+        for (; i <= end - 16; i += 16) {
+            if ((special(LittleEndian.getLong(bytes, i)) | special(LittleEndian.getLong(bytes, i + 8))) != 0) {
+                return i + plainBytes(bytes, i);
             }
         }
-        while (i < end && bytes[i] >= ' ' && bytes[i] != '"' && bytes[i] != '\\') {
+        while (i < end && isPlain(bytes[i])) {
             i++;
         }
         return i;
     }
 
+    /// Whether JSON writes a text without escapes.
+    public static boolean isPlain(byte[] text) {
+        for (byte b : text) {
+            if (!isPlain(b)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean isPlain(byte b) {
+        return (b & 0xFF) >= ' ' && b != '"' && b != '\\';
+    }
+
     /// The position of the next line feed from `from` on, or `end`.
     public static int endOfLine(byte[] text, int from, int end) {
         int i = from;
+        while (i <= end - 32
+                && (feeds(text, i) | feeds(text, i + 8) | feeds(text, i + 16) | feeds(text, i + 24)) == 0) {
+            i += 32;
+        }
         for (; i <= end - 8; i += 8) {
-            long others = LittleEndian.getLong(text, i) ^ '\n' * ONES;
-            long feeds = others - ONES & ~others & HIGH_BITS;
+            long feeds = feeds(text, i);
             if (feeds != 0) {
                 return i + (Long.numberOfTrailingZeros(feeds) >>> 3);
             }
@@ -335,14 +315,20 @@ public final class JsonTokenizer {
         return i;
     }
 
+    /// Marks the line feeds of a word as [#special] does.
+    private static long feeds(byte[] text, int at) {
+        long others = LittleEndian.getLong(text, at) ^ '\n' * ONES;
+        return others - ONES & ~others & HIGH_BITS;
+    }
+
     /// Marks the bytes of a word that are not plain characters by their highest bit. Only the lowest mark is exact: a
     /// borrow can set further marks above it.
     ///
     /// Source: Hacker's Delight, "Find First 0-Byte".
     private static long special(long word) {
-        long quotes = word ^ QUOTES;
-        long backslashes = word ^ BACKSLASHES;
-        return (quotes - ONES & ~quotes | backslashes - ONES & ~backslashes | word - SPACES & ~word | word) & HIGH_BITS;
+        // To flip this bit swaps the quote with the blank, so one comparison finds quotes and control characters.
+        long swapped = word ^ ('"' ^ ' ') * ONES;
+        return (swapped - (' ' + 1) * ONES | (word ^ BACKSLASHES) - ONES) & ~word & HIGH_BITS;
     }
 
     private void escape(ByteSink out) throws MalformedRequestException {
@@ -425,6 +411,19 @@ public final class JsonTokenizer {
         return HEX_DIGITS[b & 0xFF];
     }
 
+    /// Decodes two hex digits for each of `count` bytes. The digits may be at the place of the bytes.
+    ///
+    /// @return negative if a character is no hex digit, 0 if all bytes are 0, and positive otherwise
+    public static int hexToBytes(byte[] digits, int from, byte[] to, int at, int count) {
+        int all = 0;
+        for (int i = 0; i < count; i++) {
+            int next = hexDigit(digits[from + 2 * i]) << 4 | hexDigit(digits[from + 2 * i + 1]);
+            to[at + i] = (byte) next;
+            all |= next;
+        }
+        return all;
+    }
+
     private static byte[] hexDigits() {
         byte[] digits = new byte[256];
         for (int i = 0; i < digits.length; i++) {
@@ -434,6 +433,20 @@ public final class JsonTokenizer {
     }
 
     // --- numbers ---
+
+    /// Reads a bare integer without a sign, faster than [#integer].
+    ///
+    /// @return negative if another token comes next, or the number needs [#integer]; nothing has been read then
+    public long plainInteger() {
+        int to = JsonNumberParser.digitsEnd(bytes, at, end);
+        if (to == end || bytes[to] == '.' || bytes[to] == '-' || (bytes[to] | 0x20) == 'e'
+                || (to > at + 1 && bytes[at] == '0')) {
+            return -1;
+        }
+        long value = JsonNumberParser.digits(bytes, at, to);
+        at = value < 0 ? at : to;
+        return value;
+    }
 
     /// Reads an integer of 64 bits, written bare or as a string.
     ///

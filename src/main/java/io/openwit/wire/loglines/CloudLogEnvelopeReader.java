@@ -1,5 +1,6 @@
 package io.openwit.wire.loglines;
 
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.LargeRequestException;
@@ -108,7 +109,8 @@ final class CloudLogEnvelopeReader {
             json.string(scratch);
             Set<String> marks =
                     LogFieldNames.marksOfEvents(LogFieldNames.plain("", scratch.array(), 0, scratch.length()));
-            Verdict verdict = marks.isEmpty() ? AttributeDropAndHashRules.KEPT : secrets.of(null, scratch, 0);
+            Verdict verdict = marks.isEmpty() ? AttributeDropAndHashRules.KEPT
+                    : secrets.of(null, scratch.array(), Slice.of(0, scratch.length()));
             scratch.clear();
             json.expect(':');
             int value = json.position();

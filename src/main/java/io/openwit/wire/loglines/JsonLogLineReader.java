@@ -3,10 +3,11 @@ package io.openwit.wire.loglines;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.encoding.KeyValueWriter;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
+import io.openwit.wire.loglines.LogFieldNameCache.Key;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.loglines.LogFieldNames.Name;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
@@ -26,6 +27,9 @@ public final class JsonLogLineReader {
     private final LogLineFieldCollector fields;
     private final LogFieldNameCache keys = new LogFieldNameCache();
     private final ByteSink attributes;
+
+    /// The current key, unless it was predicted.
+    private final ByteSink name;
 
     /// Values inside objects, as AnyValues.
     private final ByteSink inner;
@@ -60,6 +64,7 @@ public final class JsonLogLineReader {
         values = new JsonToAnyValue(json);
         fields = new LogLineFieldCollector(json, values, maxBytes);
         attributes = new ByteSink(maxBytes);
+        name = new ByteSink(maxBytes);
         inner = new ByteSink(maxBytes);
     }
 
@@ -76,8 +81,9 @@ public final class JsonLogLineReader {
     /// Releases the memory for the current line.
     void release() {
         fields.release();
-        attributes.release();
-        inner.release();
+        attributes.trim();
+        name.trim();
+        inner.trim();
     }
 
     /// Reads the next JSON object of the text.
@@ -132,6 +138,7 @@ public final class JsonLogLineReader {
     private void object() throws MalformedRequestException {
         merged = 0;
         isOfConnection = false;
+        keys.beginLine();
         for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
             member();
         }
@@ -183,42 +190,67 @@ public final class JsonLogLineReader {
 
     /// Reads a member of the line as an attribute, and offers its value to the fields.
     private void member() throws MalformedRequestException {
-        int from = attributes.length();
-        int attribute = attributes.openShort(LogTag.ATTRIBUTES);
-        int key = attributes.openShort(KeyValueTag.KEY);
-        json.string(attributes);
-        LogFieldNameCache.Key known = keys.of("", attributes.array(), key, attributes.length() - key);
-        String name = known.plain();
-        Verdict verdict = secrets.of(null, attributes, key);
-        isUndeclared = secrets.isUndeclared(attributes, key);
-        attributes.closeShort(key);
-        json.expect(':');
-        int first = json.next();
-        int at = json.position();
-        if (first == '[') {
-            mayHaveEvents |= !LogFieldNames.marksOfEvents(name).isEmpty();
-            hasArray = true;
-            hasArrayOfObjects |= json.take('[') && json.next() == '{';
-            json.goTo(at);
-        }
-        int value = attributes.openShort(KeyValueTag.VALUE);
-        values.write(attributes);
-        int valueBytes = attributes.length() - value;
-        attributes.closeShort(value);
-        attributes.closeShort(attribute);
-        isOfConnection |= known.isOfConnection();
-        if (known.isOrdinary()) {
+        Key key = keys.takePredicted(json);
+        if (key != null) {
+            int length = key.written.length;
+            member(key, json.bytes(), Slice.of(json.position() - "\":".length() - length, length));
             return;
         }
-        isOfJournal |= LogFieldNames.isOfJournal(name);
-        int behind = json.position();
-        if (first == '{' && name.equals(LogFieldNames.MERGED) && !secrets.needKey(verdict, at, behind)) {
-            mergedAt = at;
-            merged = Slice.of(from, attributes.length() - from);
+        name.clear();
+        json.string(name);
+        json.expect(':');
+        member(keys.next(name.array(), 0, name.length()), name.array(), Slice.of(0, name.length()));
+    }
+
+    /// @param written the key, as a [Slice] of `in`
+    private void member(Key key, byte[] in, long written) throws MalformedRequestException {
+        int from = attributes.length();
+        int first = json.next();
+        int at = json.position();
+        long text = first == '"' ? json.plainString() : -1;
+        int valueBytes;
+        if (text >= 0) {
+            KeyValueWriter.text(LogTag.ATTRIBUTES, in, written, json.bytes(), text, attributes);
+            valueBytes = KeyValueWriter.fieldBytes(Slice.length(text));
+        } else {
+            if (first == '[') {
+                noteArray(key);
+            }
+            KeyValueWriter.open(in, written, attributes);
+            values.write(attributes);
+            valueBytes = KeyValueWriter.close(LogTag.ATTRIBUTES, from, Slice.length(written), attributes);
         }
-        Field taker = offer(name, verdict, at, attributes, Slice.of(attributes.length() - valueBytes, valueBytes));
+        isOfConnection |= key.isOfConnection;
+        if (!key.isOrdinary) {
+            offerMember(key, at, from, valueBytes);
+        }
+    }
+
+    private void noteArray(Key key) {
+        int at = json.position();
+        mayHaveEvents |= !LogFieldNames.marksOfEvents(key.plain).isEmpty();
+        hasArray = true;
+        hasArrayOfObjects |= json.take('[') && json.next() == '{';
+        json.goTo(at);
+    }
+
+    /// Offers the last member of [#attributes], which begins at `from`.
+    ///
+    /// @param at where its value begins in the text
+    private void offerMember(Key key, int at, int from, int valueBytes) throws MalformedRequestException {
+        long written = Slice.of(0, key.written.length);
+        Verdict verdict = secrets.of(null, key.written, written);
+        isUndeclared = secrets.isUndeclared(key.written, written);
+        isOfJournal |= key.isOfJournal;
+        int behind = json.position();
+        long member = Slice.of(from, attributes.length() - from);
+        if (key.isMerged && json.bytes()[at] == '{' && !secrets.needKey(verdict, at, behind)) {
+            mergedAt = at;
+            merged = member;
+        }
+        Field taker = offer(key, verdict, at, attributes, Slice.of(attributes.length() - valueBytes, valueBytes));
         if (taker != null) {
-            leftOut[taker.ordinal()] = Slice.of(from, attributes.length() - from);
+            leftOut[taker.ordinal()] = member;
         }
         json.goTo(behind);
     }
@@ -234,15 +266,15 @@ public final class JsonLogLineReader {
         do {
             int from = inner.length();
             json.string(inner);
-            String name = keys.of(object, inner.array(), from, inner.length() - from).plain();
-            Verdict verdict = secrets.of(owner, inner, from);
+            Key key = keys.of(object, inner.array(), from, inner.length() - from);
+            Verdict verdict = secrets.of(owner, inner.array(), Slice.of(from, inner.length() - from));
             inner.truncate(from);
             json.expect(':');
             int at = json.position();
             values.write(inner);
             int behind = json.position();
             int end = inner.length();
-            if (offer(name, verdict, at, inner, Slice.of(from, end - from)) == null && inner.length() == end) {
+            if (offer(key, verdict, at, inner, Slice.of(from, end - from)) == null && inner.length() == end) {
                 inner.truncate(from);
             }
             json.goTo(behind);
@@ -254,10 +286,10 @@ public final class JsonLogLineReader {
     /// @param at where the value begins in the text
     /// @param in has the value as an AnyValue
     /// @return the field that has taken the value; null if the value stays an attribute
-    private @Nullable Field offer(String name, Verdict verdict, int at, ByteSink in, long value)
+    private @Nullable Field offer(Key key, Verdict verdict, int at, ByteSink in, long value)
             throws MalformedRequestException {
-        fields.see(name);
-        Name known = LogFieldNames.find(name);
+        fields.see(key);
+        Name known = key.name;
         if (known != null
                 && !(isUndeclared && known.field().isOrigin() && staysAttribute(known))
                 && secrets.mayTake(known.field(), verdict, at, json.position())
@@ -266,8 +298,8 @@ public final class JsonLogLineReader {
             return staysAttribute(known) ? null : known.field();
         }
         json.goTo(at);
-        if (!verdict.isSecret() && LogFieldNames.hasMembers(name) && json.next() == '{') {
-            members(name, verdict);
+        if (!verdict.isSecret() && key.hasMembers && json.next() == '{') {
+            members(key.plain, verdict);
         }
         return null;
     }
@@ -282,18 +314,31 @@ public final class JsonLogLineReader {
         return fields.resource();
     }
 
-    /// Writes the content of the LogRecord.
+    /// Writes the content of the LogRecord. Call it once for a line.
     void write(ByteSink out) throws MalformedRequestException {
         fields.writeHead(out);
-        Arrays.sort(leftOut);
         int at = 0;
-        for (long member : leftOut) {
-            if (member != 0) {
-                out.put(attributes.array(), at, Slice.at(member) - at);
-                at = Slice.end(member);
-            }
+        for (int i = 0, count = sortLeftOut(); i < count; i++) {
+            out.put(attributes.array(), at, Slice.at(leftOut[i]) - at);
+            at = Slice.end(leftOut[i]);
         }
         out.put(attributes.array(), at, attributes.length() - at);
         fields.writeIds(out);
+    }
+
+    /// Moves the members in [#leftOut] to its start, in the order of the line, and returns their number.
+    private int sortLeftOut() {
+        int count = 0;
+        for (int field = 0; field < leftOut.length; field++) {
+            long member = leftOut[field];
+            if (member != 0) {
+                int place = count++;
+                for (; place > 0 && leftOut[place - 1] > member; place--) {
+                    leftOut[place] = leftOut[place - 1];
+                }
+                leftOut[place] = member;
+            }
+        }
+        return count;
     }
 }

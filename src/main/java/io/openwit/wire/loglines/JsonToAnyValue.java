@@ -109,12 +109,15 @@ public final class JsonToAnyValue {
 
     /// Converts an integer that fits in 64 bits to an int, and any other number to a double.
     private void number(ByteSink out) throws MalformedRequestException {
+        long plain = json.plainInteger();
+        if (plain >= 0) {
+            out.putVarintField(ValueTag.INT_VALUE, plain);
+            return;
+        }
         if (json.wholeNext()) {
             int at = json.position();
             try {
-                long number = json.integer(true, out);
-                out.putTag(ValueTag.INT_VALUE);
-                out.putVarint(number);
+                out.putVarintField(ValueTag.INT_VALUE, json.integer(true, out));
                 return;
             } catch (LargeRequestException e) {
                 throw e;
@@ -124,8 +127,7 @@ public final class JsonToAnyValue {
         }
         double special = json.nonFinite();
         double number = special != 0 ? special : json.number(out);
-        out.putTag(ValueTag.DOUBLE_VALUE);
-        out.putFixed64(Double.doubleToRawLongBits(number));
+        out.putFixed64Field(ValueTag.DOUBLE_VALUE, Double.doubleToRawLongBits(number));
     }
 
     private void elements(ByteSink out, int depth) throws MalformedRequestException {

@@ -263,12 +263,6 @@ public final class LogFieldNames {
         return NAMES.get(plain);
     }
 
-    /// Whether a member of this name neither fills a field nor tells which logger has written its line.
-    static boolean isOrdinary(String plain) {
-        return !(NAMES.containsKey(plain) || hasMembers(plain) || plain.equals(MERGED)
-                || isOfWindows(plain) || isOfJournal(plain) || isOfSyslog(plain));
-    }
-
     /// Whether an object of this name has members with known names.
     static boolean hasMembers(String plain) {
         return OBJECTS.contains(plain);
@@ -282,6 +276,11 @@ public final class LogFieldNames {
     /// Whether a line with such a member is an event of Windows.
     static boolean isOfWindows(String plain) {
         return plain.equals(TIME_CREATED) || plain.equals(EVENT_ID) || plain.equals(PROVIDER_NAME);
+    }
+
+    /// Whether Serilog has written a line with such a member.
+    static boolean isOfSerilog(String plain) {
+        return plain.equals("@t");
     }
 
     /// Whether a line with such a member is an entry of journald.

@@ -4,9 +4,11 @@ import static io.openwit.wire.transcode.LabelFieldWriter.SPAN_ID_BYTES;
 import static io.openwit.wire.transcode.LabelFieldWriter.TRACE_ID_BYTES;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.encoding.KeyValueWriter;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
@@ -14,7 +16,6 @@ import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.loglines.LogFieldNames.Name;
-import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.Arrays;
 
 /// The fields that a log line has besides its attributes. Each field takes the value of the member with the lowest
@@ -26,9 +27,12 @@ final class LogLineFieldCollector {
     private static final int NO_VALUE = Integer.MAX_VALUE;
 
     private static final byte[] NO_TEXT = {};
+    private static final byte[] SERVICE_NAME = "service.name".getBytes(UTF_8);
 
     /// Longer texts are no levels.
     private static final int MAX_LEVEL_BYTES = 100;
+
+    private static final int LEVEL_SLOT_BITS = 5;
 
     final LogResourceAttributeCollector origin = new LogResourceAttributeCollector();
 
@@ -44,15 +48,16 @@ final class LogLineFieldCollector {
     private final long[] text = new long[FIELDS];
     private final ByteSink texts;
 
+    /// A cache of the texts of levels with up to 7 bytes. Each word has these bytes, and their number plus 1.
+    private final long[] levelWords = new long[1 << LEVEL_SLOT_BITS];
+    private final String[] levelTexts = new String[1 << LEVEL_SLOT_BITS];
+
     private long time;
 
     /// The severity number of [Field#PRIORITY], which counts only in a line of syslog.
     private int priority;
 
     private boolean isOfSyslog;
-
-    /// Scratch space for an id.
-    private final byte[] id = new byte[TRACE_ID_BYTES];
 
     /// The AnyValue of the body.
     private ByteSink bodyIn;
@@ -87,14 +92,14 @@ final class LogLineFieldCollector {
 
     /// Releases the memory for the line.
     void release() {
-        resource.release();
-        texts.release();
+        resource.trim();
+        texts.trim();
     }
 
     /// Notes the name of a member, which may tell what the level means.
-    void see(String plainName) {
-        level.see(plainName);
-        isOfSyslog |= LogFieldNames.isOfSyslog(plainName);
+    void see(LogFieldNameCache.Key key) {
+        level.see(key);
+        isOfSyslog |= key.isOfSyslog;
     }
 
     /// Offers the value of a member to the field that its name stands for. The position in the text is undefined
@@ -116,12 +121,12 @@ final class LogLineFieldCollector {
         json.goTo(at);
         try {
             boolean fits = switch (name.field()) {
-                case TIME -> takeTime();
+                case TIME -> takeTime(in, value);
                 case SEVERITY -> takeLevel(name);
                 case SEVERITY_NUMBER -> level.takeNumber(written());
                 case BODY -> takeBody(name, in, value);
-                case TRACE_ID -> takeId(TRACE_ID_BYTES);
-                case SPAN_ID -> takeId(SPAN_ID_BYTES);
+                case TRACE_ID -> isText(in, value) && takeId(TRACE_ID_BYTES, in.array(), textOf(in, value));
+                case SPAN_ID -> isText(in, value) && takeId(SPAN_ID_BYTES, in.array(), textOf(in, value));
                 case SERVICE -> takeText();
                 case PRIORITY -> takePriority();
                 case RESOURCE -> takeResource();
@@ -180,8 +185,8 @@ final class LogLineFieldCollector {
         }
     }
 
-    private boolean takeTime() throws MalformedRequestException {
-        long nanos = times.read(texts);
+    private boolean takeTime(ByteSink in, long value) throws MalformedRequestException {
+        long nanos = json.next() == '"' ? times.ofString(in.array(), textOf(in, value)) : times.read(texts);
         if (nanos == LogTimeParser.NONE) {
             return false;
         }
@@ -221,28 +226,21 @@ final class LogLineFieldCollector {
 
     /// Takes an id in hex. Google Cloud writes the name of the trace: `projects/shop/traces/ID`, and Python's console
     /// exporter `0xID`. A trace id of 64 bits, as Jaeger and Zipkin have them, gets zeros in front.
-    private boolean takeId(int bytes) throws MalformedRequestException {
-        int from = texts.length();
-        json.string(texts);
-        byte[] written = texts.array();
-        int digits = texts.length();
-        while (digits > from && JsonTokenizer.hexDigit(written[digits - 1]) >= 0) {
-            digits--;
+    private boolean takeId(int bytes, byte[] from, long written) throws MalformedRequestException {
+        int id = texts.reserve(bytes);
+        int end = Slice.end(written);
+        for (int count = bytes; count >= SPAN_ID_BYTES; count -= SPAN_ID_BYTES) {
+            int digits = end - 2 * count;
+            if (digits == Slice.at(written)
+                    || (digits > Slice.at(written) && (from[digits - 1] == '/' || from[digits - 1] == 'x'))) {
+                Arrays.fill(texts.array(), id, id + bytes - count, (byte) 0);
+                int found = JsonTokenizer.hexToBytes(from, digits, texts.array(), id + bytes - count, count);
+                if (found >= 0) {
+                    return found > 0;
+                }
+            }
         }
-        int count = texts.length() - digits;
-        if ((count != 2 * bytes && count != 2 * SPAN_ID_BYTES)
-                || (digits > from && written[digits - 1] != '/' && written[digits - 1] != 'x')) {
-            return false;
-        }
-        Arrays.fill(id, (byte) 0);
-        int all = 0;
-        for (int i = bytes - count / 2; i < bytes; i++, digits += 2) {
-            id[i] = (byte) (JsonTokenizer.hexDigit(written[digits]) << 4 | JsonTokenizer.hexDigit(written[digits + 1]));
-            all |= id[i];
-        }
-        texts.truncate(from);
-        texts.put(id, 0, bytes);
-        return all != 0;
+        return false;
     }
 
     private boolean takeText() throws MalformedRequestException {
@@ -266,7 +264,16 @@ final class LogLineFieldCollector {
             texts.put(number, 0, number.length);
         }
         int length = texts.length() - from;
-        return length > MAX_LEVEL_BYTES ? "" : new String(texts.array(), from, length, UTF_8);
+        if (length >= Long.BYTES) {
+            return length > MAX_LEVEL_BYTES ? "" : new String(texts.array(), from, length, UTF_8);
+        }
+        long word = LittleEndian.getTail(texts.array(), from, length) | (long) (length + 1) << 56;
+        int slot = (int) (word * 0x9E3779B97F4A7C15L >>> (Long.SIZE - LEVEL_SLOT_BITS));
+        if (levelWords[slot] != word) {
+            levelWords[slot] = word;
+            levelTexts[slot] = new String(texts.array(), from, length, UTF_8);
+        }
+        return levelTexts[slot];
     }
 
     boolean has(Field field) {
@@ -277,7 +284,8 @@ final class LogLineFieldCollector {
     ByteSink resource() throws MalformedRequestException {
         if (has(Field.SERVICE)) {
             long service = text[Field.SERVICE.ordinal()];
-            LabelFieldWriter.attribute(ResourceTag.ATTRIBUTES, "service.name", texts.array(), service, resource);
+            KeyValueWriter.text(ResourceTag.ATTRIBUTES, SERVICE_NAME, Slice.of(0, SERVICE_NAME.length),
+                    texts.array(), service, resource);
         }
         origin.addTo(resource, 0);
         return resource;
@@ -290,14 +298,12 @@ final class LogLineFieldCollector {
     /// Writes the fields that a LogRecord has before its attributes.
     void writeHead(ByteSink out) throws MalformedRequestException {
         if (has(Field.TIME)) {
-            out.putTag(LogTag.TIME_UNIX_NANO);
-            out.putFixed64(time);
+            out.putFixed64Field(LogTag.TIME_UNIX_NANO, time);
         }
         boolean hasOnlyPriority = isOfSyslog && has(Field.PRIORITY) && !hasLevel();
         int severity = hasOnlyPriority ? priority : level.severity();
         if (severity > 0) {
-            out.putTag(LogTag.SEVERITY_NUMBER);
-            out.putVarint(severity);
+            out.putVarintField(LogTag.SEVERITY_NUMBER, severity);
         }
         if (hasOnlyPriority || (has(Field.SEVERITY) && !level.isSeverityNumber())) {
             putText(LogTag.SEVERITY_TEXT, hasOnlyPriority ? Field.PRIORITY : Field.SEVERITY, out);
@@ -330,16 +336,14 @@ final class LogLineFieldCollector {
         byte[] from = bodyIn.array();
         int at = Slice.at(body);
         int end = Slice.end(body);
-        int value = out.openShort(LogTag.BODY);
-        if (bodyIsLine) {
-            // Docker keeps the end of the line in the text.
-            at = behindLength(from, at);
-            end -= end > at && from[end - 1] == '\n' ? 1 : 0;
-            end -= end > at && from[end - 1] == '\r' ? 1 : 0;
-            out.putTag(ValueTag.STRING_VALUE);
-            out.putVarint(end - at);
+        if (!bodyIsLine) {
+            out.putField(LogTag.BODY, from, body);
+            return;
         }
-        out.put(from, at, end - at);
-        out.closeShort(value);
+        // Docker keeps the end of the line in the text.
+        at = behindLength(from, at);
+        end -= end > at && from[end - 1] == '\n' ? 1 : 0;
+        end -= end > at && from[end - 1] == '\r' ? 1 : 0;
+        KeyValueWriter.textValue(LogTag.BODY, from, Slice.of(at, end - at), out);
     }
 }

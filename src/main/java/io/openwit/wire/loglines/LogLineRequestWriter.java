@@ -33,9 +33,9 @@ public final class LogLineRequestWriter {
             openScope = out.openMessage(EntryTag.CONTENT);
             open = true;
         }
-        int record = out.openShort(EntryTag.CONTENT);
+        int record = out.openGuessed(EntryTag.CONTENT, ByteSink.ROW_LENGTH_BYTES);
         line.write(out);
-        out.closeShort(record);
+        out.closeGuessed(record, ByteSink.ROW_LENGTH_BYTES);
     }
 
     /// Closes the open messages. Call it at the end, and before anything else is written to `out`.

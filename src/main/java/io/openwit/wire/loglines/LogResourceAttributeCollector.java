@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.KeyValueWriter;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.ResourceTag;
@@ -96,18 +97,26 @@ public final class LogResourceAttributeCollector {
 
     private void add(byte[] key, Field field, ByteSink resource, long given) throws MalformedRequestException {
         if (has(field) && !contains(resource.array(), given, key)) {
-            int attribute = resource.openShort(ResourceTag.ATTRIBUTES);
-            resource.put(key, 0, key.length);
-            LabelFieldWriter.value(KeyValueTag.VALUE, texts, values[field.ordinal()], resource);
-            resource.closeShort(attribute);
+            KeyValueWriter.text(
+                    ResourceTag.ATTRIBUTES, key, Slice.of(2, key.length - 2), texts, values[field.ordinal()], resource);
         }
     }
 
-    private static boolean contains(byte[] bytes, long slice, byte[] key) {
-        for (int at = Slice.at(slice); at + key.length <= Slice.end(slice); at++) {
-            if (bytes[at + 1] == key[1] && Arrays.equals(bytes, at, at + key.length, key, 0, key.length)) {
+    /// @param entries a [Slice] with KeyValues, each with a tag of one byte and its key first
+    private static boolean contains(byte[] bytes, long entries, byte[] key) {
+        for (int at = Slice.at(entries); at < Slice.end(entries);) {
+            int length = 0;
+            int shift = 0;
+            do {
+                length |= (bytes[++at] & 0x7F) << shift;
+                shift += 7;
+            } while (bytes[at] < 0);
+            at++;
+            if (length >= key.length && bytes[at + 1] == key[1]
+                    && Arrays.equals(bytes, at, at + key.length, key, 0, key.length)) {
                 return true;
             }
+            at += length;
         }
         return false;
     }

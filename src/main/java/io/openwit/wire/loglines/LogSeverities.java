@@ -5,6 +5,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Translates the levels of loggers to the severity numbers of OpenTelemetry: 1 to 24, and 0 for none.
 ///
@@ -84,6 +86,11 @@ public final class LogSeverities {
             Map.entry(40_000, 17),
             Map.entry(50_000, 21));
 
+    /// The results of [#ofAnyName] for [#NAMES] in small and in capital letters.
+    private static final Map<String, Integer> USUAL = NAMES.keySet().stream()
+            .flatMap(name -> Stream.of(name, name.toUpperCase(Locale.ROOT)))
+            .collect(Collectors.toMap(name -> name, LogSeverities::ofAnyName));
+
     private LogSeverities() {}
 
     /// @param pairs a severity number and its names, again and again
@@ -99,6 +106,11 @@ public final class LogSeverities {
 
     /// The severity number of a level that has a name; [#UNKNOWN] if no logger is known to use that name.
     public static int ofName(String written) {
+        Integer usual = USUAL.get(written);
+        return usual != null ? usual : ofAnyName(written);
+    }
+
+    private static int ofAnyName(String written) {
         if (written.length() > MAX_NAME) {
             return UNKNOWN;
         }

@@ -2,9 +2,11 @@ package io.openwit.wire.loglines;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.transcode.LabelFieldWriter;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.DateTimeException;
@@ -82,6 +84,7 @@ final class LogTimeParser {
 
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
+    private final LastMinuteCache minute = new LastMinuteCache();
 
     /// A date and a time as they are written.
     ///
@@ -117,7 +120,24 @@ final class LogTimeParser {
         if (next == '{' && depth < MAX_DEPTH) {
             return ofObject(scratch, depth);
         }
+        long whole = json.plainInteger();
+        if (whole >= 0) {
+            return ofWhole(whole);
+        }
         return next >= '0' && next <= '9' ? ofNumber(json.numberText()) : NONE;
+    }
+
+    /// Like [#ofText]. Most times differ from the one before only in their seconds, and then only those are read.
+    ///
+    /// @param text a [Slice] of `from`, with the slack of a [ByteSink]
+    long ofString(byte[] from, long text) {
+        long inMinute = minute.find(from, text);
+        if (inMinute != NONE || Slice.length(text) > MAX_TEXT_BYTES) {
+            return inMinute;
+        }
+        long nanos = ofText(LabelFieldWriter.string(from, text));
+        minute.remember(nanos);
+        return nanos;
     }
 
     private String string(ByteSink scratch) throws MalformedRequestException {
@@ -262,6 +282,13 @@ final class LogTimeParser {
         }
         int at = MONTHS.indexOf(written.toLowerCase(Locale.ROOT));
         return at % 3 == 0 ? at / 3 + 1 : 0;
+    }
+
+    /// Like [#ofNumber], without an object.
+    private static long ofWhole(long time) {
+        long unit = time < 100 * SECOND ? SECOND : time < 100_000 * SECOND ? 1_000_000
+                : time < 100_000_000 * SECOND ? 1_000 : 1;
+        return time > Long.MAX_VALUE / unit || time * unit < YEAR_2000.longValue() ? NONE : time * unit;
     }
 
     /// Converts a number since 1970. Its size tells the unit: seconds have 10 digits until 2286, and each smaller unit

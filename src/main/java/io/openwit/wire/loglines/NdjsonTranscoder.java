@@ -6,6 +6,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.encoding.JsonTokens;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.CriLogLineReader.Line;
@@ -33,6 +34,9 @@ public final class NdjsonTranscoder {
 
     public static final String NO_OBJECT = "is not a JSON object of at most " + MAX_LINE_BYTES + " bytes";
 
+    private static final String OTLP_PREFIX = "resource";
+    private static final JsonTokens OTLP_NAME = JsonTokens.of('"' + OTLP_PREFIX);
+
     /// Longer than the name of any member of an OTLP request.
     private static final int MAX_OTLP_NAME_BYTES = 20;
 
@@ -50,10 +54,12 @@ public final class NdjsonTranscoder {
     private int at;
     private int end;
 
-    /// The end of the line that contains [#at], and its number.
+    /// The last result of [#lineEnd()]. A valid object needs neither the end nor the number of its line.
     private int lineEnd;
 
+    /// The number of the line that contains [#countedTo].
     private long lineNumber;
+    private int countedTo;
 
     /// How many bytes may still be read beyond a line without finding the end of an object. It bounds the time for
     /// many lines that are all cut off.
@@ -81,8 +87,9 @@ public final class NdjsonTranscoder {
         this.text = text;
         end = offset + length;
         at = TextFormatDetector.open(text, offset, end);
-        lineEnd = endOfLine(at);
+        lineEnd = -1;
         lineNumber = 1;
+        countedTo = at;
         spareBytes = length;
         isUnknownEnvelope = false;
         envelopes.open(text, length);
@@ -121,9 +128,9 @@ public final class NdjsonTranscoder {
         try {
             int plain = TextFormatDetector.open(text, offset, end);
             at = plain;
-            lineEnd = endOfLine(at);
+            lineEnd = -1;
             while (at < end) {
-                Line found = criLines.findLine(text, at, lineEnd);
+                Line found = criLines.findLine(text, at, lineEnd());
                 if (found != null) {
                     if (plain < at) {
                         plainLines(plain, at, out);
@@ -131,7 +138,7 @@ public final class NdjsonTranscoder {
                     criLines.read(found, text, out);
                     plain = found.end() + 1;
                 }
-                moveTo(found == null ? lineEnd + 1 : plain);
+                at = found == null ? lineEnd() + 1 : plain;
             }
             criLines.finish(out);
             plainLines(plain, end, out);
@@ -156,17 +163,20 @@ public final class NdjsonTranscoder {
         envelopes.release();
     }
 
-    private int endOfLine(int from) {
-        return JsonTokenizer.endOfLine(text, from, end);
+    /// The end of the line that contains [#at].
+    private int lineEnd() {
+        if (lineEnd < at) {
+            lineEnd = JsonTokenizer.endOfLine(text, at, end);
+        }
+        return lineEnd;
     }
 
-    /// Moves forward to `position`, which may be on a later line.
-    private void moveTo(int position) {
-        while (lineEnd < position) {
-            lineEnd = endOfLine(lineEnd + 1);
-            lineNumber++;
+    /// The number of the line that contains [#at].
+    private long lineNumber() {
+        for (; countedTo < at; countedTo++) {
+            lineNumber += text[countedTo] == '\n' ? 1 : 0;
         }
-        at = position;
+        return lineNumber;
     }
 
     /// Moves to the next value, over white space and the brackets and commas around the elements of an array.
@@ -176,7 +186,7 @@ public final class NdjsonTranscoder {
         while (at < end) {
             switch (text[at]) {
                 // Files that were joined have a byte order mark in the middle.
-                case '\n' -> moveTo(TextFormatDetector.behindMark(text, at + 1, end));
+                case '\n' -> at = TextFormatDetector.behindMark(text, at + 1, end);
                 case 0, ' ', '\t', '\r', ',', ']' -> at++;
                 case '[' -> {
                     if (!beginsObjects()) {
@@ -201,7 +211,7 @@ public final class NdjsonTranscoder {
 
     /// As [#object], for the line of a container runtime.
     private String criLine(ByteSink out) throws MalformedRequestException {
-        Line found = criLines.findLine(text, at, lineEnd);
+        Line found = criLines.findLine(text, at, lineEnd());
         if (found == null) {
             return NO_OBJECT;
         }
@@ -214,7 +224,7 @@ public final class NdjsonTranscoder {
     ///
     /// @return why it is not valid; empty if it is. The position is unchanged if it is not valid
     private String object(ByteSink out) throws MalformedRequestException {
-        int limit = spareBytes > 0 ? end : lineEnd;
+        int limit = spareBytes > 0 ? end : lineEnd();
         return switch (firstName(limit)) {
             case "resourceLogs", "resource_logs" -> request(limit, out);
             case "resourceSpans", "resource_spans" -> "has spans: POST it to /v1/traces as application/json";
@@ -223,12 +233,13 @@ public final class NdjsonTranscoder {
         };
     }
 
+    /// The name of the object's first member, if it begins like those of an OTLP request; otherwise empty.
     private String firstName(int limit) {
         json.open(text, at + 1, limit - at - 1);
-        if (json.next() != '"') {
+        if (!json.take(OTLP_NAME)) {
             return "";
         }
-        int from = json.position() + 1;
+        int from = json.position() - OTLP_PREFIX.length();
         int to = from;
         while (to < limit && text[to] != '"' && to - from < MAX_OTLP_NAME_BYTES) {
             to++;
@@ -241,13 +252,13 @@ public final class NdjsonTranscoder {
         records.close(out);
         int start = out.length();
         try {
-            moveTo(requests.next(Signal.LOGS, text, at, limit, out));
+            at = requests.next(Signal.LOGS, text, at, limit, out);
             return "";
         } catch (LargeRequestException e) {
             throw e;
         } catch (MalformedRequestException e) {
             out.truncate(start);
-            spareBytes -= limit - lineEnd;
+            spareBytes -= limit - lineEnd();
             return "is not an OTLP request: " + e.getMessage();
         }
     }
@@ -258,10 +269,10 @@ public final class NdjsonTranscoder {
             int behind = envelopes.read(at, limit);
             if (behind != CloudLogEnvelopeReader.NONE && isEnd(behind)) {
                 envelopes.append(out);
-                moveTo(behind);
+                at = behind;
                 return "";
             }
-            spareBytes -= problem.isEmpty() ? 0 : Math.max(json.position() - lineEnd, 0);
+            spareBytes -= problem.isEmpty() ? 0 : Math.max(json.position() - lineEnd(), 0);
             problem = readLine(limit);
         }
         int behind = json.position();
@@ -269,9 +280,9 @@ public final class NdjsonTranscoder {
             line.unwrap(true);
             isUnknownEnvelope = line.looksLikeEnvelope();
             records.append(line, out);
-            moveTo(behind);
+            at = behind;
         } else {
-            spareBytes -= Math.max(behind - lineEnd, 0);
+            spareBytes -= Math.max(behind - lineEnd(), 0);
         }
         return problem;
     }
@@ -301,23 +312,23 @@ public final class NdjsonTranscoder {
     /// Counts what is at the current position as a rejected row, and moves behind it.
     private void reject(String problem, RequestRowOutcomes result) throws LargeRequestException {
         int behind = endOfElement();
-        result.reject(RejectReason.LINE_INVALID, 1, "line " + lineNumber + ' ' + problem);
+        result.reject(RejectReason.LINE_INVALID, 1, "line " + lineNumber() + ' ' + problem);
         result.noteLine(Slice.of(at, behind - at), problem);
         at = behind;
     }
 
     /// The end of a value that another element of an array follows, otherwise the end of the line.
     private int endOfElement() throws LargeRequestException {
-        json.open(text, at, Math.min(lineEnd - at, MAX_LINE_BYTES));
+        json.open(text, at, Math.min(lineEnd() - at, MAX_LINE_BYTES));
         try {
             values.skip(scratch);
             int behind = json.position();
             int next = json.next();
-            return next == ',' || next == ']' ? behind : lineEnd;
+            return next == ',' || next == ']' ? behind : lineEnd();
         } catch (LargeRequestException e) {
             throw e;
         } catch (MalformedRequestException e) {
-            return lineEnd;
+            return lineEnd();
         }
     }
 }

@@ -2,14 +2,10 @@ package io.openwit.wire.loglines;
 
 import io.openwit.wire.loglines.LogFieldNames.Name;
 import io.openwit.wire.loglines.LogSeverities.Scale;
-import java.util.regex.Pattern;
 
 /// The level of a log line, and what it means. Reused; not thread-safe.
 public final class ParsedLogLevel {
-    private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
-
-    /// Only Serilog writes this member.
-    private static final String SERILOG_TIME = "@t";
+    private static final int MAX_DIGITS = 9;
 
     /// Added to the rank of a name that no logger is known to use, so that any known level wins.
     private static final int UNKNOWN_RANK = 1000;
@@ -53,10 +49,10 @@ public final class ParsedLogLevel {
     }
 
     /// Notes the name of a member, because some loggers can only be recognised by their other members.
-    void see(String plainName) {
-        ofSyslog |= LogFieldNames.isOfSyslog(plainName);
-        ofSerilog |= plainName.equals(SERILOG_TIME);
-        ofWindows |= LogFieldNames.isOfWindows(plainName);
+    void see(LogFieldNameCache.Key key) {
+        ofSyslog |= key.isOfSyslog;
+        ofSerilog |= key.isOfSerilog;
+        ofWindows |= key.isOfWindows;
     }
 
     /// Takes the value of a member, unless it is no level or has a higher rank than the level before.
@@ -98,7 +94,11 @@ public final class ParsedLogLevel {
     }
 
     private static boolean isNumber(String written) {
-        return !written.isEmpty() && written.charAt(0) <= '9' && NUMBER.matcher(written).matches();
+        int digits = 0;
+        while (digits < written.length() && written.charAt(digits) >= '0' && written.charAt(digits) <= '9') {
+            digits++;
+        }
+        return digits > 0 && digits <= MAX_DIGITS && digits == written.length();
     }
 
     /// The rank of the level's member, as in [Name], but higher than all of them if no logger is known to use the

@@ -1,14 +1,13 @@
 package io.openwit.wire.loglines;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
 import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -42,20 +41,20 @@ public final class SecretLogMemberFinder {
         isSuspended = suspended;
     }
 
-    /// The verdict on the key that `key` has from `from` to its end.
+    /// The verdict on a key, which is a [Slice] of `from`.
     ///
     /// @param owner the verdict on the object that has the key; null for the line itself
-    Verdict of(@Nullable Verdict owner, ByteSink key, int from) {
+    Verdict of(@Nullable Verdict owner, byte[] from, long key) {
         if (secrets.isEmpty() || isSuspended) {
             return AttributeDropAndHashRules.KEPT;
         }
-        String name = new String(key.array(), from, key.length() - from, UTF_8);
+        String name = LabelFieldWriter.string(from, key);
         return owner == null ? secrets.of(name) : secrets.ofMember(owner, name);
     }
 
-    /// Whether the schema drops the attribute whose key `key` has from `from` to its end.
-    boolean isUndeclared(ByteSink key, int from) {
-        return allowed != null && !allowed.contains(new String(key.array(), from, key.length() - from, UTF_8));
+    /// Whether the schema drops the attribute with this key.
+    boolean isUndeclared(byte[] from, long key) {
+        return allowed != null && !allowed.contains(LabelFieldWriter.string(from, key));
     }
 
     /// Whether a field may take the value from `from` to `end`.

@@ -5,12 +5,12 @@ import static io.openwit.wire.transcode.ProtobufFieldCursor.VARINT;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.KeyValueWriter;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.transcode.LabelFieldWriter;
 import io.openwit.wire.transcode.ProtobufFieldCursor;
 import io.openwit.wire.transcode.Transcoder;
 
@@ -62,7 +62,7 @@ public final class LokiProtobufTranscoder implements Transcoder {
             throws MalformedRequestException {
         protobuf.prefetch(Slice.at(entry));
         streams.beginEntry(nanos(protobuf, protobuf.first(TIME, entry)));
-        LabelFieldWriter.value(LogTag.BODY, protobuf.bytes(), protobuf.first(LINE, entry), out);
+        KeyValueWriter.textValue(LogTag.BODY, protobuf.bytes(), protobuf.first(LINE, entry), out);
         for (long pair = protobuf.first(METADATA, entry); pair != 0; pair = protobuf.after(pair, METADATA, entry)) {
             streams.metadata(protobuf.bytes(), protobuf.first(NAME, pair), protobuf.first(VALUE, pair));
         }

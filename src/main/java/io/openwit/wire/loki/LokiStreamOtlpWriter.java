@@ -121,7 +121,7 @@ final class LokiStreamOtlpWriter {
 
     /// Begins a record, whose body the caller writes.
     void beginEntry(long nanos) throws MalformedRequestException {
-        record = out.openMedium(EntryTag.CONTENT);
+        record = out.openGuessed(EntryTag.CONTENT, ByteSink.ROW_LENGTH_BYTES);
         out.putNumber(LogTag.TIME_UNIX_NANO, nanos);
         taken = 0;
     }
@@ -139,7 +139,7 @@ final class LokiStreamOtlpWriter {
         if (!has(Field.SEVERITY) && streamLevel.length > 0) {
             putLevel(streamSeverity, streamLevel, Slice.of(0, streamLevel.length));
         }
-        out.closeMedium(record);
+        out.closeGuessed(record, ByteSink.ROW_LENGTH_BYTES);
     }
 
     void endStream() {

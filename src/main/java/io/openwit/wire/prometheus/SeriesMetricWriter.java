@@ -150,7 +150,7 @@ final class SeriesMetricWriter {
             closeMetric();
             openMetric(shape);
         }
-        int point = out.openMedium(DataTag.DATA_POINTS);
+        int point = out.openGuessed(DataTag.DATA_POINTS, ByteSink.ROW_LENGTH_BYTES);
         for (int i = 0; i < own.size; i += 2) {
             LabelFieldWriter.attribute(attributesTag, body, own.get(i), own.get(i + 1), out);
         }

@@ -196,7 +196,7 @@ final class SeriesPointWriter {
 
     private void closePoint() throws MalformedRequestException {
         if (point != 0) {
-            out.closeMedium(point);
+            out.closeGuessed(point, ByteSink.ROW_LENGTH_BYTES);
             point = 0;
         }
     }

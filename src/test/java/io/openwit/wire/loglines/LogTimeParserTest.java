@@ -3,9 +3,14 @@ package io.openwit.wire.loglines;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.RandomCases;
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import java.time.Instant;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -75,6 +80,47 @@ class LogTimeParserTest {
             """)
     void aTimeIsReadInEachFormThatLoggersWrite(String value, Instant expected) throws Exception {
         assertThat(Instant.EPOCH.plusNanos(read(value))).isEqualTo(expected);
+    }
+
+    @Test
+    void aTimeInTheMinuteOfTheOneBeforeIsReadAsIfItCameAlone() {
+        List<String> minutes = List.of("2026-03-04T05:06", "2026-03-04 05:06", "2026-03-04T05:07", "2026-02-30T05:06",
+                "2026-03-29 02:00", "2026-03-04 +5:06", "1970-01-01T00:00", "2262-04-11T23:47");
+        List<String> seconds = List.of("", ":07", ":59", ":60", ":7", ":0x", ":07.", ":07.5", ":08,123", ":07:123",
+                ":09.123456789", ":07.1234567891");
+        List<String> zones =
+                List.of("", "Z", "z", "+02:00", "+02:30", "-02", " CET", " CST", " PM", " ", ":123", "Z\0");
+        JsonTokenizer json = new JsonTokenizer();
+        LogTimeParser parser = new LogTimeParser(json, new JsonToAnyValue(json));
+        RandomCases.check(seed -> {
+            SplittableRandom random = new SplittableRandom(seed);
+            String minute = oneOf(minutes, random);
+            String zone = oneOf(zones, random);
+            for (int i = 0; i < 20; i++) {
+                minute = random.nextInt(8) == 0 ? oneOf(minutes, random) : minute;
+                zone = random.nextInt(8) == 0 ? oneOf(zones, random) : zone;
+                String text = minute + oneOf(seconds, random) + zone;
+
+                long time = parser.ofString(("1" + text + "12345678").getBytes(UTF_8), Slice.of(1, text.length()));
+
+                assertThat(time).as(text).isEqualTo(LogTimeParser.ofText(text));
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {
+        946_684_800, 9_223_372_037L, 100_000_000_000L, 946_684_800_000L, 9_223_372_036_855L, 100_000_000_000_000L,
+        946_684_800_000_000L, 9_223_372_036_854_776L, 100_000_000_000_000_000L, 946_684_800_000_000_000L, Long.MAX_VALUE
+    })
+    void anIntegerIsTheSameTimeAsItsTextOnBothSidesOfEachLimit(long limit) throws Exception {
+        for (long time : List.of(limit - 1, limit)) {
+            assertThat(read(time + "}       ")).isEqualTo(LogTimeParser.ofText(Long.toString(time)));
+        }
+    }
+
+    private static String oneOf(List<String> texts, SplittableRandom random) {
+        return texts.get(random.nextInt(texts.size()));
     }
 
     /// A day that may also be a month, a time without a day and a local time of an unknown zone are not guessed.

@@ -3,16 +3,19 @@ package io.openwit.wire.loglines;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.TextNode;
 import com.google.protobuf.TextFormat;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
+import io.openwit.guards.RandomCases;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -236,5 +239,46 @@ class NdjsonTranscoderTest {
             read(text.toString());
         }
         assertThat(result.rejected()).isPositive();
+    }
+
+    /// The transcoder predicts each key from earlier lines. The lengths cross the limit of a length of one byte.
+    @Test
+    void eachLineKeepsItsOwnMembersWhateverTheLinesBeforeItHad() {
+        List<String> keys = List.of("a", "ab", "a\"b", "a\":\"b", "a\\", "ä", "", "k".repeat(29), "k".repeat(30),
+                "k".repeat(29) + "l", "k".repeat(48), "k".repeat(49), "k".repeat(128));
+        RandomCases.check(seed -> {
+            SplittableRandom random = new SplittableRandom(seed);
+            StringBuilder text = new StringBuilder();
+            List<List<KeyValue>> expected = new ArrayList<>();
+            for (int line = 0; line < 5; line++) {
+                expected.add(keys.stream().filter(_ -> random.nextInt(5) > 0).map(key -> member(key, random)).toList());
+                text.append(expected.getLast().stream().map(NdjsonTranscoderTest::asJson)
+                        .collect(Collectors.joining(random.nextBoolean() ? "," : ", ", "{", "}\n")));
+            }
+
+            List<LogRecord> records = read(text.toString()).getFirst().getScopeLogs(0).getLogRecordsList();
+
+            assertThat(records).extracting(LogRecord::getAttributesList).isEqualTo(expected);
+        });
+    }
+
+    private static KeyValue member(String key, SplittableRandom random) {
+        KeyValue.Builder member = KeyValue.newBuilder().setKey(key);
+        switch (random.nextInt(4)) {
+            case 0 -> member.getValueBuilder().setIntValue(random.nextLong() >> random.nextInt(64));
+            case 1 -> member.getValueBuilder().setDoubleValue(random.nextInt(1_000_000) / 1e3);
+            case 2 -> member.getValueBuilder().setStringValue("v".repeat(random.nextInt(140)));
+            default -> member.getValueBuilder().setStringValue("ö\"".repeat(random.nextInt(50)));
+        }
+        return member.build();
+    }
+
+    private static String asJson(KeyValue member) {
+        AnyValue value = member.getValue();
+        return new TextNode(member.getKey()) + ":" + switch (value.getValueCase()) {
+            case INT_VALUE -> Long.toString(value.getIntValue());
+            case DOUBLE_VALUE -> Double.toString(value.getDoubleValue());
+            default -> new TextNode(value.getStringValue()).toString();
+        };
     }
 }

@@ -3,15 +3,17 @@ package io.openwit.wire.otlp.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonMemberReader;
 import io.openwit.wire.encoding.JsonTokenizer;
-import io.openwit.wire.encoding.JsonTokenizer.Tokens;
+import io.openwit.wire.encoding.JsonTokens;
+import io.openwit.wire.encoding.KeyValueWriter;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpMessageSchemas;
 import io.openwit.wire.encoding.OtlpMessageSchemas.Field;
+import io.openwit.wire.encoding.OtlpMessageSchemas.Kind;
 import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
-import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.UnknownFields;
 import io.openwit.wire.rules.RowContentLimits;
@@ -47,11 +49,11 @@ public final class OtlpJsonTranscoder {
     /// Longer than the name of any enum's value.
     private static final int MAX_ENUM_NAME_BYTES = 100;
 
-    private static final Tokens KEY = Tokens.of("{\"key\":");
-    private static final Tokens STRING_VALUE = Tokens.of(",\"value\":{\"stringValue\":");
-    private static final Tokens INT_VALUE = Tokens.of(",\"value\":{\"intValue\":");
-    private static final Tokens DOUBLE_VALUE = Tokens.of(",\"value\":{\"doubleValue\":");
-    private static final Tokens END = Tokens.of("}}");
+    private static final JsonTokens KEY = JsonTokens.of("{\"key\":");
+    private static final JsonTokens STRING_VALUE = JsonTokens.of(",\"value\":{\"stringValue\":");
+    private static final JsonTokens INT_VALUE = JsonTokens.of(",\"value\":{\"intValue\":");
+    private static final JsonTokens DOUBLE_VALUE = JsonTokens.of(",\"value\":{\"doubleValue\":");
+    private static final JsonTokens END = JsonTokens.of("}}");
 
     private final JsonTokenizer json = new JsonTokenizer();
     private final JsonMemberReader members = new JsonMemberReader(json);
@@ -189,8 +191,11 @@ public final class OtlpJsonTranscoder {
             return;
         }
         if (field.kind().wireType == 2) {
+            boolean areAttributes = depth == 0 && field.message() == OtlpMessageSchemas.KEY_VALUE;
             do {
-                tagged(field, depth, out);
+                if (!areAttributes || !plainAttribute(field.tag(), out)) {
+                    tagged(field, depth, out);
+                }
             } while (json.take(','));
         } else {
             int packed = out.openMessage(field.tag());
@@ -203,6 +208,11 @@ public final class OtlpJsonTranscoder {
     }
 
     private void tagged(Field field, int depth, ByteSink out) throws MalformedRequestException {
+        long text = field.kind() == Kind.STRING ? json.plainString() : -1;
+        if (text >= 0) {
+            out.putField(field.tag(), json.bytes(), text);
+            return;
+        }
         out.putTag(field.tag());
         value(field, depth, out);
     }
@@ -237,9 +247,7 @@ public final class OtlpJsonTranscoder {
                 // around it.
                 if (depth == 0 && (type == OtlpMessageSchemas.KEY_VALUE || type == OtlpMessageSchemas.ANY_VALUE)) {
                     int start = out.openShort();
-                    if (type != OtlpMessageSchemas.KEY_VALUE || !plainAttribute(out)) {
-                        message(type, inside, out);
-                    }
+                    message(type, inside, out);
                     out.closeShort(start);
                 } else {
                     int start = out.openMessage();
@@ -264,50 +272,42 @@ public final class OtlpJsonTranscoder {
         }
     }
 
-    /// Reads an attribute that has a scalar value and the usual form: compact JSON with the key first. Attributes are
-    /// the most frequent messages, and this takes a third of the time of [#message].
+    /// Reads an attribute in the usual form: compact JSON with the key first, and a number or a string without escapes.
+    /// Attributes are the most frequent messages, and this takes a third of the time of [#message].
     ///
     /// @return false if the attribute has another form; nothing has been read then
-    private boolean plainAttribute(ByteSink out) throws MalformedRequestException {
+    private boolean plainAttribute(int tag, ByteSink out) throws MalformedRequestException {
         int from = json.position();
         int start = out.length();
-        if (json.take(KEY) && json.next() == '"') {
-            out.put(KeyValueTag.KEY);
-            string(out);
-            out.put(KeyValueTag.VALUE);
-            int value = out.openShort();
-            if (scalar(out) && json.take(END)) {
-                out.closeShort(value);
-                return true;
-            }
+        long key = json.take(KEY) ? json.plainString() : -1;
+        if (key >= 0 && scalar(tag, key, out) && json.take(END)) {
+            return true;
         }
         json.goTo(from);
         out.truncate(start);
         return false;
     }
 
-    private boolean scalar(ByteSink out) throws MalformedRequestException {
+    /// Reads the value after a key, and writes the KeyValue.
+    private boolean scalar(int tag, long key, ByteSink out) throws MalformedRequestException {
         if (json.take(STRING_VALUE)) {
-            if (json.next() != '"') {
-                return false;
+            long text = json.plainString();
+            if (text >= 0) {
+                KeyValueWriter.text(tag, json.bytes(), key, json.bytes(), text, out);
             }
-            out.put(ValueTag.STRING_VALUE);
-            string(out);
-        } else if (json.take(INT_VALUE)) {
-            if (json.next() == 'n') {
-                return false;
-            }
-            out.put(ValueTag.INT_VALUE);
-            out.putVarint(json.integer(true, out));
-        } else if (json.take(DOUBLE_VALUE)) {
-            if (json.next() == 'n') {
-                return false;
-            }
-            out.put(ValueTag.DOUBLE_VALUE);
-            out.putFixed64(Double.doubleToRawLongBits(json.number(out)));
-        } else {
+            return text >= 0;
+        }
+        boolean isWhole = json.take(INT_VALUE);
+        if (!(isWhole || json.take(DOUBLE_VALUE)) || json.next() == 'n') {
             return false;
         }
+        int start = KeyValueWriter.open(json.bytes(), key, out);
+        if (isWhole) {
+            out.putVarintField(ValueTag.INT_VALUE, json.integer(true, out));
+        } else {
+            out.putFixed64Field(ValueTag.DOUBLE_VALUE, Double.doubleToRawLongBits(json.number(out)));
+        }
+        KeyValueWriter.close(tag, start, Slice.length(key), out);
         return true;
     }
 
@@ -359,13 +359,8 @@ public final class OtlpJsonTranscoder {
             throw json.malformed(field.name() + " has an odd number of hex digits");
         }
         byte[] bytes = out.array();
-        for (int i = 0; i < digits / 2; i++) {
-            int high = JsonTokenizer.hexDigit(bytes[start + 2 * i]);
-            int low = JsonTokenizer.hexDigit(bytes[start + 2 * i + 1]);
-            if (high < 0 || low < 0) {
-                throw json.malformed(field.name() + " is not hex");
-            }
-            bytes[start + i] = (byte) (high << 4 | low);
+        if (JsonTokenizer.hexToBytes(bytes, start, bytes, start, digits / 2) < 0) {
+            throw json.malformed(field.name() + " is not hex");
         }
         out.truncate(start + digits / 2);
     }

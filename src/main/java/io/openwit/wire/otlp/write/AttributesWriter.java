@@ -1,11 +1,16 @@
 package io.openwit.wire.otlp.write;
 
+import static io.openwit.wire.encoding.KeyValueWriter.heads;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.DecodedColumn.Kind;
+import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.ValueTag;
 
 /// Writes maps with their types as lists of KeyValues: the reverse of `AttributeColumnWriter`.
 ///
@@ -14,6 +19,12 @@ import io.openwit.wire.encoding.MalformedRequestException;
 /// Rows of other writers have no types. Their values are written as what they are, and a struct like a map with the
 /// names of its members as keys.
 final class AttributesWriter {
+    /// Most bytes of a key and a value's text together whose KeyValue has less than 128 bytes, whatever its type is.
+    private static final int MAX_SHORT_TEXT_BYTES = 112;
+
+    /// Such a KeyValue with its tag and length.
+    private static final int SHORT_ENTRY_ROOM = 130;
+
     final ColumnToProtobufWriter out;
     final AnyValueWriter values;
     final ColumnAnyValueWriter plain;
@@ -53,34 +64,68 @@ final class AttributesWriter {
     /// @param letters a [Slice] of `types`, with a letter for each entry from `first` on
     private void typedEntries(int number, DecodedColumn map, int first, byte[] types, long letters)
             throws MalformedRequestException {
-        DecodedColumn keys = map.keys();
-        DecodedColumn texts = map.mapValues();
-        byte[] keyBytes = keys.bytes();
-        byte[] textBytes = texts.bytes();
-        for (int i = 0; i < Slice.length(letters); i++) {
-            int at = first + i;
-            byte type = types[Slice.at(letters) + i];
-            if (texts.isNull(at) || !shortEntry(number, type, keyBytes, keys.slice(at), textBytes, texts.slice(at))) {
+        int toLetter = Slice.at(letters) - first;
+        int end = first + Slice.length(letters);
+        for (int at = first; at < end; at++) {
+            at = shortEntries(number, map, at, end, types, toLetter);
+            if (at < end) {
+                byte type = types[toLetter + at];
                 boolean repeated = type >= 'A' && type <= 'Z';
                 entry(number, map, at, repeated ? (byte) (type - 'A' + 'a') : type, repeated);
             }
         }
     }
 
-    /// @return whether the entry was written, as in [ColumnToProtobufWriter#shortText]
-    private boolean shortEntry(int number, byte type, byte[] keys, long key, byte[] texts, long text)
+    /// Writes strings and numbers whose lengths take one byte each, as long as the sink has room. Most attributes are
+    /// like this.
+    ///
+    /// @param number below 16
+    /// @param toLetter the distance from an entry's index to its letter in `types`
+    /// @return the first entry that was not written
+    private int shortEntries(int number, DecodedColumn map, int first, int end, byte[] types, int toLetter)
             throws MalformedRequestException {
-        if (type == 's') {
-            return out.shortText(number, keys, key, texts, text);
+        DecodedColumn keys = map.keys();
+        DecodedColumn texts = map.mapValues();
+        byte[] keyBytes = keys.bytes();
+        byte[] textBytes = texts.bytes();
+        ByteSink sink = out.out();
+        byte[] to = sink.array();
+        int lastStart = to.length - ByteSink.SLACK_BYTES - SHORT_ENTRY_ROOM;
+        int start = sink.length();
+        int at = first;
+        for (; at < end && start <= lastStart && !texts.isNull(at); at++) {
+            long key = keys.slice(at);
+            long text = texts.slice(at);
+            int keyLength = Slice.length(key);
+            int length = Slice.length(text);
+            if (keyLength > MAX_SHORT_TEXT_BYTES - length) {
+                break;
+            }
+            ByteSink.copy(keyBytes, Slice.at(key), to, start + 4, keyLength);
+            int value = start + 4 + keyLength;
+            int next;
+            byte type = types[toLetter + at];
+            if (type == 's') {
+                LittleEndian.putInt(to, value, heads(KeyValueTag.VALUE, length + 2, ValueTag.STRING_VALUE, length));
+                ByteSink.copy(textBytes, Slice.at(text), to, value + 4, length);
+                next = value + 4 + length;
+            } else if (type == 'i') {
+                next = ByteSink.putVarint(to, value + 3, AnyValueWriter.whole(textBytes, Slice.at(text), length));
+                to[value] = KeyValueTag.VALUE;
+                to[value + 1] = (byte) (next - value - 2);
+                to[value + 2] = ValueTag.INT_VALUE;
+            } else if (type == 'd') {
+                LittleEndian.putInt(to, value, heads(KeyValueTag.VALUE, 1 + Long.BYTES, ValueTag.DOUBLE_VALUE, 0));
+                LittleEndian.putLong(to, value + 3, AnyValueWriter.doubleBits(textBytes, Slice.at(text), length));
+                next = value + 3 + Long.BYTES;
+            } else {
+                break;
+            }
+            LittleEndian.putInt(to, start, heads(number << 3 | 2, next - start - 2, KeyValueTag.KEY, keyLength));
+            start = next;
         }
-        int from = Slice.at(text);
-        int length = Slice.length(text);
-        if (type == 'i') {
-            return out.shortNumber(number, keys, key, AnyValueWriter.INT, AnyValueWriter.whole(texts, from, length));
-        }
-        return type == 'd'
-                && out.shortNumber(number, keys, key, AnyValueWriter.DOUBLE,
-                        AnyValueWriter.doubleBits(texts, from, length));
+        sink.written(start);
+        return at;
     }
 
     /// Whether a row has an attribute with this key.

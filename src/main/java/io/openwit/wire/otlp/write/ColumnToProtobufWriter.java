@@ -3,6 +3,7 @@ package io.openwit.wire.otlp.write;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.KeyValueWriter;
 import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Writes values of columns as protobuf fields. Nulls and proto3 defaults are left out.
@@ -16,11 +17,6 @@ final class ColumnToProtobufWriter {
     private static final int FIXED64 = 1;
     private static final int BYTES = 2;
     private static final int FIXED32 = 5;
-
-    /// The largest length that takes one byte.
-    private static final int MAX_SHORT_BYTES = 127;
-
-    private static final int SHORT_HEAD_BYTES = 2;
 
     private ByteSink out = new ByteSink(1);
 
@@ -44,83 +40,39 @@ final class ColumnToProtobufWriter {
         out.closeShort(start);
     }
 
-    /// Like [#openMessage], and faster for a message of the size of a log record or a span. [#closeRow] ends it.
-    int openRow(int number) throws MalformedRequestException {
-        return out.openMedium(number << 3 | BYTES);
+    /// Like [#openMessage], and faster if the length takes so many bytes. [#closeGuessed] ends it.
+    int openGuessed(int number, int lengthBytes) throws MalformedRequestException {
+        return out.openGuessed(number << 3 | BYTES, lengthBytes);
     }
 
-    void closeRow(int start) throws MalformedRequestException {
-        out.closeMedium(start);
+    void closeGuessed(int start, int lengthBytes) throws MalformedRequestException {
+        out.closeGuessed(start, lengthBytes);
     }
 
     void bytes(int number, byte[] from, int offset, int length) throws MalformedRequestException {
         out.putField(number << 3 | BYTES, from, Slice.of(offset, length));
     }
 
+    /// Writes an AnyValue with a string.
+    ///
+    /// @param text a [Slice] of `from`
+    void textValue(int number, byte[] from, long text) throws MalformedRequestException {
+        KeyValueWriter.textValue(number << 3 | BYTES, from, text, out);
+    }
+
     void varint(int number, long value) throws MalformedRequestException {
-        out.putTag(number << 3 | VARINT);
-        out.putVarint(value);
+        out.putVarintField(number << 3 | VARINT, value);
     }
 
     void fixed64(int number, long value) throws MalformedRequestException {
-        out.putTag(number << 3 | FIXED64);
-        out.putFixed64(value);
-    }
-
-    /// Writes a KeyValue with a string, if all its lengths take one byte each. Most attributes are like this.
-    ///
-    /// @param number below 16
-    /// @param key a [Slice] of `keys`
-    /// @param text a [Slice] of `texts`
-    /// @return whether it was written
-    boolean shortText(int number, byte[] keys, long key, byte[] texts, long text) throws MalformedRequestException {
-        int keyBytes = Slice.length(key);
-        int textBytes = Slice.length(text);
-        long entryBytes = 3L * SHORT_HEAD_BYTES + keyBytes + textBytes;
-        if (entryBytes > MAX_SHORT_BYTES) {
-            return false;
-        }
-        out.putWithHead(shortHead(number, (int) entryBytes) | shortHead(1, keyBytes) << Short.SIZE, keys, key);
-        int valueBytes = SHORT_HEAD_BYTES + textBytes;
-        out.putWithHead(shortHead(2, valueBytes) | shortHead(1, textBytes) << Short.SIZE, texts, text);
-        return true;
-    }
-
-    /// Like [#shortText], for an integer or the bits of a double.
-    ///
-    /// @param member the number of the field in the AnyValue
-    boolean shortNumber(int number, byte[] keys, long key, int member, long value) throws MalformedRequestException {
-        boolean isFixed = member == AnyValueWriter.DOUBLE;
-        int valueBytes = 1 + (isFixed ? Long.BYTES : varintBytes(value));
-        int entryBytes = 2 * SHORT_HEAD_BYTES + Slice.length(key) + valueBytes;
-        if (entryBytes > MAX_SHORT_BYTES) {
-            return false;
-        }
-        out.putWithHead(shortHead(number, entryBytes) | shortHead(1, Slice.length(key)) << Short.SIZE, keys, key);
-        out.put(2 << 3 | BYTES);
-        out.put(valueBytes);
-        if (isFixed) {
-            fixed64(member, value);
-        } else {
-            varint(member, value);
-        }
-        return true;
-    }
-
-    private static int varintBytes(long value) {
-        return 1 + (Long.SIZE - 1 - Long.numberOfLeadingZeros(value | 1)) / 7;
-    }
-
-    /// The tag and the length of a field, a byte each, in little-endian order.
-    private static int shortHead(int number, int length) {
-        return number << 3 | BYTES | length << Byte.SIZE;
+        out.putFixed64Field(number << 3 | FIXED64, value);
     }
 
     /// Writes a string or an id.
     void text(int number, DecodedColumn column, int at) throws MalformedRequestException {
         long text = column.isNull(at) ? 0 : column.slice(at);
         if (Slice.length(text) > 0) {
-            bytes(number, column.bytes(), Slice.at(text), Slice.length(text));
+            out.putField(number << 3 | BYTES, column.bytes(), text);
         }
     }
 

@@ -24,8 +24,8 @@ abstract class EnclosingMessage extends OtlpMessageWriter {
 
     /// Opens the message, and writes the fields that precede the enclosed messages.
     ///
-    /// @return the argument for [ColumnToProtobufWriter#closeMessage]
-    abstract int open(int row) throws MalformedRequestException;
+    /// @return as [ColumnToProtobufWriter#openGuessed]
+    abstract int open(int row, int lengthBytes) throws MalformedRequestException;
 
     /// Writes the fields that follow the enclosed messages.
     abstract void writeTail(int row) throws MalformedRequestException;

@@ -9,6 +9,9 @@ import java.util.List;
 /// The messages that enclose the row which is being written, from the resource inwards. It knows how large the request
 /// will be when they are closed. Not thread-safe.
 final class EnclosingMessageStack {
+    /// For 16 KiB to 2 MiB. To move less content costs little.
+    private static final int FIRST_LENGTH_BYTES = 3;
+
     private final ColumnToProtobufWriter out;
     private final EnclosingMessage[] messages;
     private final ValueRuns[] runs;
@@ -18,6 +21,10 @@ final class EnclosingMessageStack {
 
     private final int[] firstRows;
     private final int[] tailBytes;
+
+    /// For each level: the bytes of the last message's length. The next message usually needs as many, and then its
+    /// content is not moved.
+    private final int[] lengthBytes;
 
     /// Number of open messages.
     private int depth;
@@ -37,6 +44,8 @@ final class EnclosingMessageStack {
         starts = new int[messages.length];
         firstRows = new int[messages.length];
         tailBytes = new int[messages.length];
+        lengthBytes = new int[messages.length];
+        Arrays.fill(lengthBytes, FIRST_LENGTH_BYTES);
     }
 
     /// Begins without an open message.
@@ -63,7 +72,7 @@ final class EnclosingMessageStack {
 
     private void open(int row) throws MalformedRequestException {
         EnclosingMessage message = messages[depth];
-        starts[depth] = message.open(row);
+        starts[depth] = message.open(row, lengthBytes[depth]);
         firstRows[depth] = row;
         // The tail is written here only to learn its size.
         ByteSink sink = out.out();
@@ -73,14 +82,14 @@ final class EnclosingMessageStack {
         sink.truncate(end);
     }
 
-    /// The length that the sink has after [#close].
-    long closedLength() {
+    /// Whether the sink has more than so many bytes after [#close].
+    boolean exceeds(int maxBytes) {
         long length = out.out().length();
         for (int level = depth - 1; level >= 0; level--) {
             length += tailBytes[level];
-            length += ByteSink.extraLengthBytes((int) (length - starts[level]));
+            length += 1 + ByteSink.extraLengthBytes((int) (length - starts[level])) - lengthBytes[level];
         }
-        return length;
+        return length > maxBytes;
     }
 
     /// Removes the last row, and the messages that were opened for it. Only [#close] may follow.
@@ -97,7 +106,9 @@ final class EnclosingMessageStack {
         while (depth > level) {
             depth--;
             messages[depth].writeTail(firstRows[depth]);
-            out.closeMessage(starts[depth]);
+            int size = out.out().length() - starts[depth];
+            out.closeGuessed(starts[depth], lengthBytes[depth]);
+            lengthBytes[depth] = 1 + ByteSink.extraLengthBytes(size);
         }
     }
 

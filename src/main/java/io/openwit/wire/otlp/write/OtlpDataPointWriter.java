@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
+import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.MetricKind;
 
@@ -48,9 +49,9 @@ final class OtlpDataPointWriter extends EnclosingMessage implements OtlpRowWrite
     }
 
     @Override
-    int open(int row) throws MalformedRequestException {
+    int open(int row, int lengthBytes) throws MalformedRequestException {
         openType = typeOf(row);
-        return out.openMessage(openType.tag >>> 3);
+        return out.openGuessed(openType.tag >>> 3, lengthBytes);
     }
 
     private MetricKind typeOf(int row) throws MalformedRequestException {
@@ -74,14 +75,14 @@ final class OtlpDataPointWriter extends EnclosingMessage implements OtlpRowWrite
 
     @Override
     public void write(int row) throws MalformedRequestException {
-        int point = out.openMessage(1);
+        int point = out.openGuessed(1, ByteSink.ROW_LENGTH_BYTES);
         switch (openType) {
             case GAUGE, SUM -> numberPoint(row);
             case HISTOGRAM -> histogramPoint(row);
             case EXPONENTIAL_HISTOGRAM -> exponentialPoint(row);
             case SUMMARY -> summaryPoint(row);
         }
-        out.closeMessage(point);
+        out.closeGuessed(point, ByteSink.ROW_LENGTH_BYTES);
     }
 
     private void numberPoint(int row) throws MalformedRequestException {

@@ -3,6 +3,7 @@ package io.openwit.wire.otlp.write;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.DecodedColumn.Kind;
+import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Writes rows as log records: the reverse of `OtlpLogRecordReader`. An `observed_time` that was filled in on arrival
@@ -30,7 +31,7 @@ final class OtlpLogRecordWriter extends OtlpMessageWriter implements OtlpRowWrit
 
     @Override
     public void write(int row) throws MalformedRequestException {
-        int record = out.openRow(2);
+        int record = out.openGuessed(2, ByteSink.ROW_LENGTH_BYTES);
         out.fixed64(1, time, row);
         out.varint(2, severity, row);
         out.text(3, severityText, row);
@@ -42,13 +43,17 @@ final class OtlpLogRecordWriter extends OtlpMessageWriter implements OtlpRowWrit
         out.text(10, spanId, row);
         out.fixed64(11, observedTime, row);
         out.text(12, eventName, row);
-        out.closeRow(record);
+        out.closeGuessed(record, ByteSink.ROW_LENGTH_BYTES);
     }
 
     /// Writes the body. A row without a text and without a type has no body. A row with a type but no text has an empty
     /// one.
     private void body(int row) throws MalformedRequestException {
         if (body.isNull(row) && bodyType.isNull(row)) {
+            return;
+        }
+        if (body.kind() == Kind.TEXT && !body.isNull(row) && bodyLetter(row) == 's') {
+            out.textValue(5, body.bytes(), body.slice(row));
             return;
         }
         int value = out.openMessage(5);

@@ -27,8 +27,8 @@ final class OtlpResourceWriter extends EnclosingMessage {
     }
 
     @Override
-    int open(int row) throws MalformedRequestException {
-        int start = out.openMessage(1);
+    int open(int row, int lengthBytes) throws MalformedRequestException {
+        int start = out.openGuessed(1, lengthBytes);
         resource(row);
         return start;
     }

@@ -2,6 +2,7 @@ package io.openwit.wire.otlp.write;
 
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
+import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Writes rows as spans: the reverse of `OtlpSpanReader`.
@@ -33,7 +34,7 @@ final class OtlpSpanWriter extends OtlpMessageWriter implements OtlpRowWriter {
 
     @Override
     public void write(int row) throws MalformedRequestException {
-        int span = out.openRow(2);
+        int span = out.openGuessed(2, ByteSink.ROW_LENGTH_BYTES);
         out.text(1, traceId, row);
         out.text(2, spanId, row);
         out.text(3, traceState, row);
@@ -50,7 +51,7 @@ final class OtlpSpanWriter extends OtlpMessageWriter implements OtlpRowWriter {
         out.varint(14, droppedLinks, row);
         status(row);
         out.fixed32(16, flags, row);
-        out.closeRow(span);
+        out.closeGuessed(span, ByteSink.ROW_LENGTH_BYTES);
     }
 
     private void events(int row) throws MalformedRequestException {

@@ -79,7 +79,7 @@ public final class OtlpWriter {
                 boolean isFirst = target.length() == 0;
                 around.enter(row);
                 rows.write(row);
-                if (around.closedLength() > maxBytes && !isFirst) {
+                if (around.exceeds(maxBytes) && !isFirst) {
                     around.undo();
                     break;
                 }
@@ -107,8 +107,8 @@ public final class OtlpWriter {
         }
 
         @Override
-        int open(int row) throws MalformedRequestException {
-            int start = out.openMessage(2);
+        int open(int row, int lengthBytes) throws MalformedRequestException {
+            int start = out.openGuessed(2, lengthBytes);
             scope(row);
             return start;
         }
@@ -150,8 +150,8 @@ public final class OtlpWriter {
         }
 
         @Override
-        int open(int row) throws MalformedRequestException {
-            int start = out.openMessage(2);
+        int open(int row, int lengthBytes) throws MalformedRequestException {
+            int start = out.openGuessed(2, lengthBytes);
             out.text(1, name, row);
             out.text(2, description, row);
             out.text(3, unit, row);

@@ -37,7 +37,8 @@ final class BackendReplyClassifier {
             + " batch out of the queue with `openwit deadletter set-aside`; otherwise " + ACCESS;
 
     /// The words of Go with which a Collector says that its own backend has not answered, and so may have the rows.
-    private static final Pattern STOPPED_WAITING = Pattern.compile("context (deadline exceeded|canceled)|Client.Timeout");
+    private static final Pattern STOPPED_WAITING =
+            Pattern.compile("context (deadline exceeded|canceled)|Client.Timeout");
 
     private final OtlpBackendConfig endpoint;
     private final BackendErrorSecretMasker hidden;
