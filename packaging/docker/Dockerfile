@@ -27,7 +27,7 @@ RUN install -D -m 644 packaging/docker/openwit.yaml /etc/openwit/openwit.yaml
 FROM ${BASE_IMAGE} AS installed
 # Group 0 may write the data directory, because a container that runs with another user id is in that group.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates librdkafka1 \
+    && apt-get install -y --no-install-recommends ca-certificates libisal2 librdkafka1 \
     && rm -rf /var/lib/apt/lists/* \
     && groupadd --gid 10001 openwit \
     && useradd --uid 10001 --gid 10001 --no-create-home --home-dir /var/lib/openwit openwit \

@@ -1,4 +1,4 @@
-/// The native library for gzip, which the ports and the outputs share.
+/// The native libraries for gzip, for the ports and the outputs.
 @NullMarked
 package io.openwit.wire.gzip;
 

@@ -2,6 +2,7 @@ package io.openwit.follower.handoff.otlp.client;
 
 import com.github.luben.zstd.ZstdCompressCtx;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
+import io.openwit.wire.gzip.IsalDeflater;
 import io.openwit.wire.gzip.Libdeflate;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,11 +23,13 @@ public final class RequestCompressor implements AutoCloseable {
     private final int maxKeptBytes;
     private byte[] kept = new byte[0];
     private @Nullable ZstdCompressCtx zstd;
+    private final @Nullable IsalDeflater isal;
 
     /// @param maxRequestBytes a larger request gets an array of its own
     public RequestCompressor(Encoding encoding, int maxRequestBytes) {
         this.encoding = encoding;
         maxKeptBytes = worstCase(maxRequestBytes);
+        isal = encoding == Encoding.GZIP ? IsalDeflater.open().orElse(null) : null;
     }
 
     /// The name in `Content-Encoding` and `grpc-encoding`; empty without compression.
@@ -47,7 +50,7 @@ public final class RequestCompressor implements AutoCloseable {
         int offset = request.arrayOffset() + request.position();
         int length = request.remaining();
         return switch (encoding) {
-            case GZIP -> Libdeflate.isLoaded() ? gzip(content, offset, length) : gzipByJdk(content, offset, length);
+            case GZIP -> gzip(content, offset, length);
             case ZSTD -> zstd(content, offset, length);
             case NONE -> request;
         };
@@ -58,11 +61,19 @@ public final class RequestCompressor implements AutoCloseable {
         if (zstd != null) {
             zstd.close();
         }
+        if (isal != null) {
+            isal.close();
+        }
     }
 
+    /// Uses the fastest library that is there. ISA-L states no limit for the growth of random bytes.
     private ByteBuffer gzip(byte[] content, int offset, int length) {
         byte[] out = roomFor(length);
-        return ByteBuffer.wrap(out, 0, Libdeflate.gzip(content, offset, length, out));
+        int packed = isal == null ? -1 : isal.gzip(content, offset, length, out);
+        if (packed < 0 && Libdeflate.isLoaded()) {
+            packed = Libdeflate.gzip(content, offset, length, out);
+        }
+        return packed < 0 ? gzipByJdk(content, offset, length) : ByteBuffer.wrap(out, 0, packed);
     }
 
     static ByteBuffer gzipByJdk(byte[] content, int offset, int length) {

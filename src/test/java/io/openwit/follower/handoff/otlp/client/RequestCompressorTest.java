@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.luben.zstd.ZstdInputStream;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
+import io.openwit.wire.gzip.Libdeflate;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +27,9 @@ class RequestCompressorTest {
             assertThat(new GZIPInputStream(stream(gzip.compress(ByteBuffer.wrap(content))))).hasBinaryContent(content);
             assertThat(new ZstdInputStream(stream(zstd.compress(ByteBuffer.wrap(content))))).hasBinaryContent(content);
         }
+        byte[] out = new byte[length + length / 128 + 1024];
+        assertThat(new GZIPInputStream(stream(ByteBuffer.wrap(out, 0, Libdeflate.gzip(content, 0, length, out)))))
+                .hasBinaryContent(content);
         assertThat(new GZIPInputStream(stream(RequestCompressor.gzipByJdk(content, 0, length))))
                 .hasBinaryContent(content);
     }
