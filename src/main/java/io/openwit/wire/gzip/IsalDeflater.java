@@ -73,7 +73,8 @@ public final class IsalDeflater implements AutoCloseable {
             Linker linker = Linker.nativeLinker();
             Functions functions = new Functions(
                     linker.downcallHandle(symbols.findOrThrow("isal_deflate_init"), FunctionDescriptor.ofVoid(ADDRESS)),
-                    linker.downcallHandle(symbols.findOrThrow("isal_deflate"), FunctionDescriptor.of(JAVA_INT, ADDRESS)));
+                    linker.downcallHandle(symbols.findOrThrow("isal_deflate"),
+                            FunctionDescriptor.of(JAVA_INT, ADDRESS)));
             LOG.info("gzip of outputs: library=isa-l");
             return Optional.of(functions);
         } catch (IllegalArgumentException _) {
