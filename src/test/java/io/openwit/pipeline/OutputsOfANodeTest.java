@@ -98,10 +98,12 @@ class OutputsOfANodeTest {
                                 line -> assertThat(line).startsWith("output b ").contains("two lines"));
                 assertThat(node.errors().lines().filter(line -> line.contains("alarm raised: output-failing")))
                         .hasSize(2);
-                assertThat(Ended.openwit(directory, "top", "--url", node.url("admin", "").toString()).out().lines())
+                // top shows the node's last sample, which may be older than the alarm.
+                String url = node.url("admin", "").toString();
+                await().untilAsserted(() -> assertThat(Ended.openwit(directory, "top", "--url", url).out().lines())
                         .as("top in a pipe")
                         .anyMatch(line -> line.matches("alarm: output-failing: output a .* are sent again"))
-                        .anyMatch(line -> line.matches("  and: output b .* are sent again"));
+                        .anyMatch(line -> line.matches("  and: output b .* are sent again")));
             }
         }
     }
