@@ -36,6 +36,17 @@ final class CardAndIbanFinder {
     private CardAndIbanFinder() {}
 
     static int card(SearchedText text, int from) {
+        int end = endOfCard(text, from);
+        return end == NOT_FOUND || isBetweenTwoCards(text, from) ? NOT_FOUND : text.mark(from, end, SensitiveKind.CARD);
+    }
+
+    /// The last group of one card and the first groups of the next one can pass the check by chance.
+    private static boolean isBetweenTwoCards(SearchedText text, int from) {
+        boolean isInCard = text.hasMarks() && text.kind(from) == SensitiveKind.CARD.ordinal();
+        return isInCard && endOfCard(text, text.afterDigits(from) + 1) != NOT_FOUND;
+    }
+
+    private static int endOfCard(SearchedText text, int from) {
         boolean isLongEnough = text.isDigit(from + MIN_CARD_DIGITS - 1);
         boolean isTailOfNumber = text.isIn(from - 1, ".-") && text.isDigit(from - 2);
         boolean isDate = text.at(from + "2026-12".length()) == '-';
@@ -47,7 +58,7 @@ final class CardAndIbanFinder {
             int end = layout[0] == firstGroup ? endOf(layout, text, from) : NOT_FOUND;
             if (end != NOT_FOUND && isCardNumber(text.string(from, end))
                     && !SecretNameClassifier.isTechnical(text, from)) {
-                return text.mark(from, end, SensitiveKind.CARD);
+                return end;
             }
         }
         return NOT_FOUND;

@@ -69,6 +69,7 @@ class RedactorTest {
             ?to=ann%40example.com&pwd=a%26b%20c&n=1       | ?to=<email>&pwd=<secret>&n=1
             to 'o'neil@example.co.uk'.                    | to '<email>'.
             LIKE '%4111111111111111%' 3782 822463 10005   | LIKE '%<card>%' <card>
+            5500 8530 9068 2291 5500 4698 3555 7779       | <card> <card>
             gb82west12345698765432                        | <iban>
             ::1 ::ffff:10.0.0.1 fe80::1%eth0 10.0.0.0/8.  | <ip> <ip> <ip>%eth0 <ip>/8.
             redis://:p@ss@cache amqp://a:b/c#@mq         | redis://:<secret>@cache amqp://a:<secret>@mq
