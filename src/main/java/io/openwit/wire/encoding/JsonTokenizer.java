@@ -254,26 +254,11 @@ public final class JsonTokenizer {
     /// Returns the position of the first byte from `from` on that is not plain: a quote, a backslash or a
     /// control character. Returns the end if there is none.
     private int plainEnd(int from) {
-        // Most strings end in their first 16 bytes, and need no loop.
-        if (from > end - 16) {
-            return plainEndOfLong(from);
-        }
-        int plain = plainBytes(bytes, from);
-        return plain < 16 ? from + plain : plainEndOfLong(from + 16);
-    }
-
-    /// How many of 16 bytes are plain before the first other one. It has no branch.
-    private static int plainBytes(byte[] text, int at) {
-        int first = Long.numberOfTrailingZeros(special(LittleEndian.getLong(text, at))) >>> 3;
-        int second = Long.numberOfTrailingZeros(special(LittleEndian.getLong(text, at + 8))) >>> 3;
-        return first + (second & -(first >>> 3));
-    }
-
-    private int plainEndOfLong(int from) {
         int i = from;
-        for (; i <= end - 16; i += 16) {
-            if ((special(LittleEndian.getLong(bytes, i)) | special(LittleEndian.getLong(bytes, i + 8))) != 0) {
-                return i + plainBytes(bytes, i);
+        for (; i <= end - 8; i += 8) {
+            long special = special(LittleEndian.getLong(bytes, i));
+            if (special != 0) {
+                return i + (Long.numberOfTrailingZeros(special) >>> 3);
             }
         }
         while (i < end && isPlain(bytes[i])) {
