@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
-/// The benchmark of `bench stages`: the CPU time of each of [BenchStages] alone, in one build or in two.
+/// The benchmark of `bench stages`: the CPU time of each of [PreparedBenchStages] alone, in one build or in two.
 ///
 /// Design note: other programs only ever add time, so the minimum of many short runs is steadier than their mean. The
 /// builds take turns run by run, because the speed of a shared machine changes from second to second. The compiler does
@@ -71,7 +71,7 @@ public record StagesBench(Duration time, String only, Consumer<String> progress)
     }
 
     /// The class loader stays open until the command ends.
-    @SuppressWarnings("unchecked") // the result of BenchStages.all
+    @SuppressWarnings("unchecked") // the result of PreparedBenchStages.all
     private static Map<String, Callable<ByteBuffer>> load(List<Path> classPath) throws CommandException, IOException {
         List<URL> urls = new ArrayList<>();
         for (Path entry : classPath) {
@@ -79,7 +79,7 @@ public record StagesBench(Duration time, String only, Consumer<String> progress)
         }
         ClassLoader loader = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
         try {
-            Class<?> stages = loader.loadClass(BenchStages.class.getName());
+            Class<?> stages = loader.loadClass(PreparedBenchStages.class.getName());
             return (Map<String, Callable<ByteBuffer>>) stages.getMethod("all").invoke(null);
         } catch (ClassNotFoundException | NoClassDefFoundError e) {
             throw CommandException.usage(classPath.getFirst()
@@ -108,7 +108,7 @@ public record StagesBench(Duration time, String only, Consumer<String> progress)
             double nanos = THREADS.getCurrentThreadCpuTime() - before;
             CRC32C checksum = new CRC32C();
             checksum.update(written.duplicate());
-            return new Result(nanos / BenchStages.ROWS, written.remaining(), checksum.getValue());
+            return new Result(nanos / PreparedBenchStages.ROWS, written.remaining(), checksum.getValue());
         } catch (Exception e) {
             throw new IllegalStateException("the stage '" + name + "' has failed", e);
         }
@@ -117,7 +117,7 @@ public record StagesBench(Duration time, String only, Consumer<String> progress)
     private static BenchTable table(Map<String, Result> own, Map<String, Result> other) {
         BenchTable table =
                 new BenchTable("CPU time of each stage alone for a row, on one thread; the least of many runs");
-        Result decoder = own.get(BenchStages.DECODER);
+        Result decoder = own.get(PreparedBenchStages.DECODER);
         own.forEach((name, result) -> {
             String figure = format("%,5.0f ns", result.nanos);
             if (decoder != null) {

@@ -30,7 +30,7 @@ import java.util.concurrent.Callable;
 /// The stages that `bench stages` measures, each with its input ready. Owned by one thread.
 ///
 /// [StagesBench] also loads this class from other builds. So [#all] keeps its name, and uses only types of the JDK.
-public final class BenchStages {
+public final class PreparedBenchStages {
     /// The stage with which the others are compared.
     static final String DECODER = "logs: decode";
 
@@ -50,11 +50,11 @@ public final class BenchStages {
         void toProtobuf(byte[] body, int length) throws MalformedRequestException;
     }
 
-    private BenchStages() {}
+    private PreparedBenchStages() {}
 
     /// By name. A call handles [#ROWS] rows, and returns the bytes that it has written last.
     public static Map<String, Callable<ByteBuffer>> all() throws IOException, MalformedBatchException {
-        BenchStages all = new BenchStages();
+        PreparedBenchStages all = new PreparedBenchStages();
         all.addJsonReaders();
         for (Signal signal : Signal.values()) {
             all.addWayOfARow(signal);
