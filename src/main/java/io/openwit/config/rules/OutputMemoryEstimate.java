@@ -4,7 +4,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.output.OutputConfigEntry;
 import io.openwit.follower.output.OutputEntryKeys;
-import io.openwit.follower.traces.KeptTraceScout;
+import io.openwit.follower.traces.KeptTraceFinder;
 import java.util.List;
 
 /// The part of the heap that the outputs of a node need when all their backends are slow.
@@ -26,7 +26,7 @@ final class OutputMemoryEstimate {
     }
 
     private static long heapBytes(OutputConfigEntry entry) {
-        return sendingBytes(entry) + (OutputConfigFactory.keepsTraces(entry) ? KeptTraceScout.HEAP_BYTES : 0);
+        return sendingBytes(entry) + (OutputConfigFactory.keepsTraces(entry) ? KeptTraceFinder.HEAP_BYTES : 0);
     }
 
     private static long sendingBytes(OutputConfigEntry entry) {

@@ -9,7 +9,7 @@ import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.metastore.OutputGapSource;
-import io.openwit.follower.traces.KeptTraceScout;
+import io.openwit.follower.traces.KeptTraceFinder;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.FollowerCursorRegistry;
 import io.openwit.wal.WalPosition;
@@ -213,7 +213,7 @@ final class OutputList {
 
     /// That includes the cursors that a failed attempt has opened.
     private void closeCursorsExcept(List<RunningOutput> kept) throws IOException {
-        cursors.close(cursor -> Stream.of(OutputDirectory.FOLLOWER_PREFIX, KeptTraceScout.PREFIX)
+        cursors.close(cursor -> Stream.of(OutputDirectory.FOLLOWER_PREFIX, KeptTraceFinder.PREFIX)
                 .anyMatch(cursor.name()::startsWith) && !cursorsOf(kept).contains(cursor));
     }
 
@@ -221,10 +221,10 @@ final class OutputList {
         return outputs.stream().flatMap(output -> output.cursors().stream()).toList();
     }
 
-    private void forgetScoutsExcept(List<RunningOutput> outputs) throws IOException {
+    private void forgetFindersExcept(List<RunningOutput> outputs) throws IOException {
         List<String> open = cursorsOf(outputs).stream().map(FollowerCursor::name).toList();
         for (String cursor : cursors.positions().keySet()) {
-            if (cursor.startsWith(KeptTraceScout.PREFIX) && !open.contains(cursor) && !wiring.config().isIsolated()) {
+            if (cursor.startsWith(KeptTraceFinder.PREFIX) && !open.contains(cursor) && !wiring.config().isIsolated()) {
                 cursors.forget(cursor);
             }
         }
@@ -236,7 +236,7 @@ final class OutputList {
             for (PreparedOutput output : fresh) {
                 all.add(new RunningOutput(around, output));
             }
-            forgetScoutsExcept(all);
+            forgetFindersExcept(all);
             directories = OutputDirectory.all(around.disk(), wiring.directory().path());
             gaps = files.gapsOf(all.stream().map(output -> output.directory).toList());
             Map<String, Path> removed = directories.stream().filter(each -> !names(all).contains(each.name()))

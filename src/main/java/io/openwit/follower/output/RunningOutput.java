@@ -31,7 +31,7 @@ import io.openwit.follower.handoff.otlp.client.BackendClient;
 import io.openwit.follower.metastore.KeptTraceTables;
 import io.openwit.follower.metastore.OutputStateAtStart;
 import io.openwit.follower.resend.ResendTarget;
-import io.openwit.follower.traces.KeptTraceScout;
+import io.openwit.follower.traces.KeptTraceFinder;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.ingest.IngestNode;
@@ -69,7 +69,7 @@ final class RunningOutput {
     final OutputStateAtStart opened;
 
     /// Empty without `select.keep_traces`.
-    private final Optional<KeptTraceScout> scout;
+    private final Optional<KeptTraceFinder> finder;
 
     private final Surroundings around;
     private final Wiring wiring;
@@ -96,10 +96,10 @@ final class RunningOutput {
         threads = wiring.threads();
         directory = OutputDirectory.of(around.disk, wiring.directory().path(), name());
         follower = around.node.wal().follower(directory.follower(), true);
-        scout = config.selection().keptTraces().isPresent() ? Optional.of(openScout()) : Optional.empty();
+        finder = config.selection().keptTraces().isPresent() ? Optional.of(openFinder()) : Optional.empty();
         recipient = new HandoffRecipient.Output(
                 name(), config.address(),
-                scout.map(own -> config.selection().knowing(own.gate()::keeps)).orElse(config.selection()),
+                finder.map(own -> config.selection().knowing(own.gate()::keeps)).orElse(config.selection()),
                 wiring.telemetry().metrics());
         ResendTarget.Connector connector;
         switch (config.backend()) {
@@ -125,7 +125,7 @@ final class RunningOutput {
             }
         }
         recordGaps();
-        scout.ifPresent(own -> handoff.waitAt(own.gate(), own.usualDelay()));
+        finder.ifPresent(own -> handoff.waitAt(own.gate(), own.usualDelay()));
         refused.takeFrom(handoff);
         replay = WalCopyReplayTarget.of(config.selection(), connector, refused.letters());
         opened = new OutputStateAtStart(
@@ -133,26 +133,26 @@ final class RunningOutput {
                 handoff.storedBytes());
     }
 
-    /// A new scout begins where the output is.
-    private KeptTraceScout openScout() throws IOException {
+    /// A new finder begins where the output is.
+    private KeptTraceFinder openFinder() throws IOException {
         IngestNode node = around.node;
-        String cursor = KeptTraceScout.PREFIX + name();
+        String cursor = KeptTraceFinder.PREFIX + name();
         boolean isNew = !around.disk.exists(node.wal().followers().path(cursor));
         node.wal().followers().begin(cursor, follower.durable());
-        return new KeptTraceScout(
+        return new KeptTraceFinder(
                 name(), config.selection(), node.wal().follower(cursor, true), isNew,
-                new KeptTraceScout.Surroundings(
+                new KeptTraceFinder.Surroundings(
                         node.node(), new KeptTraceTables(around.database, node.node(), node.epoch(), name()),
                         wiring.random(), wiring.clocks(), wiring.telemetry()));
     }
 
     List<FollowerCursor> cursors() {
-        return Stream.concat(Stream.of(follower), scout.stream().map(KeptTraceScout::cursor)).toList();
+        return Stream.concat(Stream.of(follower), finder.stream().map(KeptTraceFinder::cursor)).toList();
     }
 
     /// Whether a stop of the node waits for the backlog. The rows that wait for their traces stay in the WAL.
     boolean catchesUpAtStop() {
-        return scout.isEmpty() && !isFailing();
+        return finder.isEmpty() && !isFailing();
     }
 
     private RedriveTarget route(HandoffConfig flight) {
@@ -198,7 +198,7 @@ final class RunningOutput {
     void start() {
         prepared.watch(threads);
         threads.start(follower.name(), handoff);
-        scout.ifPresent(own -> threads.start(own.cursor().name(), own));
+        finder.ifPresent(own -> threads.start(own.cursor().name(), own));
     }
 
     /// @return whether the threads have ended
@@ -235,7 +235,7 @@ final class RunningOutput {
     void closeHandoff() throws IOException {
         if (!isClosed) {
             isClosed = true;
-            scout.ifPresent(KeptTraceScout::close);
+            finder.ifPresent(KeptTraceFinder::close);
             handoff.close();
         }
     }

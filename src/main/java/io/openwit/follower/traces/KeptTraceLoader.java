@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /// Reads the blocks of all nodes for a [KeptTraceGate], as far as its output has come. So a backlog of the output takes
-/// no memory. Owned by the scout's thread.
+/// no memory. Owned by the finder's thread.
 final class KeptTraceLoader {
     /// The blocks of one node in one page.
     private static final int MAX_BLOCKS = 16;

@@ -1,7 +1,7 @@
 /// `select.keep_traces`: the sampling of traces by their tail.
 ///
 /// ```
-/// WAL ─► KeptTraceScout ─► KeptTraceStore ─► KeptTraceLoader ─► KeptTraceGate ─► the output
+/// WAL ─► KeptTraceFinder ─► KeptTraceStore ─► KeptTraceLoader ─► KeptTraceGate ─► the output
 ///        notes the ids     of all nodes      reads them by time  holds a batch until its ids are there
 /// ```
 @NullMarked

@@ -61,14 +61,19 @@ sealed interface Expression {
     /// A comparison, or another test of operands.
     ///
     /// @param isCostly whether the test of its one text takes much longer than a comparison of that text
-    record Leaf(List<Operand> operands, ValueTest test, boolean isCostly) implements Expression {
+    /// @param start the test is false if its first operand is a text that does not begin so
+    record Leaf(List<Operand> operands, ValueTest test, boolean isCostly, String start) implements Expression {
         Leaf(List<Operand> operands, ValueTest test) {
-            this(operands, test, false);
+            this(operands, test, false, "");
+        }
+
+        Leaf startingWith(String text) {
+            return new Leaf(operands, test, isCostly, text);
         }
 
         @Override
         public Check bind(OperandReader.Source readers) {
-            return new LeafCheck(this, readers);
+            return OperandCheck.of(this, readers);
         }
     }
 }

@@ -1,9 +1,11 @@
 package io.openwit.wire.condition;
 
+import io.openwit.wire.encoding.MalformedRequestException;
+
 /// Reads one column or attribute of the current row. Owned by one thread.
 @FunctionalInterface
 public interface OperandReader {
-    void read(OperandValue into);
+    void read(OperandValue into) throws MalformedRequestException;
 
     default boolean hasIdentities() {
         return false;
@@ -11,7 +13,7 @@ public interface OperandReader {
 
     /// A number from 0 that two rows share only if they have the same value, such as its index in a dictionary. A
     /// condition then tests the value once. Called only if the reader [#hasIdentities].
-    default long identity() {
+    default long identity() throws MalformedRequestException {
         throw new IllegalStateException();
     }
 

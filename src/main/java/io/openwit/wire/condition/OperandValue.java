@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.columnar.bytes.Utf8;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.Arrays;
@@ -29,17 +31,18 @@ public final class OperandValue {
     private static final Pattern NUMBER = Pattern.compile(
             "[+-]?(?:D(?:\\.(?:D)?)?|\\.D)(?:e[+-]?D)?".replace("D", "\\d++(?:_\\d++)*+"));
 
-    private enum Kind {
-        NULL,
-        TEXT,
-        INTEGER,
-        UNSIGNED,
-        DOUBLE
-    }
+    /// The kinds of values. They are no enum, because to store a reference for each row costs more.
+    private static final int NULL = 0;
 
-    private Kind kind = Kind.NULL;
+    private static final int TEXT = 1;
+    private static final int SENT_TEXT = 2;
+    private static final int INTEGER = 3;
+    private static final int UNSIGNED = 4;
+    private static final int DOUBLE = 5;
 
-    /// A text, in valid UTF-8.
+    private int kind = NULL;
+
+    /// A text; in valid UTF-8 after [#correct].
     byte[] bytes = {};
 
     int from;
@@ -68,29 +71,52 @@ public final class OperandValue {
     }
 
     public void setNull() {
-        kind = Kind.NULL;
+        kind = NULL;
     }
 
     /// @param text a [Slice] of `in`, in valid UTF-8; borrowed until the next value is set
     public void setText(byte[] in, long text) {
-        kind = Kind.TEXT;
-        bytes = in;
+        kind = TEXT;
+        if (bytes != in) {
+            bytes = in;
+        }
         from = Slice.at(text);
         end = Slice.end(text);
         hasNumber = false;
     }
 
+    /// Sets a text that may not be valid UTF-8.
+    ///
+    /// @param text a [Slice] of `in`, followed by [Bytes#SLACK] bytes; borrowed until the next value is set
+    public void setSentText(byte[] in, long text) {
+        setText(in, text);
+        kind = SENT_TEXT;
+    }
+
+    /// Whether this is a text as it was sent, and its first eight bytes are known to differ from `start`.
+    boolean lacks(long start, long mask) {
+        return kind == SENT_TEXT && ((LittleEndian.getLong(bytes, from) ^ start) & mask) != 0;
+    }
+
+    /// Makes a text as it was sent the one that would be stored.
+    void correct() {
+        if (kind == SENT_TEXT && !Utf8.isValid(bytes, from, end - from)) {
+            byte[] corrected = Utf8.corrected(bytes, from, end - from);
+            setText(corrected, Slice.of(0, corrected.length));
+        }
+    }
+
     /// A boolean is 0 or 1, and an id is any number.
     public void setInteger(long value) {
-        setNumber(Kind.INTEGER, value, (double) value);
+        setNumber(INTEGER, value, (double) value);
     }
 
     public void setUnsigned(long value) {
-        setNumber(Kind.UNSIGNED, value, value >= 0 ? (double) value : (double) (value >>> 1 | value & 1) * 2);
+        setNumber(UNSIGNED, value, value >= 0 ? (double) value : (double) (value >>> 1 | value & 1) * 2);
     }
 
     public void setDouble(double value) {
-        setNumber(Kind.DOUBLE, 0, value);
+        setNumber(DOUBLE, 0, value);
     }
 
     /// Sets [Operand.Column#DURATION].
@@ -98,7 +124,7 @@ public final class OperandValue {
         setDouble((endNanos - startNanos) / NANOS_PER_MILLI);
     }
 
-    private void setNumber(Kind next, long exact, double nearest) {
+    private void setNumber(int next, long exact, double nearest) {
         kind = next;
         integer = exact;
         number = nearest;
@@ -106,7 +132,7 @@ public final class OperandValue {
     }
 
     boolean isNull() {
-        return kind == Kind.NULL;
+        return kind == NULL;
     }
 
     /// The nearest double; NaN for a text that is no number.
@@ -140,7 +166,7 @@ public final class OperandValue {
             case INTEGER -> BigDecimal.valueOf(integer);
             case UNSIGNED -> new BigDecimal(Long.toUnsignedString(integer));
             case DOUBLE, NULL -> BigDecimal.valueOf(number);
-            case TEXT -> end - from > ConditionParser.MAX_CHARS
+            default -> end - from > ConditionParser.MAX_CHARS
                     ? BigDecimal.valueOf(number)
                     : new BigDecimal(trimmed().replace("_", "")).setScale(0, RoundingMode.HALF_UP);
         };

@@ -3,6 +3,7 @@ package io.openwit.wire.condition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.bytes.Slice;
+import java.util.Arrays;
 
 /// A pattern of `like`, or of `select.services`, which must match a whole text. Immutable.
 public final class TextPattern {
@@ -33,6 +34,12 @@ public final class TextPattern {
 
     private static int folded(int character, boolean ignoresCase) {
         return ignoresCase ? Character.toLowerCase(character) : character;
+    }
+
+    /// Each matching text begins so.
+    String start() {
+        int[] known = Arrays.stream(parts).takeWhile(part -> part >= 0 && !ignoresCase).toArray();
+        return new String(known, 0, known.length);
     }
 
     public boolean matches(String text) {

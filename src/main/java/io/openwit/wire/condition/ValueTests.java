@@ -3,6 +3,7 @@ package io.openwit.wire.condition;
 import static io.openwit.wire.condition.Comparison.EQUAL;
 import static io.openwit.wire.condition.Comparison.GREATER;
 import static io.openwit.wire.condition.Comparison.LESS;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.re2j.Pattern;
 import io.openwit.wire.columnar.ScalarType;
@@ -21,7 +22,8 @@ final class ValueTests {
     static Leaf comparison(Operand left, int orders, Operand right) {
         List<Operand> operands = List.of(left, right);
         Comparison comparison = Comparison.of(operands);
-        return new Leaf(operands, values -> comparison.test(values[0], orders, values[1]));
+        return new Leaf(operands, values -> comparison.test(values[0], orders, values[1]))
+                .startingWith(comparison == Comparison.TEXTS && orders == EQUAL ? literalText(right) : "");
     }
 
     static Leaf between(Operand value, Operand low, Operand high) {
@@ -61,7 +63,8 @@ final class ValueTests {
         return new Leaf(texts(text), values -> values[0].isNull()
                 ? Expression.UNKNOWN
                 : Expression.of(
-                        pattern.matches(values[0].bytes, Slice.of(values[0].from, values[0].end - values[0].from))));
+                        pattern.matches(values[0].bytes, Slice.of(values[0].from, values[0].end - values[0].from))))
+                .startingWith(pattern.start());
     }
 
     /// The library needs an array of its own for each text.
@@ -76,14 +79,20 @@ final class ValueTests {
                 ? Expression.UNKNOWN
                 : Expression
                         .of(pattern.matcher(Arrays.copyOfRange(values[0].bytes, values[0].from, values[0].end)).find()),
-                true);
+                true, "");
     }
 
     /// `contains` or `starts_with`.
     static Leaf part(Operand text, Operand part, boolean isAtStart) {
         return new Leaf(texts(text, part), values -> values[0].isNull() || values[1].isNull()
                 ? Expression.UNKNOWN
-                : Expression.of(has(values[0], values[1], isAtStart)));
+                : Expression.of(has(values[0], values[1], isAtStart)))
+                .startingWith(isAtStart ? literalText(part) : "");
+    }
+
+    /// Empty for another operand.
+    private static String literalText(Operand text) {
+        return text instanceof Operand.Literal(OperandValue value, _) ? new String(value.bytes, UTF_8) : "";
     }
 
     private static boolean has(OperandValue text, OperandValue part, boolean isAtStart) {

@@ -282,50 +282,64 @@ public final class ProtobufReader {
 
     /// The position after the tag of a message's first field with this tag; -1 if there is none.
     public int valueAt(int tag, long message) throws MalformedRequestException {
-        int end = Slice.end(message);
-        for (int at = Slice.at(message); at < end;) {
-            int behind = buf[at] == tag ? -1 : behindShortField(at, end);
-            if (behind < 0) {
-                long head = head(at, end);
-                if (tag(head) == tag) {
-                    return behind(head);
-                }
-                behind = skip(head, end);
+        return valueAt(tag, Slice.at(message), Slice.end(message), 0, 0);
+    }
+
+    /// The same among some fields. It passes over the short ones whose content begins with the first byte of `start`
+    /// and then differs from it, such as the KeyValues of other keys.
+    ///
+    /// @param start the first six bytes of the content, in little-endian order
+    /// @param mask the bits of `start` that count
+    public int valueAt(int tag, int from, int end, long start, long mask) throws MalformedRequestException {
+        int at = mask == 0 && buf[from] == tag ? from : behindOtherFields(buf, tag, from, end, start, mask);
+        while (at < end) {
+            if (buf[at] == tag) {
+                return at + 1;
             }
-            at = behind;
+            long head = head(at, end);
+            if (tag(head) == tag) {
+                return behind(head);
+            }
+            at = behindOtherFields(buf, tag, skip(head, end), end, start, mask);
         }
         return -1;
     }
 
-    /// The end of a field whose tag and whose length or number take one byte each; -1 for any other field.
-    private int behindShortField(int at, int end) {
-        int tag = buf[at];
-        int second = buf[at + 1];
-        int type = tag & 7;
-        int behind =
-                type == 1 ? at + 9 : second < 0 ? end + 1 : type == 2 ? at + 2 + second : type == 0 ? at + 2 : end + 1;
-        return tag < 8 || behind > end ? -1 : behind;
-    }
-
-    /// The content of the first field with this tag that may be a KeyValue with a key; 0 if there is none. It passes
-    /// over the short ones that begin with another key, without a look at the rest.
+    /// Passes over the fields that [#valueAt] does not look for, as long as they have the usual encoding.
     ///
-    /// @param start the first three bytes of a KeyValue with that key, in little-endian order
-    public long firstLike(int tag, int from, int end, int start) throws MalformedRequestException {
+    /// Design note: like [#shortSlice], this method calls nothing. Each kind of field has a branch of its own, because
+    /// the processor predicts a branch but waits for a conditional move.
+    private static int behindOtherFields(byte[] bytes, int tag, int from, int end, long start, long mask) {
         int at = from;
         while (at < end) {
-            int behind = behindShortField(at, end);
-            int own = LittleEndian.getInt(buf, at + 2) & 0xffffff;
-            if (behind < 0 || buf[at] == tag && (own == start || (byte) own != (byte) start)) {
-                long head = head(at, end);
-                if (tag(head) == tag) {
-                    return slice(behind(head), end);
+            long head = LittleEndian.getLong(bytes, at);
+            int first = (int) head;
+            if ((byte) first == tag) {
+                long differs = head >>> 16 ^ start;
+                if ((differs & mask) == 0 || (differs & 0xff | first & 0x8000) != 0) {
+                    break;
                 }
-                behind = skip(head, end);
+            }
+            int behind;
+            if ((first & 0x8087) == 2) {
+                behind = at + 2 + (first >>> 8 & 0x7f);
+            } else if ((first & 0x87) == 1) {
+                behind = at + 9;
+            } else if ((first & 0x8087) == 0) {
+                behind = at + 2;
+            } else if ((first & 0x80_8087) == 0x8002) {
+                behind = at + 3 + (first >>> 8 & 0x7f | first >>> 9 & 0x3f80);
+            } else if ((first & 0x87) == 5) {
+                behind = at + 5;
+            } else {
+                break;
+            }
+            if (behind > end || (first & 0x78) == 0) {
+                break;
             }
             at = behind;
         }
-        return 0;
+        return at;
     }
 
     /// Skips a field whose head has been read.

@@ -22,7 +22,7 @@ final class EncodedKeyPrefix {
     final int length;
 
     /// The first and the last word of the prefix, which may overlap, and a mask of their valid bits.
-    private final long first;
+    final long first;
 
     private final long last;
     private final long mask;
@@ -50,6 +50,20 @@ final class EncodedKeyPrefix {
     /// Whether the bytes at `at` begin with the first word of the prefix.
     boolean beginsAt(byte[] protobuf, int at) {
         return ((LittleEndian.getLong(protobuf, at) ^ first) & mask) == 0;
+    }
+
+    /// Whether a KeyValue begins with the whole prefix.
+    boolean begins(byte[] protobuf, long entry) {
+        int at = Slice.at(entry);
+        if (Slice.length(entry) < length) {
+            return false;
+        }
+        long difference = LittleEndian.getLong(protobuf, at) ^ first
+                | LittleEndian.getLong(protobuf, at + Math.max(0, length - WORD)) ^ last;
+        for (int i = 0; i < middle.length; i++) {
+            difference |= LittleEndian.getLong(protobuf, at + WORD * (i + 1)) ^ middle[i];
+        }
+        return (difference & mask) == 0;
     }
 
     /// Finds the first KeyValue that does not begin with this prefix.

@@ -52,7 +52,7 @@ final class RequestReaderState {
     final SecretValueMasker secretMasker = new SecretValueMasker(this);
     final RedactedNameWriter names = new RedactedNameWriter(this);
 
-    final SentRow sent = new SentRow(this);
+    final UndecodedRow sent = new UndecodedRow(this);
 
     /// The times of the stored rows, and those of the rows that rules have discarded.
     final TimeUniquenessChecker times = new TimeUniquenessChecker();

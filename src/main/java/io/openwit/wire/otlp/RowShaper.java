@@ -34,7 +34,7 @@ final class RowShaper {
 
     private final RequestReaderState row;
     private final ProtobufReader protobuf;
-    private final SentRow sent;
+    private final UndecodedRow sent;
     private final RowBlockCollector rows;
     private final Signal signal;
     private final RowShaping rules;
@@ -89,7 +89,7 @@ final class RowShaper {
     }
 
     private BooleanSupplier[] conditions(List<? extends RowShaping.Rule> ofRules) {
-        SentOperands operands = new SentOperands(signal, sent, row);
+        UndecodedOperands operands = new UndecodedOperands(signal, sent, row);
         return ofRules.stream().map(rule -> rule.rows().where().map(where -> where.on(operands)).orElse(() -> true))
                 .toArray(BooleanSupplier[]::new);
     }
@@ -128,13 +128,13 @@ final class RowShaper {
     /// @return the [Slice] to decode in its place, or [#DISCARDED]
     long shape(long message) throws MalformedRequestException {
         rowNumber++;
-        sent.message = message;
+        sent.moveTo(message);
         int parse = bodies == null ? -1 : parse(bodies);
         // The rows of such a dead letter have passed `discard`, whose conditions would now see hashes and masks.
         int discard = row.isRedacted ? -1 : firstThatApplies(discards);
-        long set = 0;
+        long set = discard < 0 ? unconditional : 0;
         for (int i = 0; i < sets.length && discard < 0; i++) {
-            set |= sets[i].getAsBoolean() ? 1L << i : 0;
+            set |= (set >>> i & 1) != 0 || sets[i].getAsBoolean() ? 1L << i : 0;
         }
         if (outcomes.wantsNote(rowNumber)) {
             note(parse, sent.message != message, discard, set);
@@ -144,8 +144,10 @@ final class RowShaper {
             seeTimes();
             return DISCARDED;
         }
-        ofRows.of(set, 0);
-        ofResources.of(set, sent.parsedResource);
+        if (sets.length > 0 || bodies != null) {
+            ofRows.of(set, 0);
+            ofResources.of(set, sent.parsedResource);
+        }
         return sent.message;
     }
 
@@ -180,7 +182,7 @@ final class RowShaper {
         if (fits) {
             row.hasLostText |= rules.parse().get(rule).pattern().isPresent();
             makeRoom();
-            sent.message = noteAppended(parser.appendLogRecord(protobuf));
+            sent.moveTo(noteAppended(parser.appendLogRecord(protobuf)));
             useParsedResource(parser.resource().length() == 0 ? 0 : appendIfNew(parser.resource()));
         }
         return rule;

@@ -44,7 +44,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// A real WAL, scout and handoff of an output that keeps the traces with an error. The test steps them.
+/// A real WAL, finder and handoff of an output that keeps the traces with an error. The test steps them.
 final class SamplingNode implements AutoCloseable {
     static final Duration WAIT = Duration.ofSeconds(30);
 
@@ -63,8 +63,8 @@ final class SamplingNode implements AutoCloseable {
     private final Path directory;
     private final FollowedWal wal;
     private final Clocks clocks;
-    private final KeptTraceScout.Surroundings around;
-    private KeptTraceScout scout;
+    private final KeptTraceFinder.Surroundings around;
+    private KeptTraceFinder finder;
     private Handoff handoff;
 
     SamplingNode(Path directory, String name, MemoryKeptTraces store, int maxIds, Clocks clocks) throws IOException {
@@ -73,7 +73,7 @@ final class SamplingNode implements AutoCloseable {
         NodeId node = new NodeId(name);
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         wal = new FollowedWal(this.directory, node, clocks);
-        around = new KeptTraceScout.Surroundings(node, store.of(node), maxIds, new Random(1), clocks, telemetry);
+        around = new KeptTraceFinder.Surroundings(node, store.of(node), maxIds, new Random(1), clocks, telemetry);
         open();
     }
 
@@ -87,20 +87,20 @@ final class SamplingNode implements AutoCloseable {
         telemetry.alarms().clear(Alarm.OUTPUT_KEEPS_ALL, "out");
         FollowerCursor cursor = wal.wal().follower("output:out", true);
         wal.wal().followers().begin("traces:out", cursor.durable());
-        scout = new KeptTraceScout("out", SELECTION, wal.wal().follower("traces:out", true), scout == null, around);
+        finder = new KeptTraceFinder("out", SELECTION, wal.wal().follower("traces:out", true), finder == null, around);
         HandoffDeliveryContext<Delivery> backlog = new HandoffDeliveryContext<>(
                 cursor,
-                new HandoffRecipient.Output("out", "", SELECTION.knowing(scout.gate()::keeps), telemetry.metrics()),
+                new HandoffRecipient.Output("out", "", SELECTION.knowing(finder.gate()::keeps), telemetry.metrics()),
                 Handoff.MAX_WINDOW,
                 new BatchDeadLetterStore(new FileSystemDisk(), directory.resolve("letters"), 1 << 20, "out", telemetry),
                 Runnable::run, clocks, new Random(1), telemetry);
         handoff = new Handoff(backlog, new Backend(backlog));
-        handoff.waitAt(scout.gate(), scout.usualDelay());
+        handoff.waitAt(finder.gate(), finder.usualDelay());
         isUp = true;
     }
 
     void stop() throws IOException {
-        scout.close();
+        finder.close();
         handoff.close();
         isUp = false;
     }
@@ -116,13 +116,13 @@ final class SamplingNode implements AutoCloseable {
     }
 
     boolean holdsNoBatch() {
-        return Stream.of(scout.cursor(), handoff.follower())
+        return Stream.of(finder.cursor(), handoff.follower())
                 .allMatch(cursor -> cursor.durable().bytes() >= wal.endBytes());
     }
 
     void step() {
         for (int left = 3; left > 0 && isUp; left--) {
-            while (scout.step() | handoff.step()) {
+            while (finder.step() | handoff.step()) {
                 // Each step handles one batch.
             }
         }

@@ -1,11 +1,14 @@
 package io.openwit.gateway.rules;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import com.google.protobuf.UnknownFieldSet;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
+import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.openwit.base.keys.Config;
@@ -219,6 +222,24 @@ class RowShapingTest {
         assertThat(letters.kept).isEmpty();
         assertThat(source.telemetry.metrics().balances.all()).isEqualTo(new RowOutcomeCounts(4, 1, 0, 3, 0, 0, 0));
         assertThat(source.telemetry.metrics().rowsDiscarded.labelValues("acme", "logs", "debug").get()).isEqualTo(3);
+    }
+
+    @Test
+    void aConditionFindsAnAttributeInAnyEncoding() throws Exception {
+        String key = "k".repeat(200);
+        use(Signal.LOGS,
+                "discard: [{signal: logs, where: \"attributes['%s'] = 'x' or attributes['a'] like 'b\uFFFD%%'\"}]"
+                        .formatted(key));
+        LogRecord.Builder keyLast = log("the value stands before the key");
+        keyLast.setUnknownFields(UnknownFieldSet.newBuilder().addField(LogRecord.ATTRIBUTES_FIELD_NUMBER,
+                UnknownFieldSet.Field.newBuilder().addLengthDelimited(log("", "", "b\uFFFD").getAttributes(0)
+                        .toByteString().concat(KeyValue.newBuilder().setKey("a").build().toByteString())).build())
+                .build());
+        byte[] request = request("shop", log("long key", key, "x"), keyLast, log("invalid", "a", "b~~"),
+                log("stays", "a", "bc", key + "k", "x"));
+        request[new String(request, ISO_8859_1).indexOf("b~~") + 1] = (byte) 0xff;
+
+        assertThat(stored(request)).extracting("body").containsExactly("stays");
     }
 
     @Test

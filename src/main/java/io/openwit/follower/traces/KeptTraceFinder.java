@@ -38,8 +38,8 @@ import java.util.random.RandomGenerator;
 /// that its last report is older than its cursor, and reports doubt for the time in between.
 ///
 /// Owned by one thread.
-public final class KeptTraceScout implements Stepper {
-    private static final Logger LOG = Logger.getLogger(KeptTraceScout.class.getName());
+public final class KeptTraceFinder implements Stepper {
+    private static final Logger LOG = Logger.getLogger(KeptTraceFinder.class.getName());
 
     /// The name of the cursor is this and the name of the output.
     public static final String PREFIX = "traces:";
@@ -105,7 +105,7 @@ public final class KeptTraceScout implements Stepper {
 
     /// @param selection of the output; it has a [KeptTraceSampler]
     /// @param isNew whether the cursor has had no position
-    public KeptTraceScout(
+    public KeptTraceFinder(
             String output, OutputRowSelection selection, FollowerCursor cursor, boolean isNew, Surroundings around) {
         this.output = output;
         this.selection = selection;

@@ -3,7 +3,6 @@ package io.openwit.wire.otlp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.condition.Operand;
 import io.openwit.wire.condition.OperandReader;
@@ -23,52 +22,36 @@ import io.openwit.wire.encoding.OtlpTags.SpanTag;
 import io.openwit.wire.encoding.OtlpTags.StatusTag;
 import io.openwit.wire.encoding.OtlpTags.SummaryTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import java.util.Arrays;
 
-/// Reads the operands of conditions from a [SentRow], with the values that the SQL view would show without rules.
-record SentOperands(Signal signal, SentRow sent, RequestReaderState row) implements OperandReader.Source {
-    private static final byte[] SERVICE_NAME = padded("service.name");
+/// Reads the operands of conditions from a [UndecodedRow], with the values that the SQL view would show without rules.
+record UndecodedOperands(Signal signal, UndecodedRow sent, RequestReaderState row) implements OperandReader.Source {
+    private static final UndecodedRow.Key SERVICE_NAME = new UndecodedRow.Key("service.name");
 
     /// The tag of a field that a kind of point does not have.
     private static final int NO_FIELD = 0;
 
-    /// Reads a value that each row has anew.
-    private interface Reading extends OperandReader {
-        void readSent(OperandValue into) throws MalformedRequestException;
-
-        @Override
-        default void read(OperandValue into) {
-            try {
-                readSent(into);
-            } catch (MalformedRequestException _) {
-                into.setNull(); // the decoder rejects the request when it reads this message
-            }
-        }
-    }
-
     /// Reads an attribute of the row. It is a class of its own, so that the compiler inlines all its steps.
-    private record AttributeReader(SentOperands operands, byte[] key) implements OperandReader {
+    private record AttributeReader(UndecodedOperands operands, UndecodedRow.Key key) implements OperandReader {
         @Override
-        public void read(OperandValue into) {
-            SentRow sent = operands.sent;
-            try {
-                sent.setAttribute(sent.entry(sent.message, operands.attributesTag(), key), into);
-            } catch (MalformedRequestException _) {
-                into.setNull(); // the decoder rejects the request when it reads this message
-            }
+        public void read(OperandValue into) throws MalformedRequestException {
+            operands.sent.setAttribute(operands.attributesTag(), key, into);
         }
     }
 
-    /// The message that has a value.
-    private enum Owner {
+    /// What rows with the same value share: the message that has the value, or a number in a field of their own.
+    private enum Identity {
         RESOURCE,
         SCOPE,
-        METRIC
+        METRIC,
+        NUMBER
     }
 
-    private record Reader(Reading reading, SentRow sent, Owner owner) implements OperandReader {
+    /// @param tag of the field with the number
+    private record IdentifiedReader(OperandReader reading, UndecodedRow sent, Identity kind, int tag)
+            implements
+                OperandReader {
         @Override
-        public void read(OperandValue into) {
+        public void read(OperandValue into) throws MalformedRequestException {
             reading.read(into);
         }
 
@@ -78,31 +61,35 @@ record SentOperands(Signal signal, SentRow sent, RequestReaderState row) impleme
         }
 
         @Override
-        public long identity() {
-            return owner == Owner.RESOURCE ? sent.resources : owner == Owner.SCOPE ? sent.scopes : sent.metrics;
+        public long identity() throws MalformedRequestException {
+            if (kind == Identity.NUMBER) {
+                return Integer.toUnsignedLong((int) sent.number(sent.message, tag));
+            }
+            return kind == Identity.RESOURCE ? sent.resources : kind == Identity.SCOPE ? sent.scopes : sent.metrics;
         }
     }
 
-    private static byte[] padded(String text) {
-        byte[] utf8 = text.getBytes(UTF_8);
-        return Arrays.copyOf(utf8, utf8.length + Bytes.SLACK);
+    private OperandReader ofResource(OperandReader reading) {
+        return new IdentifiedReader(reading, sent, Identity.RESOURCE, NO_FIELD);
     }
 
-    private Reader ofResource(Reading reading) {
-        return new Reader(reading, sent, Owner.RESOURCE);
+    private OperandReader ofScope(OperandReader reading) {
+        return new IdentifiedReader(reading, sent, Identity.SCOPE, NO_FIELD);
     }
 
-    private Reader ofScope(Reading reading) {
-        return new Reader(reading, sent, Owner.SCOPE);
+    private OperandReader ofMetric(OperandReader reading) {
+        return new IdentifiedReader(reading, sent, Identity.METRIC, NO_FIELD);
     }
 
-    private Reader ofMetric(Reading reading) {
-        return new Reader(reading, sent, Owner.METRIC);
+    /// Reads a field of the row that has one of a few numbers.
+    private OperandReader number(int tag) {
+        return new IdentifiedReader(
+                into -> into.setInteger((int) sent.number(sent.message, tag)), sent, Identity.NUMBER, tag);
     }
 
     @Override
     public OperandReader of(Operand.Entry entry) {
-        byte[] key = padded(entry.key());
+        UndecodedRow.Key key = new UndecodedRow.Key(entry.key());
         return switch (entry.map()) {
             case "resource" -> ofResource(into -> sent.setAttribute(resourceEntry(key), into));
             case "scope" -> ofScope(into -> sent.setAttribute(sent.entry(sent.scope, ScopeTag.ATTRIBUTES, key), into));
@@ -110,7 +97,7 @@ record SentOperands(Signal signal, SentRow sent, RequestReaderState row) impleme
         };
     }
 
-    private long resourceEntry(byte[] key) throws MalformedRequestException {
+    private long resourceEntry(UndecodedRow.Key key) throws MalformedRequestException {
         long entry = sent.entry(sent.resource, ResourceTag.ATTRIBUTES, key);
         return entry != 0 ? entry : sent.entry(sent.parsedResource, ResourceTag.ATTRIBUTES, key);
     }
@@ -166,9 +153,9 @@ record SentOperands(Signal signal, SentRow sent, RequestReaderState row) impleme
         };
     }
 
-    private Reading ofLog(String column) {
+    private OperandReader ofLog(String column) {
         return switch (column) {
-            case "severity" -> into -> into.setInteger((int) sent.number(sent.message, LogTag.SEVERITY_NUMBER));
+            case "severity" -> number(LogTag.SEVERITY_NUMBER);
             case "severity_text" -> name(LogTag.SEVERITY_TEXT);
             case "body" -> into -> sent.setValue(sent.content(sent.message, LogTag.BODY), into);
             case "body_type" -> into -> {
@@ -185,7 +172,7 @@ record SentOperands(Signal signal, SentRow sent, RequestReaderState row) impleme
         };
     }
 
-    private Reading ofSpan(String column) {
+    private OperandReader ofSpan(String column) {
         return switch (column) {
             case "trace_id" -> id(SpanTag.TRACE_ID, 16);
             case "span_id" -> id(SpanTag.SPAN_ID, 8);
@@ -193,7 +180,7 @@ record SentOperands(Signal signal, SentRow sent, RequestReaderState row) impleme
             case "trace_state" -> name(SpanTag.TRACE_STATE);
             case "flags" -> count(SpanTag.FLAGS);
             case "name" -> name(SpanTag.NAME);
-            case "kind" -> into -> into.setInteger((int) sent.number(sent.message, SpanTag.KIND));
+            case "kind" -> number(SpanTag.KIND);
             case "status_code" -> into -> {
                 long status = sent.content(sent.message, SpanTag.STATUS);
                 set(status != 0, (int) sent.number(status, StatusTag.CODE), into);
@@ -226,7 +213,7 @@ record SentOperands(Signal signal, SentRow sent, RequestReaderState row) impleme
         };
     }
 
-    private Reading ofPoint(String column) {
+    private OperandReader ofPoint(String column) {
         return switch (column) {
             case "value" -> into -> {
                 setOptional(ofKind(NumberTag.AS_DOUBLE, NO_FIELD, NO_FIELD, NO_FIELD), into);
@@ -270,22 +257,22 @@ record SentOperands(Signal signal, SentRow sent, RequestReaderState row) impleme
         return sent.kind == MetricKind.EXPONENTIAL_HISTOGRAM;
     }
 
-    private Reading offset(int tag) {
+    private OperandReader offset(int tag) {
         return into -> {
             long buckets = isExponential() ? sent.content(sent.message, tag) : 0;
             set(buckets != 0, ProtobufReader.zigZag(sent.number(buckets, BucketsTag.OFFSET)), into);
         };
     }
 
-    private Reading name(int tag) {
+    private OperandReader name(int tag) {
         return into -> sent.setName(sent.content(sent.message, tag), into);
     }
 
-    private Reading id(int tag, int bytes) {
+    private OperandReader id(int tag, int bytes) {
         return into -> set(row.isId(sent.content(sent.message, tag), bytes), 1, into);
     }
 
-    private Reading count(int tag) {
+    private OperandReader count(int tag) {
         return into -> setCount(sent.message, tag, into);
     }
 

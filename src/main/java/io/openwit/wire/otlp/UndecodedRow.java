@@ -1,9 +1,11 @@
 package io.openwit.wire.otlp;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.entry;
+
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.columnar.bytes.Utf8;
 import io.openwit.wire.condition.OperandValue;
 import io.openwit.wire.encoding.KeyValueWriter;
 import io.openwit.wire.encoding.MalformedRequestException;
@@ -11,13 +13,14 @@ import io.openwit.wire.encoding.MetricKind;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
+import java.util.Arrays;
 
 /// The row that the rules look at, with the messages around it, before it is decoded. Each message is a [Slice] of the
 /// wire, and 0 if the request has none. Not thread-safe.
 ///
 /// Design note: a field is read where it first occurs, so that a condition on the severity need not walk the whole
 /// record. The decoder takes the last occurrence, but no encoder writes a field twice.
-final class SentRow {
+final class UndecodedRow {
     private final RequestReaderState row;
     private final ProtobufReader protobuf;
 
@@ -43,9 +46,36 @@ final class SentRow {
     long scopes;
     long metrics;
 
-    SentRow(RequestReaderState row) {
+    /// The tag and the end of the last time that was found in [#message]. Encoders write fields in the order of their
+    /// tags, so the search for a later field begins there.
+    private int passedTag;
+
+    private int passedTo;
+
+    /// The key of an attribute that a condition reads.
+    static final class Key {
+        private final byte[] utf8;
+        private final EncodedKeyPrefix prefix;
+
+        /// The bits of the prefix's first word that every KeyValue with this key has, if it begins with its key.
+        private final long mask;
+
+        Key(String key) {
+            utf8 = key.getBytes(UTF_8);
+            prefix = new EncodedKeyPrefix(utf8, 0, utf8.length);
+            mask = utf8.length > Byte.MAX_VALUE ? 0 : -1L >>> -Byte.SIZE * Math.min(6, 2 + utf8.length);
+        }
+    }
+
+    UndecodedRow(RequestReaderState row) {
         this.row = row;
         protobuf = row.protobuf;
+    }
+
+    void moveTo(long next) {
+        message = next;
+        passedTag = 0;
+        passedTo = Slice.at(next);
     }
 
     /// The content of a field that has a length; 0 if the message lacks it.
@@ -72,47 +102,67 @@ final class SentRow {
 
     /// A time of the row as it is stored; 0 if it has none.
     long time(int tag) throws MalformedRequestException {
-        return row.inRange(number(message, tag));
+        int end = Slice.end(message);
+        int from = tag > passedTag ? passedTo : end;
+        int at = protobuf.valueAt(tag, from, end, 0, 0);
+        at = at >= 0 ? at : protobuf.valueAt(tag, Slice.at(message), from, 0, 0);
+        if (at < 0) {
+            return 0;
+        }
+        passedTag = tag;
+        passedTo = at + Long.BYTES;
+        return row.inRange(protobuf.fixed64(at, end));
     }
 
-    /// The next KeyValue with a key; 0 if there is none.
-    ///
-    /// @param from the fields in which to search
-    /// @param key followed by [Bytes#SLACK] bytes
-    long entry(long from, int tag, byte[] key) throws MalformedRequestException {
-        int length = key.length - Bytes.SLACK;
-        int start = KeyValueTag.KEY | (length & 0x7f | (length > 0x7f ? 0x80 : 0)) << 8
-                | (length > 0x7f ? length >> 7 : key[0] & 0xff) << 16;
-        int end = Slice.end(from);
-        for (long entry = protobuf.firstLike(tag, Slice.at(from), end, start);
-                entry != 0;
-                entry = protobuf.firstLike(tag, Slice.end(entry), end, start)) {
-            long own = protobuf.first(KeyValueTag.KEY, entry);
-            if (Slice.length(own) == length && length > 0
-                    && LittleEndian.equal(protobuf.bytes(), Slice.at(own), key, 0, length)) {
+    /// Sets the stored text of the row's attribute; null if the row has none.
+    void setAttribute(int tag, Key key, OperandValue into) throws MalformedRequestException {
+        int from = tag > passedTag ? passedTo : Slice.at(message);
+        long entry = entry(from, Slice.end(message), tag, key);
+        long text = shortString(entry, key);
+        if (text != 0) {
+            into.setSentText(protobuf.bytes(), text);
+        } else {
+            setAttribute(entry != 0 ? entry : entry(Slice.at(message), from, tag, key), into);
+        }
+    }
+
+    /// The first KeyValue with a key among some fields; 0 if there is none.
+    long entry(long fields, int tag, Key key) throws MalformedRequestException {
+        return entry(Slice.at(fields), Slice.end(fields), tag, key);
+    }
+
+    private long entry(int from, int end, int tag, Key key) throws MalformedRequestException {
+        int next = from;
+        while (key.utf8.length > 0) {
+            int at = protobuf.valueAt(tag, next, end, key.prefix.first, key.mask);
+            if (at < 0) {
+                break;
+            }
+            long entry = protobuf.slice(at, end);
+            if (key.prefix.begins(protobuf.bytes(), entry) || hasKey(entry, key.utf8)) {
                 return entry;
             }
+            next = Slice.end(entry);
         }
         return 0;
     }
 
+    private boolean hasKey(long entry, byte[] key) throws MalformedRequestException {
+        long own = content(entry, KeyValueTag.KEY);
+        return Arrays.equals(protobuf.bytes(), Slice.at(own), Slice.end(own), key, 0, key.length);
+    }
+
     /// Sets the stored text of a KeyValue's value; null if `entry` is 0.
     void setAttribute(long entry, OperandValue into) throws MalformedRequestException {
-        long text = shortString(entry);
-        if (text != 0) {
-            setText(text, into);
-        } else {
-            setValue(content(entry, KeyValueTag.VALUE), into);
-        }
+        setValue(content(entry, KeyValueTag.VALUE), into);
     }
 
     /// The value of a KeyValue of less than 128 bytes that has only its key and then a string; otherwise 0.
-    private long shortString(long entry) {
+    private long shortString(long entry, Key key) {
         byte[] bytes = protobuf.bytes();
-        int at = Slice.at(entry);
-        int value = at + 2 + bytes[at + 1];
+        int value = Slice.at(entry) + 2 + key.utf8.length;
         int length = Slice.end(entry) - value - KeyValueWriter.HEAD_BYTES;
-        boolean fits = Slice.length(entry) < 128 && bytes[at] == KeyValueTag.KEY && value > at && length >= 0
+        boolean fits = Slice.length(entry) < 128 && length >= 0 && bytes[Slice.at(entry)] == KeyValueTag.KEY
                 && LittleEndian.getInt(bytes, value)
                         == (KeyValueTag.VALUE | length + 2 << 8 | ValueTag.STRING_VALUE << 16 | length << 24);
         return fits ? Slice.of(value + KeyValueWriter.HEAD_BYTES, length) : 0;
@@ -125,7 +175,7 @@ final class SentRow {
         if (letter == 'n') {
             into.setNull();
         } else if (letter == 's') {
-            setText(content, into);
+            into.setSentText(protobuf.bytes(), content);
         } else {
             Bytes texts = into.emptyScratch();
             long text = AnyValueReader.isNested(letter)
@@ -151,16 +201,7 @@ final class SentRow {
         if (Slice.length(text) == 0) {
             into.setNull();
         } else {
-            setText(text, into);
-        }
-    }
-
-    private void setText(long text, OperandValue into) {
-        if (row.isCorrected(text)) {
-            byte[] corrected = Utf8.corrected(protobuf.bytes(), Slice.at(text), Slice.length(text));
-            into.setText(corrected, Slice.of(0, corrected.length));
-        } else {
-            into.setText(protobuf.bytes(), text);
+            into.setSentText(protobuf.bytes(), text);
         }
     }
 }

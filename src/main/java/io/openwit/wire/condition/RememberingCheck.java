@@ -1,0 +1,45 @@
+package io.openwit.wire.condition;
+
+import io.openwit.wire.encoding.MalformedRequestException;
+
+/// A check of one operand that remembers its results by the [OperandReader#identity] of the value. Owned by one thread.
+final class RememberingCheck implements Expression.Check {
+    /// The number of results that are remembered; a power of two.
+    private static final int SLOTS = 256;
+
+    private static final int RESULT_BITS = 2;
+
+    private final OperandReader reader;
+    private final OperandCheck check;
+
+    /// Each has an identity plus 1, followed by the bits of its result.
+    private final long[] slots = new long[SLOTS];
+
+    RememberingCheck(OperandReader reader, OperandCheck check) {
+        this.reader = reader;
+        this.check = check;
+    }
+
+    @Override
+    public int run() {
+        long identity;
+        try {
+            identity = reader.identity();
+        } catch (MalformedRequestException _) {
+            return check.run();
+        }
+        int slot = (int) identity & SLOTS - 1;
+        long known = slots[slot];
+        if (known >>> RESULT_BITS != identity + 1) {
+            known = identity + 1 << RESULT_BITS | check.run();
+            slots[slot] = known;
+        }
+        return (int) known & (1 << RESULT_BITS) - 1;
+    }
+
+    /// The method of the interface would call [#run] through it, for each row.
+    @Override
+    public boolean getAsBoolean() {
+        return run() == Expression.TRUE;
+    }
+}
