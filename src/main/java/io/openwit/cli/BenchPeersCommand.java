@@ -8,6 +8,7 @@ import io.openwit.cli.bench.ComparisonBench;
 import io.openwit.cli.bench.ComparisonBenchPlan;
 import io.openwit.cli.bench.ComparisonBenchReport;
 import io.openwit.cli.bench.DiskWritingBench.Setup;
+import io.openwit.cli.bench.SamplingBench;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
 /// `bench peers`.
@@ -48,6 +50,12 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
             description = "OpenWit sends to the sink as the Collector does: through an output, over OTLP/gRPC without"
                     + " compression.")
     private boolean forwards;
+
+    @Option(names = "--keep-traces", paramLabel = "WAIT",
+            description = "Instead of the shapes: 50,000 spans a second, of which both programs count all and send the"
+                    + " traces with an error, after a wait of 1 to " + SamplingBench.MAX_WAIT_SECONDS + " seconds."
+                    + " Each is then killed and started again. The Collector needs tail_sampling and spanmetrics.")
+    private @Nullable Integer waitSeconds;
 
     @Option(names = "--victoria-logs", paramLabel = "PROGRAM",
             description = "VictoriaLogs instead of a Collector. Both programs then store the rows.")
@@ -90,6 +98,10 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
     @Override
     void measure(Setup setup) throws CommandException, IOException, InterruptedException {
         Optional<BenchedProgram> peer = peer();
+        if (waitSeconds != null) {
+            measureSampling(setup, waitSeconds);
+            return;
+        }
         ComparisonBenchPlan plan =
                 checked(() -> new ComparisonBenchPlan(peer, forwards, shapes, Protocol.ofLabel(protocol),
                         Signal.ofLabel(signal), rounds, Duration.ofSeconds(warm), setup.time()));
@@ -102,6 +114,20 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
         if (chart != null) {
             Files.writeString(chart, report.chart());
         }
+    }
+
+    private void measureSampling(Setup setup, int wait) throws CommandException, IOException, InterruptedException {
+        if (wait < 1 || wait > SamplingBench.MAX_WAIT_SECONDS) {
+            throw CommandException.usage("--keep-traces must be 1 to " + SamplingBench.MAX_WAIT_SECONDS);
+        }
+        for (OptionSpec given : spec.commandLine().getParseResult().matchedOptions()) {
+            if (!List.of("--keep-traces", "--collector", "--seconds", "--dir").contains(given.longestName())) {
+                throw CommandException.usage(given.longestName() + " does not go with --keep-traces");
+            }
+        }
+        Optional<Path> peer = Optional.ofNullable(collector).map(Path::toAbsolutePath);
+        out().print(new SamplingBench(setup, Duration.ofSeconds(wait), preparedScript(), peer).run());
+        out().flush();
     }
 
     private Optional<BenchedProgram> peer() throws CommandException {

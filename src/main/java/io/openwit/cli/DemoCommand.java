@@ -7,6 +7,7 @@ import io.openwit.base.process.JvmFlagChecker;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.bench.BenchDirectory;
 import io.openwit.cli.bench.BenchNode;
+import io.openwit.cli.bench.DiscardingFlightServer;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.demo.Demo;
 import io.openwit.cli.demo.DemoLake;
@@ -107,7 +108,16 @@ final class DemoCommand extends Subcommand {
         if (broker != null) {
             settings.addAll(broker.asSource(Demo.GROUP, "otlp_{signal}_{tenant}"));
         }
-        NodeRuntime node = new BenchNode("demo", directory, adminPort(), settings).runtime();
+        try (DiscardingFlightServer backend = new DiscardingFlightServer()) {
+            settings.add(DiscardingFlightServer.asOutput(backend.port(), Demo.SAMPLING));
+            return run(new BenchNode("demo", directory, adminPort(), settings).runtime(), broker, tables, signal);
+        }
+    }
+
+    private int run(
+            NodeRuntime node, @Nullable KafkaBrokerProcess broker, Optional<DemoLake> tables,
+            StopSignalInterrupter signal)
+            throws CommandException, InterruptedException, IOException {
         try {
             Demo demo = new Demo(node, broker, tables, out(), Duration.ofSeconds(seconds));
             if (!demo.run()) {

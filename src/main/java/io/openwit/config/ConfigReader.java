@@ -177,9 +177,12 @@ public final class ConfigReader {
         mistakes.add(new ConfigMistake(key, text));
     }
 
-    /// A list or a table can be written as YAML, or as names with commas between them. Any other value is taken
-    /// literally.
+    /// A list or a table can be written as YAML, or as names with commas between them. A section is YAML. Any other
+    /// value is taken literally.
     private static YamlValue value(ConfigKey<?> key, String text) throws YamlException {
+        if (key.type().form().startsWith("{") && text.strip().startsWith("{")) {
+            return YamlReader.read(text, _ -> null);
+        }
         if (!(key.defaultValue() instanceof List<?>)) {
             return new Text(text, 0);
         }

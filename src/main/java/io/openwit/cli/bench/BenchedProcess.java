@@ -32,8 +32,9 @@ final class BenchedProcess implements AutoCloseable {
     private final BenchedProgram program;
     private final Path directory;
     private final Ports ports;
-    private final long startedNanos;
-    private final Process process;
+    private final ProcessBuilder builder;
+    private long startedNanos;
+    private Process process;
 
     /// CPU time in user and system mode.
     ///
@@ -50,11 +51,18 @@ final class BenchedProcess implements AutoCloseable {
         try (ServerSocket http = freePort(); ServerSocket grpc = freePort(); ServerSocket admin = freePort()) {
             ports = new Ports(http.getLocalPort(), grpc.getLocalPort(), admin.getLocalPort(), sinkPort);
         }
-        ProcessBuilder builder = new ProcessBuilder(program.prepare(Files.createDirectory(data()), ports))
+        builder = new ProcessBuilder(program.prepare(Files.createDirectory(data()), ports))
                 .redirectErrorStream(true)
-                .redirectOutput(log().toFile());
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()));
         // The settings of the user's own node must not change the node that is measured.
         builder.environment().keySet().removeAll(EnvironmentSettings.in(System.getenv()).keySet());
+        startedNanos = System.nanoTime();
+        process = builder.start();
+    }
+
+    /// Kills the process, but not its Postgres, and starts it again with the same files.
+    void killAndStart() throws IOException, InterruptedException {
+        process.destroyForcibly().waitFor();
         startedNanos = System.nanoTime();
         process = builder.start();
     }
@@ -116,6 +124,11 @@ final class BenchedProcess implements AutoCloseable {
                 .mapToLong(LinuxProcessStats::cpuNanos)
                 .sum();
         return new CpuTime(ownNanos + postgresNanos, postgresNanos);
+    }
+
+    /// The CPU time of the threads whose names begin with one of some texts.
+    long cpuNanosOfThreads(List<String> names) throws IOException {
+        return LinuxProcessStats.cpuNanosOfThreads(process.toHandle(), names);
     }
 
     /// The most memory that the process and its children have occupied since the start, and what Postgres has now.

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// A program that `bench peers` measures, and how it is started.
-public sealed interface BenchedProgram {
+public interface BenchedProgram {
     /// The ports of one process, all on loopback.
     ///
     /// @param sink the port of the benchmark's endpoint, which counts rows
@@ -37,19 +37,25 @@ public sealed interface BenchedProgram {
         return "";
     }
 
+    /// The command that runs a node with some settings.
+    static List<String> command(Path script, Path directory, Ports ports, List<String> settings) {
+        Stream<String> all = Stream.concat(BenchNode.place("bench", directory, ports).stream(), settings.stream());
+        return Stream.concat(Stream.of(script.toString(), "run"), all.map("--set="::concat)).toList();
+    }
+
     /// A standalone node with its defaults and its embedded Postgres.
     ///
     /// @param script the script `openwit`
     record OpenWit(Path script, ComparisonBenchPlan plan) implements BenchedProgram {
         @Override
         public List<String> prepare(Path directory, Ports ports) {
-            List<String> settings = new ArrayList<>(BenchNode.place("bench", directory, ports));
+            List<String> settings = new ArrayList<>();
             if (plan.forwards()) {
                 settings.addAll(List.of(DiscardingFlightServer.asOutput(ports.sink()), "handoff.enabled=false"));
             } else if (!plan.stores()) {
                 settings.add(DiscardingFlightServer.asStorage(ports.sink()));
             }
-            return Stream.concat(Stream.of(script.toString(), "run"), settings.stream().map("--set="::concat)).toList();
+            return command(script, directory, ports, settings);
         }
 
         @Override

@@ -22,8 +22,10 @@ import io.openwit.wire.flight.StoragePutMessage;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// A Flight endpoint that stores nothing and answers each batch with its id. Benchmarks use it to measure only the
@@ -31,6 +33,9 @@ import java.util.stream.Stream;
 ///
 /// Source: Apache Arrow, `Flight.proto`; docs/flight.md.
 public final class DiscardingFlightServer implements AutoCloseable {
+    /// The name of the output of [#asOutput].
+    public static final String OUTPUT = "sink";
+
     private static final int MAX_MESSAGE_BYTES = 256 << 20;
     private static final int WINDOW_BYTES = 8 << 20;
 
@@ -43,6 +48,11 @@ public final class DiscardingFlightServer implements AutoCloseable {
 
     /// Opens the endpoint on a free port of the loopback interface.
     public DiscardingFlightServer() throws IOException {
+        this(Optional.empty());
+    }
+
+    /// @param spans reads each span that arrives over OTLP
+    DiscardingFlightServer(Optional<OtlpRowCounter.RowReader> spans) throws IOException {
         server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .directExecutor()
                 .bossEventLoopGroup(threads)
@@ -53,7 +63,9 @@ public final class DiscardingFlightServer implements AutoCloseable {
                 .addService(ServerServiceDefinition.builder(FlightPut.SERVICE)
                         .addMethod(FlightPut.METHOD, (call, _) -> answering(call))
                         .build())
-                .addServices(Stream.of(Signal.values()).map(each -> OtlpRowCounter.service(each, rows::add)).toList())
+                .addServices(Stream.of(Signal.values())
+                        .map(each -> OtlpRowCounter.service(each, spans.filter(_ -> each == Signal.TRACES), rows::add))
+                        .toList())
                 .build()
                 .start();
     }
@@ -64,9 +76,12 @@ public final class DiscardingFlightServer implements AutoCloseable {
     }
 
     /// The setting with which a node sends to the endpoint on this port over OTLP/gRPC, without compression.
-    public static String asOutput(int port) {
-        return "outputs=[{name: sink, otlp: {endpoint: 'http://127.0.0.1:" + port
-                + "', protocol: grpc, compression: none}}]";
+    ///
+    /// @param keys further keys of the output, in YAML
+    public static String asOutput(int port, String... keys) {
+        return "outputs=[{name: " + OUTPUT + ", otlp: {endpoint: 'http://127.0.0.1:" + port
+                + "', protocol: grpc, compression: none}"
+                + Stream.of(keys).map(", "::concat).collect(Collectors.joining()) + "}]";
     }
 
     public int port() {

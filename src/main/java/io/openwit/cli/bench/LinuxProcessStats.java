@@ -2,8 +2,13 @@ package io.openwit.cli.bench;
 
 import com.sun.management.ThreadMXBean;
 import io.openwit.base.system.OperatingSystem;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
 
 /// What Linux counts for this process, or for another one. On other systems every number is 0.
 ///
@@ -23,6 +28,19 @@ final class LinuxProcessStats {
     static long cpuNanos(ProcessHandle process) {
         String stat = OperatingSystem.CURRENT.kernelText(process.pid() + "/stat");
         return stat.isEmpty() ? 0 : sumOfTimes(stat);
+    }
+
+    /// The CPU time of the live threads whose names begin with one of some texts.
+    static long cpuNanosOfThreads(ProcessHandle process, List<String> names) throws IOException {
+        Path tasks = Path.of("/proc/" + process.pid() + "/task");
+        try (Stream<Path> threads = Files.isDirectory(tasks) ? Files.list(tasks) : Stream.empty()) {
+            return threads.map(thread -> process.pid() + "/task/" + thread.getFileName())
+                    .filter(thread -> names.stream()
+                            .anyMatch(OperatingSystem.CURRENT.kernelText(thread + "/comm")::startsWith))
+                    .mapToLong(thread -> Long.parseLong(
+                            "0" + OperatingSystem.CURRENT.kernelText(thread + "/schedstat").split(" ", -1)[0]))
+                    .sum();
+        }
     }
 
     /// Adds the times of a file `stat`, `NUMBER (NAME) STATE …`, in nanoseconds. The name may contain anything.

@@ -11,10 +11,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongConsumer;
 
-/// Reads an OTLP export request as the number of its rows, and skips the content of each row.
+/// Reads an OTLP export request as the number of its rows.
 ///
 /// Source: `logs.proto`, `trace.proto` and `metrics.proto` of opentelemetry-proto.
 final class OtlpRowCounter implements MethodDescriptor.Marshaller<Long> {
@@ -27,14 +28,23 @@ final class OtlpRowCounter implements MethodDescriptor.Marshaller<Long> {
 
     private final List<Set<Integer>> path;
 
-    OtlpRowCounter(Signal signal) {
+    /// Empty to skip the content of each row.
+    private final Optional<RowReader> reader;
+
+    interface RowReader {
+        /// Reads all fields of a row.
+        void read(CodedInputStream row) throws IOException;
+    }
+
+    OtlpRowCounter(Signal signal, Optional<RowReader> reader) {
+        this.reader = reader;
         path = signal == Signal.METRICS ? TO_POINTS : TO_RECORDS;
     }
 
     /// The OTLP service of this signal. It accepts every request, and reports the number of its rows.
-    static ServerServiceDefinition service(Signal signal, LongConsumer rows) {
+    static ServerServiceDefinition service(Signal signal, Optional<RowReader> reader, LongConsumer rows) {
         GrpcMethod export = GrpcMethod.export(signal);
-        OtlpRowCounter counter = new OtlpRowCounter(signal);
+        OtlpRowCounter counter = new OtlpRowCounter(signal, reader);
         MethodDescriptor<Long, Long> method = MethodDescriptor.newBuilder(counter, counter)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName(export.fullName())
@@ -57,18 +67,26 @@ final class OtlpRowCounter implements MethodDescriptor.Marshaller<Long> {
     @Override
     public Long parse(InputStream request) {
         try (request) {
-            return count(CodedInputStream.newInstance(request), 0);
+            return count(CodedInputStream.newInstance(request));
         } catch (IOException e) {
             throw new UncheckedIOException("the sender sent no export request", e);
         }
     }
 
+    long count(CodedInputStream request) throws IOException {
+        return count(request, 0);
+    }
+
     private long count(CodedInputStream in, int depth) throws IOException {
+        if (depth == path.size()) {
+            reader.orElseThrow().read(in);
+            return 1;
+        }
         long rows = 0;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             if (!path.get(depth).contains(WireFormat.getTagFieldNumber(tag))) {
                 in.skipField(tag);
-            } else if (depth == path.size() - 1) {
+            } else if (depth == path.size() - 1 && reader.isEmpty()) {
                 in.skipField(tag);
                 rows++;
             } else {

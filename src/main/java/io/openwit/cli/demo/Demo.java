@@ -1,9 +1,11 @@
 package io.openwit.cli.demo;
 
 import io.openwit.admin.AdminPageJson;
+import io.openwit.admin.console.flow.OutputRowCounts;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
+import io.openwit.cli.bench.DiscardingFlightServer;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadGeneratorReport;
@@ -40,6 +42,10 @@ public record Demo(
         Duration traffic) {
     /// The consumer group of the node.
     public static final String GROUP = "demo";
+
+    /// The keys of the node's one output.
+    public static final String SAMPLING =
+            "signals: [traces], select: {sample: 0.1, keep_traces: {spans: status_code = 2, wait: 1s}}";
 
     private static final int PARTITIONS = 2;
     private static final int ROWS_PER_REQUEST = 200;
@@ -134,6 +140,10 @@ public record Demo(
             boolean complete = awaitStored(admin, reports);
             List<Books> books = books(admin, reports);
             print(books, measured);
+            OutputRowCounts output = OutputRowCounts.of(node.metrics(), DiscardingFlightServer.OUTPUT);
+            long left = output.leftOut().getOrDefault("keep_traces", 0L);
+            say("an output got %,d of %,d spans: all traces with an error, and a tenth of the others",
+                    output.sent(), output.sent() + left);
             for (String query : QUERIES) {
                 say("\n" + query.replace("\n", "\n  ") + ";");
                 admin.query(query, "table", true, System.out);

@@ -25,6 +25,7 @@ public final class LoadOptions {
     public static final int MAX_CONNECTIONS = 1_000;
 
     private static final Duration LONGEST = Duration.ofDays(365);
+    private static final long NANOS_PER_ROW_AT_MAX = 1_000;
 
     /// Scheme, host, port, and for HTTP the path before `/v1/logs`.
     OtlpClientTarget target;
@@ -41,6 +42,7 @@ public final class LoadOptions {
     double duplicates;
     boolean gzip;
     long seed;
+    private int spansPerError = OtlpGenerator.SPANS_PER_ERROR;
     private List<TenantId> tenants = List.of();
 
     /// How requests are sent.
@@ -183,6 +185,20 @@ public final class LoadOptions {
     public LoadOptions seed(long value) {
         seed = value;
         return this;
+    }
+
+    /// One in so many spans has an error.
+    public LoadOptions spansPerError(int value) {
+        spansPerError = value;
+        return this;
+    }
+
+    /// Makes a generator of this load's rows.
+    ///
+    /// @param startNanos the time of the first row
+    public OtlpGenerator generator(long startNanos) {
+        long nanosPerRow = rowsPerSecond > 0 ? (long) (1e9 / (rowsPerSecond / signals.size())) : NANOS_PER_ROW_AT_MAX;
+        return new OtlpGenerator(runId(), seed, startNanos, nanosPerRow, spansPerError);
     }
 
     /// The value of `load.run` in every row.

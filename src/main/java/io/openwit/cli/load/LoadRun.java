@@ -50,7 +50,6 @@ public final class LoadRun implements AutoCloseable {
     public static final int WORKERS_AT_A_RATE = 8;
 
     private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(2));
-    private static final long NANOS_PER_ROW_AT_MAX = 1_000;
 
     private final LoadOptions options;
     private final Clocks clocks;
@@ -276,9 +275,7 @@ public final class LoadRun implements AutoCloseable {
         Worker(OtlpClientSender sender, SplittableRandom jitter) {
             this.sender = sender;
             this.jitter = jitter;
-            double rate = options.rowsPerSecond / options.signals.size();
-            long nanosPerRow = rate > 0 ? (long) (1e9 / rate) : NANOS_PER_ROW_AT_MAX;
-            generator = new OtlpGenerator(options.runId(), options.seed, startedWallNanos, nanosPerRow);
+            generator = options.generator(startedWallNanos);
         }
 
         @Override

@@ -12,6 +12,8 @@ import io.openwit.base.model.Signal;
 ///
 /// Rows repeat one another about as much as captured telemetry does. `CapturedTelemetryTest` measures how much that is.
 public final class OtlpGenerator {
+    static final int SPANS_PER_ERROR = 32;
+
     private static final int MAX_RESOURCES_PER_REQUEST = 4;
     private static final int ROWS_PER_RESOURCE = 50;
     private static final int MAX_ROW_BYTES = 2_048;
@@ -38,13 +40,17 @@ public final class OtlpGenerator {
     /// @param startNanos time of row 0, since 1970
     /// @param nanosPerRow distance between two rows, 1 or more
     public OtlpGenerator(String runId, long seed, long startNanos, long nanosPerRow) {
+        this(runId, seed, startNanos, nanosPerRow, SPANS_PER_ERROR);
+    }
+
+    OtlpGenerator(String runId, long seed, long startNanos, long nanosPerRow, int spansPerError) {
         long seedOfRun = seed ^ (long) runId.hashCode() << 32;
         random = new RowRandom(seedOfRun);
         byte[] run = GeneratedAttributeWriter.prepared("load.run", runId);
         Timeline timeline = new Timeline(startNanos | 1, Math.max(nanosPerRow, 1));
         GeneratedTrace trace = new GeneratedTrace(new RowRandom(~seedOfRun));
         logs = new LogGenerator(run, timeline, random, trace);
-        spans = new SpanGenerator(run, timeline, random, trace);
+        spans = new SpanGenerator(run, timeline, random, trace, spansPerError);
         points = new MetricPointGenerator(run, timeline, random);
         out = new ReverseProtobufWriter(64 * 1_024);
     }

@@ -5,7 +5,8 @@ import static io.openwit.cli.load.GeneratedTexts.utf8;
 import java.util.stream.Stream;
 
 /// Writes spans, with their fields from last to first. All spans of a trace are children of its root. Not thread-safe.
-record SpanGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom random, GeneratedTrace trace) {
+record SpanGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom random, GeneratedTrace trace,
+        int spansPerError) {
     private static final int SPAN = 2;
     private static final int TRACE_ID = 1;
     private static final int SPAN_ID = 2;
@@ -51,7 +52,7 @@ record SpanGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rand
             start -= start % 1_000;
             end -= end % 1_000;
         }
-        boolean failed = random.below(32) == 0;
+        boolean failed = random.below(spansPerError) == 0;
         out.fixed32(FLAGS, 0x101);
         if (failed) {
             int status = out.mark();

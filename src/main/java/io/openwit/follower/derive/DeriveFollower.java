@@ -10,6 +10,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
+import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.FrameDuplicateRemover;
@@ -23,11 +24,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.logging.Logger;
+import java.util.stream.Collectors;
 
 /// Counts the rows of the WAL, and appends the counts to it as points.
 ///
@@ -47,6 +49,9 @@ final class DeriveFollower implements Stepper {
 
     private static final Duration RETRY = Duration.ofSeconds(1);
 
+    /// Points that are due wait at most so long for the batches that are not counted yet.
+    private static final long MAX_CATCHING_UP_NANOS = 500_000_000;
+
     /// Prometheus keeps milliseconds, and rejects a second value for one of them.
     private static final long TICK_NANOS = 1_000_000;
 
@@ -60,6 +65,7 @@ final class DeriveFollower implements Stepper {
     private final PointWriter points;
     private final SealedBatchDecoder decoder = new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES);
     private final AtomicInteger unanswered = new AtomicInteger();
+    private final Wakeup drain = new Wakeup();
     private DeriveConfig config;
 
     /// The counts include all rows before this position.
@@ -139,7 +145,8 @@ final class DeriveFollower implements Stepper {
         try {
             boolean hasRead = countNext();
             boolean isLast = isFlushing && !hasRead && appended.version != version;
-            if (!isPaused && unanswered.get() == 0 && (isLast || now - dueNanos >= 0)) {
+            boolean isDue = now - dueNanos >= (hasRead ? MAX_CATCHING_UP_NANOS : 0);
+            if (!isPaused && unanswered.get() == 0 && (isLast || isDue)) {
                 isFlushing = false;
                 append(isLast);
                 dueNanos = now + config.interval().toNanos();
@@ -165,13 +172,12 @@ final class DeriveFollower implements Stepper {
         return false;
     }
 
+    /// New batches do not wake the thread. To count a second's batches together takes half the time, because the series
+    /// then stay in the processor's cache.
     @Override
     public void awaitWork(long maxNanos) {
-        if (hasFailed) {
-            LockSupport.parkNanos(this, Math.min(maxNanos, RETRY.toNanos()));
-        } else {
-            cursor.awaitMore(Math.min(maxNanos, Math.max(dueNanos - around.clocks.monotonicNanos(), POLL_NANOS)));
-        }
+        long untilDue = Math.max(dueNanos - around.clocks.monotonicNanos(), POLL_NANOS);
+        drain.await(Math.min(maxNanos, hasFailed ? RETRY.toNanos() : untilDue));
     }
 
     /// @return whether there was a batch
@@ -200,7 +206,8 @@ final class DeriveFollower implements Stepper {
         TenantId tenant = frame.header().tenant();
         DecodedBatchRows rows;
         try {
-            rows = decoder.open(frame.header().signal(), frame.lentRows());
+            Set<String> read = config.metrics().stream().flatMap(RowCounter::columnsOf).collect(Collectors.toSet());
+            rows = decoder.open(frame.header().signal(), frame.lentRows(), read::contains);
         } catch (MalformedBatchException e) {
             LOG.warning("batch is not counted: id=" + frame.id() + " reason=" + e.getMessage());
             return;
@@ -286,7 +293,7 @@ final class DeriveFollower implements Stepper {
         boolean isDone = appended.version == version;
         isFlushing = !isDone;
         if (!isDone) {
-            cursor.wake();
+            drain.wake();
         }
         return isDone;
     }

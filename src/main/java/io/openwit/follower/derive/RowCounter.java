@@ -7,10 +7,13 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.MapKeyFinder;
+import io.openwit.wire.condition.Condition;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.function.IntToDoubleFunction;
 import java.util.function.LongSupplier;
@@ -41,6 +44,15 @@ final class RowCounter {
 
     private static List<byte[]> names(String prefix, String... names) {
         return Stream.of(names).map(name -> (prefix + name).getBytes(UTF_8)).toList();
+    }
+
+    /// The columns that [#count] reads.
+    static Stream<String> columnsOf(DerivedMetric metric) {
+        return Stream.of(List.of("service_name", "scope_name"),
+                metric.isOfSpans() ? List.of("name", "kind", "status_code", "start_time", "end_time")
+                        : List.<String>of(),
+                metric.by().isEmpty() ? List.<String>of() : List.of("attributes", "resource"),
+                metric.where().map(Condition::columns).orElse(Set.of())).flatMap(Collection::stream);
     }
 
     /// @param wanted the rows that are no duplicates

@@ -20,6 +20,7 @@ import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.SealedBatchDecoder;
+import io.openwit.wire.condition.Condition;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 
@@ -211,14 +213,16 @@ public final class KeptTraceFinder implements Stepper {
 
     private void note(Frame frame) {
         long arrival = frame.arrivalNanos();
+        Condition condition = requireNonNull(sampler.keeping().get(frame.header().signal()));
         DecodedBatchRows rows;
         try {
-            rows = decoder.open(frame.header().signal(), frame.lentRows());
+            Predicate<String> isRead = Predicate.<String>isEqual("trace_id").or(condition.columns()::contains);
+            rows = decoder.open(frame.header().signal(), frame.lentRows(), isRead);
         } catch (IOException | MalformedBatchException e) {
             noteDoubt(arrival, arrival, "batch " + frame.id() + " cannot be read: " + FailureText.of(e));
             return;
         }
-        IntPredicate keeps = requireNonNull(sampler.keeping().get(rows.signal())).on(rows);
+        IntPredicate keeps = condition.on(rows);
         DecodedColumn traces = rows.column("trace_id");
         long last = 0;
         for (int row = 0; row < rows.rows(); row++) {

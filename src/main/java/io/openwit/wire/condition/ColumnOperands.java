@@ -4,6 +4,7 @@ import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.MapKeyFinder;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 
 /// Reads operands from the columns of a batch, as the SQL view shows them. Owned by one thread.
 final class ColumnOperands implements OperandReader.Source {
@@ -14,6 +15,18 @@ final class ColumnOperands implements OperandReader.Source {
 
     ColumnOperands(DecodedBatchRows rows) {
         this.rows = rows;
+    }
+
+    /// The columns from which an operand is read.
+    static Stream<String> columnsOf(Operand operand) {
+        return switch (operand) {
+            case Operand.Column(String name, _) when name.equals(Operand.Column.DURATION) ->
+                Stream.of("start_time", "end_time");
+            case Operand.Column(String name, _) when name.equals("value") -> Stream.of("value", "value_int");
+            case Operand.Column(String name, _) -> Stream.of(name);
+            case Operand.Entry(String map, _) -> Stream.of(map);
+            case Operand.Literal _ -> Stream.empty();
+        };
     }
 
     void moveTo(int next) {

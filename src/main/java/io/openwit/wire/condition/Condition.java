@@ -2,8 +2,10 @@ package io.openwit.wire.condition;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// A condition on the rows of one signal. A row meets it if `openwit query` would find the row with this `where`
@@ -40,6 +42,11 @@ public final class Condition {
             columns.moveTo(row);
             return check.run() == Expression.TRUE;
         };
+    }
+
+    /// The columns of a batch that [#on(DecodedBatchRows)] reads.
+    public Set<String> columns() {
+        return root.operands().stream().flatMap(ColumnOperands::columnsOf).collect(Collectors.toSet());
     }
 
     @Override

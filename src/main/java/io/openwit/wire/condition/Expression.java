@@ -27,6 +27,8 @@ sealed interface Expression {
 
     Check bind(OperandReader.Source readers);
 
+    List<Operand> operands();
+
     static int of(boolean isTrue) {
         return isTrue ? TRUE : FALSE;
     }
@@ -36,6 +38,11 @@ sealed interface Expression {
         public Check bind(OperandReader.Source readers) {
             Check check = inner.bind(readers);
             return () -> TRUE - check.run();
+        }
+
+        @Override
+        public List<Operand> operands() {
+            return inner.operands();
         }
     }
 
@@ -55,6 +62,11 @@ sealed interface Expression {
                 }
                 return result;
             };
+        }
+
+        @Override
+        public List<Operand> operands() {
+            return parts.stream().flatMap(part -> part.operands().stream()).toList();
         }
     }
 

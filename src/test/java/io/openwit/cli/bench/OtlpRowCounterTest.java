@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.Signal;
 import io.openwit.cli.load.OtlpGenerator;
 import java.io.ByteArrayInputStream;
+import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -15,7 +16,7 @@ class OtlpRowCounterTest {
         OtlpGenerator generator = new OtlpGenerator("run", 1, 1_700_000_000_000_000_000L, 1_000);
         generator.write(signal, 0, 777);
 
-        long rows = new OtlpRowCounter(signal)
+        long rows = new OtlpRowCounter(signal, Optional.empty())
                 .parse(new ByteArrayInputStream(generator.array(), generator.offset(), generator.length()));
 
         assertThat(rows).isEqualTo(777);

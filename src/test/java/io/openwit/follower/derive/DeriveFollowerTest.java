@@ -179,6 +179,14 @@ class DeriveFollowerTest {
     }
 
     @Test
+    void theSpansCanBeTurnedOnWithoutAFile() throws Exception {
+        List<String> sets = List.of("derive.spans={by: [a]}");
+
+        assertThat(DeriveSettings.read(CrossKeyChecks.read(Optional.empty(), sets, Optional.empty(), _ -> null)))
+                .isEqualTo(config("spans: {by: [a]}"));
+    }
+
+    @Test
     void aCountHasTheRowsOfItsConditionButNoDerivedPoints() throws Exception {
         start("""
                 counts:

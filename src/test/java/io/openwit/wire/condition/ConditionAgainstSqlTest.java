@@ -14,6 +14,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredIncident;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import io.openwit.wire.otlp.DrawnOtlp;
 import io.openwit.wire.otlp.Reading;
 import io.openwit.wire.rules.AttributeNormalisation;
@@ -50,7 +51,7 @@ class ConditionAgainstSqlTest {
             requests.add(number(new DrawnOtlp(random, DrawnCondition.TEXTS).draw(signal).toBuilder()).build());
         }
         Batch batch = read(signal, RowShaping.NONE).seal();
-        DecodedBatchRows rows = DecodedBatchRows.open(batch, 1 << 28);
+        SealedBatchDecoder decoder = new SealedBatchDecoder(1 << 28);
         List<Integer> all = numbers(read(signal, RowShaping.NONE));
         int conditions = Effort.of(80, 1_000);
         int dividing = 0;
@@ -60,6 +61,7 @@ class ConditionAgainstSqlTest {
             for (int left = conditions; left > 0; left--) {
                 Condition condition = draw(signal);
                 List<Integer> found = ask(storage, signal, condition);
+                DecodedBatchRows rows = decoder.open(signal, batch.rows(), condition.columns()::contains);
 
                 assertThat(IntStream.range(0, all.size()).filter(condition.on(rows)).mapToObj(all::get).toList())
                         .as("select, seed %d: %s", Effort.SEED, condition).isEqualTo(found);

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 /// @param accepted the sum of the others; the rows of the backlog are not among them
 /// @param leftOut by the first key of the output that leaves a row out
 public record OutputRowCounts(long accepted, long sent, long rejected, Map<String, Long> leftOut) {
-    static OutputRowCounts of(Metrics metrics, String output) {
+    public static OutputRowCounts of(Metrics metrics, String output) {
         Map<String, Long> results = sums(metrics.outputRows, output, "result");
         return new OutputRowCounts(
                 results.values().stream().mapToLong(Long::longValue).sum(), results.getOrDefault("sent", 0L),

@@ -43,7 +43,7 @@ public final class DecodedBatchRows {
         return new SealedBatchDecoder(maxBytes).open(batch.header().signal(), batch.rows());
     }
 
-    /// @param columns those of the signal's schema, in its order
+    /// @param columns those of the signal's schema, in its order; one that is not opened has no name
     public DecodedBatchRows(Signal signal, int rows, List<DecodedColumn> columns) {
         this.signal = signal;
         this.rows = rows;
@@ -76,8 +76,8 @@ public final class DecodedBatchRows {
     /// @throws IllegalArgumentException there is no column with this name
     public DecodedColumn column(String name) {
         Integer position = positions.get(name);
-        if (position == null) {
-            throw new IllegalArgumentException("rows of " + signal.label() + " have no column " + name);
+        if (position == null || columns.get(position).name().isEmpty()) {
+            throw new IllegalArgumentException("rows of " + signal.label() + " have no open column " + name);
         }
         return columns.get(position);
     }

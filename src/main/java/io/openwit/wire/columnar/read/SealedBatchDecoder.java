@@ -10,10 +10,11 @@ import io.openwit.wire.columnar.read.DecodedColumn.Kind;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 
-/// Opens all columns of sealed rows, one batch after another in the same memory. Not thread-safe.
+/// Opens the columns of sealed rows, one batch after another in the same memory. Not thread-safe.
 ///
 /// It checks every length, offset and dictionary index, so a damaged batch cannot lead to reads outside of a
 /// [DecodedColumn]. Dictionaries are not expanded: opened rows take as much memory as their buffers without
@@ -51,6 +52,12 @@ public final class SealedBatchDecoder {
     /// @return valid until the next call
     /// @throws MalformedBatchException the rows are not a batch of this signal, or are larger than the limit
     public DecodedBatchRows open(Signal signal, ByteBuffer sealed) throws MalformedBatchException {
+        return open(signal, sealed, _ -> true);
+    }
+
+    /// Opens only the columns with some names. The others are not even decompressed.
+    public DecodedBatchRows open(Signal signal, ByteBuffer sealed, Predicate<String> isRead)
+            throws MalformedBatchException {
         usedBuffers = 0;
         usedOffsets = 0;
         openedBytes = 0;
@@ -58,7 +65,13 @@ public final class SealedBatchDecoder {
             SealedColumnReader from = SealedColumnReader.of(signal, sealed);
             from.checkLayout();
             int rows = from.rows();
-            return new DecodedBatchRows(signal, rows, columns(from, ArrowSchemas.of(signal).getFields(), rows));
+            List<DecodedColumn> columns = new ArrayList<>();
+            for (Field field : ArrowSchemas.of(signal).getFields()) {
+                columns.add(isRead.test(field.getName())
+                        ? column(from, field, rows)
+                        : DecodedColumn.nested("", Kind.NULL, rows, NO_BYTES, DecodedColumn.NO_OFFSETS, List.of()));
+            }
+            return new DecodedBatchRows(signal, rows, columns);
         } catch (RuntimeException | AssertionError e) {
             // Java has no flatbuffer verifier. A wrong offset in the metadata can cause any of these.
             throw new MalformedBatchException(
