@@ -7,6 +7,9 @@ import io.openwit.admin.api.ClusterPage;
 import io.openwit.base.job.Job;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.Member;
+import io.openwit.base.model.MemberRole;
+import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ShutdownSteps;
@@ -27,9 +30,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /// This process in its cluster: gossip, the drain, and the control plane if this node can lead it. A node that belongs
 /// to no cluster sees only itself, and can be drained as well.
@@ -78,6 +83,13 @@ final class ClusterComponent {
     /// What gossip knows; empty if this node belongs to no cluster.
     Optional<Supplier<ClusterView>> members() {
         return gossip.map(_ -> view);
+    }
+
+    /// The nodes that may accept rows into a WAL, as far as gossip knows.
+    Set<NodeId> liveIngestNodes() {
+        return members().stream().flatMap(known -> known.get().alive().stream())
+                .filter(member -> member.roles().contains(MemberRole.INGEST) && member.state() != MemberState.JOINING)
+                .map(Member::node).collect(Collectors.toSet());
     }
 
     /// @throws CommandException another process runs as the same node

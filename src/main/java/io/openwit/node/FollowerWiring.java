@@ -47,6 +47,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
@@ -58,6 +59,7 @@ final class FollowerWiring {
 
     private final Wiring wiring;
     private final Supplier<Config> present;
+    private final Supplier<Set<NodeId>> liveIngestNodes;
     private final Disk disk = new FileSystemDisk();
     private final PostgresComponent metadata;
     private final StorageHandoffService.Target target;
@@ -78,10 +80,11 @@ final class FollowerWiring {
     /// @param storage empty if batches go to the configured endpoints
     FollowerWiring(
             Wiring wiring, Supplier<Config> present, PostgresComponent metadata, Optional<StorageComponent> storage,
-            BucketErasureCoordinator buckets, ObjectStoreComponent objects)
+            BucketErasureCoordinator buckets, ObjectStoreComponent objects, Supplier<Set<NodeId>> liveIngestNodes)
             throws CommandException, IOException {
         this.wiring = wiring;
         this.present = present;
+        this.liveIngestNodes = liveIngestNodes;
         this.metadata = metadata;
         target = new StorageHandoffService.Target(
                 storage.map(own -> List.of(new NamedStorageEndpoint(NamedStorageEndpoint.ONLY, own.endpoint())))
@@ -119,7 +122,7 @@ final class FollowerWiring {
         OutputService outputs = new OutputService(
                 wiring, disk, node, config.maxBytes(),
                 () -> new ConfiguredOutputs(present.get(), wiring.clocks(), wiring.telemetry()), deadLetters,
-                metadata.database());
+                metadata.database(), liveIngestNodes);
         Optional<StorageHandoffService> storage = StorageHandoffService.open(wiring, disk, node, target, deadLetters);
         ArchiveTables index = new ArchiveTables(metadata.database(), node.node(), node.epoch());
         FollowerService archive = ArchiveService.open(wiring, disk, wal, config.maxBytes(), ofArchive, index);

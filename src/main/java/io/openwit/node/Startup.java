@@ -255,7 +255,8 @@ final class Startup {
             Optional<StorageComponent> storage)
             throws CommandException, IOException, InterruptedException {
         cluster.refuseSecondNode();
-        FollowerWiring followers = new FollowerWiring(wiring, reloaded::config, metadata, storage, buckets, objects);
+        FollowerWiring followers = new FollowerWiring(
+                wiring, reloaded::config, metadata, storage, buckets, objects, cluster::liveIngestNodes);
         buckets.obeyNotes();
         IngestComponent ingest = new IngestComponent(wiring, memory, metadata, followers, gateways, erasure);
         stops.add("ingest node", ingest::stop);

@@ -2,6 +2,7 @@ package io.openwit.follower.output;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.job.Job;
+import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.StepperThreads;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -58,13 +60,14 @@ public final class OutputService extends RecipientDeliveryService {
     /// @param configured gives the latest configuration without a mistake
     public OutputService(
             Wiring wiring, Disk disk, IngestNode node, long walBytes, Supplier<OutputSource> configured,
-            RecipientDeadLetterService deadLetters, MetadataDatabase database)
+            RecipientDeadLetterService deadLetters, MetadataDatabase database, Supplier<Set<NodeId>> liveIngestNodes)
             throws IOException, CommandException {
         super(wiring);
         this.configured = configured;
         watch = wiring.threads();
         outputs = new OutputList(
-                new RunningOutput.Surroundings(wiring, disk, node, walBytes, deadLetters, database), configured.get());
+                new RunningOutput.Surroundings(wiring, disk, node, walBytes, deadLetters, database, liveIngestNodes),
+                configured.get());
     }
 
     /// Call this before [#takeOver].

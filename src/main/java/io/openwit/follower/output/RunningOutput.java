@@ -1,6 +1,7 @@
 package io.openwit.follower.output;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
@@ -40,6 +41,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -85,7 +87,7 @@ final class RunningOutput {
     /// @param walBytes `processing.wal.max_bytes`
     record Surroundings(
             Wiring wiring, Disk disk, IngestNode node, long walBytes, RecipientDeadLetterService deadLetters,
-            MetadataDatabase database) {}
+            MetadataDatabase database, Supplier<Set<NodeId>> liveIngestNodes) {}
 
     /// Sends nothing before [#start].
     RunningOutput(Surroundings around, PreparedOutput prepared) throws IOException {
@@ -143,7 +145,7 @@ final class RunningOutput {
                 name(), config.selection(), node.wal().follower(cursor, true), isNew,
                 new KeptTraceFinder.Surroundings(
                         node.node(), new KeptTraceTables(around.database, node.node(), node.epoch(), name()),
-                        wiring.random(), wiring.clocks(), wiring.telemetry()));
+                        around.liveIngestNodes, wiring.random(), wiring.clocks(), wiring.telemetry()));
     }
 
     List<FollowerCursor> cursors() {

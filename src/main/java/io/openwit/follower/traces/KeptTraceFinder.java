@@ -27,8 +27,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 
@@ -96,12 +98,15 @@ public final class KeptTraceFinder implements Stepper {
     private long reportedNanos;
     private long forgetDueNanos;
 
+    /// @param liveNodes the ingest nodes that gossip knows to be running
     /// @param maxIds how many kept traces the output remembers
     public record Surroundings(
-            NodeId node, KeptTraceStore store, int maxIds, RandomGenerator random, Clocks clocks, Telemetry telemetry) {
+            NodeId node, KeptTraceStore store, Supplier<Set<NodeId>> liveNodes, int maxIds, RandomGenerator random,
+            Clocks clocks, Telemetry telemetry) {
         public Surroundings(
-                NodeId node, KeptTraceStore store, RandomGenerator random, Clocks clocks, Telemetry telemetry) {
-            this(node, store, KeptTraceSet.MAX_IDS, random, clocks, telemetry);
+                NodeId node, KeptTraceStore store, Supplier<Set<NodeId>> liveNodes, RandomGenerator random,
+                Clocks clocks, Telemetry telemetry) {
+            this(node, store, liveNodes, KeptTraceSet.MAX_IDS, random, clocks, telemetry);
         }
     }
 
@@ -118,7 +123,7 @@ public final class KeptTraceFinder implements Stepper {
         gate = new KeptTraceGate(
                 output, sampler.waitTime(), new KeptTraceSet(around.maxIds, around.random), cursor::nowNanos, clocks,
                 around.telemetry);
-        loader = new KeptTraceLoader(around.node, store, gate);
+        loader = new KeptTraceLoader(around.node, store, around.liveNodes, gate, clocks);
         reportedPosition = isNew ? OptionalLong.empty() : OptionalLong.of(cursor.durable().bytes());
         reportDueNanos = clocks.monotonicNanos();
         reportedNanos = reportDueNanos;
@@ -251,7 +256,11 @@ public final class KeptTraceFinder implements Stepper {
     }
 
     private void report(boolean hasStopped) throws IOException {
-        checkLastReport(store.own());
+        Optional<Progress> last = store.own();
+        checkLastReport(last);
+        if (members.isEmpty()) {
+            last.ifPresent(before -> gate.resume(before.notedNanos(), cursor.nowNanos()));
+        }
         Optional<KeptTraceBlock> block =
                 Optional.of(doubt).filter(_ -> fromNanos <= toNanos).map(why -> new KeptTraceBlock(fromNanos, toNanos,
                         ImmutableLongArray.copyOf(Arrays.stream(ids.array, 0, ids.size)), why));

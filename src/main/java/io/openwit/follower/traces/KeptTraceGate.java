@@ -54,6 +54,8 @@ public final class KeptTraceGate implements HandoffGate {
     /// By the monotonic clock: when the loader has last reached the store.
     private volatile long heardNanos;
 
+    private volatile Downtime downtime = new Downtime(NO_TIME, NO_TIME);
+
     /// The set has the kept traces up to this time.
     private long completeNanos = NO_TIME;
 
@@ -67,6 +69,9 @@ public final class KeptTraceGate implements HandoffGate {
     ///
     /// @param completeNanos with them, it has all blocks up to this time
     record Page(List<KeptTraceBlock> blocks, long completeNanos) {}
+
+    /// The time between this node's last report before its start, and its first one after it.
+    private record Downtime(long fromNanos, long toNanos) {}
 
     /// @param walNanos the clock that gives the arrival times
     KeptTraceGate(
@@ -100,21 +105,29 @@ public final class KeptTraceGate implements HandoffGate {
         if (arrivalNanos - oldestNanos > MAX_SPAN_NANOS && kept.isHalfFull()) {
             return false;
         }
-        if (arrivalNanos + waitNanos <= completeNanos) {
+        long endNanos = endOfWait(arrivalNanos);
+        if (endNanos <= completeNanos) {
             return true;
         }
-        if (isSilent && arrivalNanos + waitNanos <= now) {
+        if (isSilent && endNanos <= now) {
             doubt(arrivalNanos, "Postgres has not answered for a minute");
         } else if (arrivalNanos - now > MAX_SILENCE.toNanos()) {
             doubt(arrivalNanos, "the clock was set back");
         } else {
-            if (arrivalNanos + waitNanos < now - LATE_NANOS) {
+            if (endNanos < now - LATE_NANOS) {
                 hunger.wake();
             }
             return false;
         }
         report();
         return true;
+    }
+
+    /// A wait that the downtime has interrupted begins again, because clients can send the rest of a trace only then.
+    private long endOfWait(long arrivalNanos) {
+        Downtime down = downtime;
+        return (arrivalNanos + waitNanos > down.fromNanos ? Math.max(arrivalNanos, down.toNanos) : arrivalNanos)
+                + waitNanos;
     }
 
     @Override
@@ -168,7 +181,11 @@ public final class KeptTraceGate implements HandoffGate {
 
     /// The time up to which the gate needs the blocks; empty if no batch has come to it.
     OptionalLong wantedNanos() {
-        return wantedNanos == NO_TIME ? OptionalLong.empty() : OptionalLong.of(wantedNanos + waitNanos);
+        return wantedNanos == NO_TIME ? OptionalLong.empty() : OptionalLong.of(endOfWait(wantedNanos));
+    }
+
+    void resume(long stoppedNanos, long startedNanos) {
+        downtime = new Downtime(stoppedNanos, startedNanos);
     }
 
     /// Says that the store answers.

@@ -14,7 +14,7 @@ public interface KeptTraceStore {
     /// @param position its blocks have all traces of its WAL before this position
     /// @param notedNanos and all that it has accepted before this time
     /// @param neededNanos its output has no use for blocks that end before this time
-    /// @param hasStopped whether it accepts no rows until it reports again
+    /// @param hasStopped whether it has stopped cleanly, and so accepts no rows before its next start
     record Progress(long position, long notedNanos, long neededNanos, boolean hasStopped) {}
 
     /// @param silence the time since its last report

@@ -3,6 +3,7 @@ package io.openwit.follower.traces;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
+import io.openwit.base.model.NodeId;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
 import io.openwit.wire.otlp.Reading;
@@ -19,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Two nodes that get parts of the same traces, on a simulated clock.
 class KeptTracesTest {
@@ -195,6 +198,54 @@ class KeptTracesTest {
         pass(40);
         assertThat(sent()).doesNotContain("dull");
         assertThat(alarm()).isEmpty();
+    }
+
+    @Test
+    void aTraceStaysWholeIfItsClientCanSendTheErrorOnlyAfterALongDowntime() throws Exception {
+        one.accept(1, "before", false);
+        one.accept(2, "dull", false);
+        pass(5);
+        one.isUp = false;
+        other.stop();
+        pass(3_600);
+        one.startAgain();
+        pass(20);
+        one.accept(1, "retried error", true);
+        pass(40);
+
+        assertThat(sent()).containsExactlyInAnyOrder("before", "retried error");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n2", "n3"})
+    void aRunningNodeThatDoesNotReportCausesDoubtWhetherItHasStoppedBeforeOrIsNew(String node) throws Exception {
+        other.stop();
+        pass(600);
+        store.live = Set.of(new NodeId("n1"), new NodeId(node));
+        one.accept(1, "in doubt", false);
+        pass(55);
+        assertThat(sent()).isEmpty();
+        pass(1_000);
+        one.accept(2, "still in doubt", false);
+        pass(40);
+
+        assertThat(sent()).containsExactlyInAnyOrder("in doubt", "still in doubt");
+        assertThat(alarm()).contains("node " + node + " runs but reports no kept traces");
+    }
+
+    @Test
+    void aNodeThatReportsSoonAfterItsStartCausesNoDoubt() throws Exception {
+        other.stop();
+        pass(600);
+        one.accept(1, "dull", false);
+        pass(25);
+        store.live = Set.of(new NodeId("n2"));
+        pass(20);
+        other.startAgain();
+        pass(60);
+
+        assertThat(sent()).isEmpty();
+        assertThat(one.holdsNoBatch()).isTrue();
     }
 
     @Test

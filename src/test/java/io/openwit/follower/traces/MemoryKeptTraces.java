@@ -13,10 +13,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /// What `KeptTraceTables` keeps in Postgres, in memory and by a test's clock.
 final class MemoryKeptTraces {
     boolean isAway;
+
+    /// What gossip says; empty without it.
+    Set<NodeId> live = Set.of();
 
     private final Clocks clocks;
     private final Map<NodeId, Report> reports = new LinkedHashMap<>();

@@ -73,7 +73,8 @@ final class SamplingNode implements AutoCloseable {
         NodeId node = new NodeId(name);
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         wal = new FollowedWal(this.directory, node, clocks);
-        around = new KeptTraceFinder.Surroundings(node, store.of(node), maxIds, new Random(1), clocks, telemetry);
+        around = new KeptTraceFinder.Surroundings(node, store.of(node), () -> store.live, maxIds, new Random(1), clocks,
+                telemetry);
         open();
     }
 
