@@ -10,14 +10,16 @@ const color = name => getComputedStyle(document.body).getPropertyValue(`--${name
 /** The color of the series at an index, for series without a meaning of their own. */
 export const colorAt = index => PALETTE[index % PALETTE.length];
 
-/** Lines over time, in UTC. The chart follows the width of its element and the theme. */
+/** Lines or bars over time, in UTC. The chart follows the width of its element and the theme. */
 export class Chart {
   #element;
+  #hasBars;
   #plot = null;
   #labels = '';
 
-  constructor(element, visit) {
+  constructor(element, visit, {hasBars = false} = {}) {
     this.#element = element;
+    this.#hasBars = hasBars;
     const resizing = new ResizeObserver(() => this.#plot?.setSize({width: element.clientWidth, height: HEIGHT}));
     const theming = new MutationObserver(() => this.#plot?.redraw());
     resizing.observe(element);
@@ -51,6 +53,11 @@ export class Chart {
     this.#labels = '';
   }
 
+  /** A bar begins at its time, so the last one needs room. */
+  #barSeconds({data: [seconds]}) {
+    return this.#hasBars ? seconds[1] - seconds[0] : 0;
+  }
+
   #options(series) {
     const axis = {
       stroke: () => color('muted'),
@@ -69,7 +76,7 @@ export class Chart {
       tzDate: seconds => uPlot.tzDate(new Date(seconds * 1000), 'UTC'),
       cursor: {y: false, drag: {x: false}},
       scales: {
-        x: {range: (_, min, max) => [Math.min(min, max - MIN_SECONDS), max]},
+        x: {range: (plot, min, max) => [Math.min(min, max - MIN_SECONDS), max + this.#barSeconds(plot)]},
         y: {range: (_, min, max) => [Math.min(0, min ?? 0), max > 0 ? max * 1.1 : 1]},
       },
       axes: [
@@ -83,10 +90,10 @@ export class Chart {
         },
         ...series.map((each, index) => ({
           label: each.label,
-          width: 2,
+          width: this.#hasBars ? 0 : 2,
           stroke: () => color(each.color),
-          fill: index === 0 ? () => `${color(each.color)}24` : undefined,
-          paths: uPlot.paths.spline(),
+          fill: this.#hasBars || index === 0 ? () => color(each.color) + (this.#hasBars ? '' : '24') : undefined,
+          paths: this.#hasBars ? uPlot.paths.bars({size: [0.85], align: 1}) : uPlot.paths.spline(),
           points: {show: each.values.length === 1},
           value: (_, value) => (value === null ? '' : format.short(value)),
         })),

@@ -1,10 +1,12 @@
-// "Where is my data?": the way of one batch, or the spans, logs and batches of one trace.
+// "Where is my data?": the logs with some words, the spans, logs and batches of one trace, or the way of one batch.
 
 import * as api from './api.js';
 import {h, patch, show} from './dom.js';
 import * as format from './format.js';
 import {
+  LOG_COLUMNS,
   badge,
+  choice,
   empty,
   facts,
   failure,
@@ -12,12 +14,14 @@ import {
   form,
   heading,
   idLink,
+  notes,
   panel,
   rowLine,
   table,
   tenantLink,
 } from './parts.js';
 import {link} from './route.js';
+import {LEVELS, RANGES, showLogs} from './search.js';
 import {MAX_SPANS, fetchSpans, waterfall} from './waterfall.js';
 
 const REFRESH_MILLIS = 2000;
@@ -43,33 +47,57 @@ function traceIdOf(text) {
   return /^([0-9a-f]{16}){1,2}$/i.test(digits) ? digits.toLowerCase().padStart(32, '0') : undefined;
 }
 
-export function openFind(root, {id = ''}, visit) {
-  const result = h('.stack', h('p.muted', 'Looking …'));
-  const input = h('input', {name: 'id', value: id, spellcheck: 'false', autocomplete: 'off'});
+/** A batch id is the name of a node, eight hex digits and two numbers. */
+const isId = text => traceIdOf(text) !== undefined || /^\S+-[0-9a-f]{8}-\d+-\d+$/i.test(text);
+
+const asWords = words => h('a', {href: link('find', {words})}, 'Search the logs for this text');
+
+export function openFind(root, {id = '', span, ...filter}, visit) {
+  const [data, batches] = [h('.stack', h('p.muted', 'Looking …')), h('.stack')];
+  const input = (name, value) => h('input', {name, value, spellcheck: 'false', autocomplete: 'off'});
+  const submit = values => {
+    const words = values.words.trim();
+    const target = link('find', isId(words) ? {id: words} : {...values, words, service: values.service.trim()});
+    // The same search again changes no URL, but must show the newer rows.
+    history[target === location.hash ? 'replaceState' : 'pushState'](null, '', target);
+    dispatchEvent(new Event('hashchange'));
+  };
   show(
     root,
-    heading('Where is my data?', 'Follow a batch or a trace from its arrival to the disk.'),
+    heading('Where is my data?', 'Search the logs for words, or follow a trace or a batch. Times are in UTC.'),
     form(
-      values => (location.hash = link('find', {id: values.id.trim()})),
-      field('Batch id, trace id or traceparent', input),
+      submit,
+      field('Words, or the id of a trace or batch', input('words', id || filter.words)),
+      visit.flow.has.storage && [
+        field('Time', choice('range', filter.range, RANGES)),
+        field('Service', input('service', filter.service)),
+        field('Level', choice('level', filter.level, LEVELS)),
+      ],
       h('button.primary', 'Find'),
     ),
-    result,
+    data,
+    batches,
   );
-  const failed = error => patch(result, failure(error));
+  const failedIn = element => error => patch(element, failure(error), id && h('p', asWords(id)));
   const traceId = traceIdOf(id);
-  if (traceId) {
-    visit.attempt(async () => patch(result, await trace(traceId, visit)), failed);
+  if (id && !traceId) {
+    visit.every(REFRESH_MILLIS, async () => patch(data, await batch(id, visit)), failedIn(data));
+    return;
+  }
+  if (!visit.flow.has.storage) {
+    show(data, empty('This node has no storage', 'Open the console of a storage node to find logs and traces.'));
+  } else if (traceId) {
+    const showAll = async () => showBatches(batches, await showTrace(data, {traceId, id, span}, visit), visit);
+    visit.attempt(showAll, failedIn(data));
   } else {
-    const look = id ? () => batch(id, visit) : () => newestBatches(visit);
-    visit.every(REFRESH_MILLIS, async () => patch(result, await look()), failed);
+    visit.attempt(() => showLogs(data, filter, visit), failedIn(data));
+  }
+  if (!id && Object.keys(filter).length === 0 && visit.flow.has.batches) {
+    visit.every(REFRESH_MILLIS, async () => patch(batches, await newestBatches(visit)), failedIn(batches));
   }
 }
 
 async function newestBatches(visit) {
-  if (!visit.flow.has.batches) {
-    return empty('This node keeps no batches', 'Open the console of an ingest node to look up a batch.');
-  }
   const {batches} = await api.get('batches', {limit: NEWEST_BATCHES}, visit.signal);
   return batches.length === 0
     ? empty('No batches yet', 'The ', h('a', {href: link('flow')}, 'flow'), ' shows how to send a first row.')
@@ -137,44 +165,46 @@ function steps({times, state, archived_at: archived}) {
   );
 }
 
-async function trace(traceId, visit) {
-  if (!visit.flow.has.storage) {
-    return empty('This node has no storage', 'Open the console of a storage node to look up a trace.');
-  }
-  const spans = await fetchSpans(traceId, visit.signal);
-  const {rows: logs} = await api.query(
-    `
-    select event_time as time, 'logs' as signal, tenant, service_name as service, severity, severity_text,
-           body as text, batch_id, attributes
-    from logs where trace_id = ${api.literal(traceId)} order by event_time limit ${MAX_LOGS}`,
-    visit.signal,
-  );
-  if (spans.length + logs.length === 0) {
-    return empty(
-      'Storage has no row of this trace',
-      'It may still wait in the ',
-      h('a', {href: link('backlog')}, 'backlog'),
-      ', or be among the ',
-      h('a', {href: link('rejects')}, 'rejects'),
-      '.',
-    );
-  }
-  const ids = [...new Set([...spans, ...logs].map(row => row.batch_id))];
-  const shown = visit.flow.has.batches ? ids.slice(0, MAX_BATCHES) : [];
-  const counted = (rows, limit, noun) =>
+/** Returns the ids of the trace's batches. */
+async function showTrace(root, {traceId, id, span}, visit) {
+  const [spans, logs] = await Promise.all([
+    fetchSpans(traceId, visit.signal),
+    api.query(
+      `select ${LOG_COLUMNS} from logs where trace_id = ${api.literal(traceId)} order by event_time limit ${MAX_LOGS}`,
+      visit.signal,
+    ),
+  ]);
+  const all = [...spans.rows, ...logs.rows];
+  const counted = ({rows}, limit, noun) =>
     `${rows.length === limit ? 'The first ' : ''}${format.plural(rows.length, noun)}`;
-  return [
-    spans.length > 0 && panel(counted(spans, MAX_SPANS, 'span'), waterfall(spans)),
-    logs.length > 0 &&
+  show(
+    root,
+    notes(spans, logs),
+    all.length === 0 &&
+      empty(
+        'Storage has no row of this trace',
+        ['It may still wait in the ', h('a', {href: link('backlog')}, 'backlog')],
+        [', or be among the ', h('a', {href: link('rejects')}, 'rejects'), '. ', asWords(id), '.'],
+      ),
+    spans.rows.length > 0 && panel(counted(spans, MAX_SPANS, 'span'), waterfall(spans.rows, span)),
+    logs.rows.length > 0 &&
       panel(
         counted(logs, MAX_LOGS, 'log record'),
-        logs.map(row => rowLine(row)),
+        logs.rows.map(row => rowLine(row)),
       ),
+  );
+  return [...new Set(all.map(row => row.batch_id))];
+}
+
+async function showBatches(root, ids, visit) {
+  const shown = visit.flow.has.batches ? ids.slice(0, MAX_BATCHES) : [];
+  show(
+    root,
     await Promise.all(shown.map(id => batch(id, visit).catch(error => panel(['Batch ', idLink(id)], failure(error))))),
     ids.length > shown.length &&
       panel(
         'Further batches',
         ids.slice(shown.length).map(id => h('p', idLink(id))),
       ),
-  ];
+  );
 }

@@ -18,7 +18,12 @@ export const field = (label, control) => h('label.field', h('span', label), cont
 
 export const tenantLink = tenant => (tenant ? h('a', {href: link('tenants', {tenant})}, tenant) : 'unknown');
 
-export const idLink = id => h('a.id', {href: link('find', {id})}, id);
+/** @param span the span to open in a trace */
+export const idLink = (id, span = undefined) => h('a.id', {href: link('find', {id, span})}, id);
+
+/** The warnings of some answers to queries, each once. */
+export const notes = (...answers) =>
+  [...new Set(answers.flatMap(answer => answer.warnings))].map(warning => h('p.note.warn', warning));
 
 export function choice(name, chosen, options) {
   return h(
@@ -107,9 +112,16 @@ function severityLevel(number) {
   return number >= 17 ? 'bad' : number >= 13 ? 'warn' : '';
 }
 
+/** The entries of a map, for `facts`. */
+export const pairs = (map, prefix = '') =>
+  Object.entries(map ?? {}).map(([key, value]) => [prefix + key, format.text(value)]);
+
+/** What `rowLine` needs of the view `logs`. */
+export const LOG_COLUMNS = `event_time as time, 'logs' as signal, tenant, service_name as service, severity,
+  severity_text, coalesce(body, event_name) as text, trace_id, span_id, batch_id, attributes, resource`;
+
 /** One row of telemetry, which opens to show its attributes. */
 export function rowLine(row, {isOpen = false} = {}) {
-  const pairs = (map, prefix) => Object.entries(map ?? {}).map(([key, value]) => [prefix + key, format.text(value)]);
   return h(
     `details.row.${row.duplicate ? 'duplicate' : ''}`,
     {open: isOpen},
@@ -124,11 +136,12 @@ export function rowLine(row, {isOpen = false} = {}) {
       h('span.text', row.duplicate && badge('duplicate', 'duplicate'), row.text),
     ),
     facts([
+      row.time && ['time', format.time(row.time)],
+      row.trace_id && ['trace', idLink(row.trace_id, row.span_id)],
+      ...pairs(row.attributes),
+      ...pairs(row.resource, 'resource: '),
       row.tenant && ['tenant', tenantLink(row.tenant)],
       row.batch_id && ['batch', idLink(row.batch_id)],
-      row.trace_id && ['trace', idLink(row.trace_id)],
-      ...pairs(row.attributes, ''),
-      ...pairs(row.resource, 'resource: '),
     ]),
   );
 }

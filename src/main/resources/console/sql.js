@@ -5,11 +5,11 @@ import {Chart, colorAt} from './chart.js';
 import {csv} from './csv.js';
 import {h, show} from './dom.js';
 import * as format from './format.js';
-import {empty, failure, field, form, heading, idLink, panel, table} from './parts.js';
+import {empty, facts, failure, field, form, heading, idLink, notes, pairs, panel, table} from './parts.js';
 import {link, remember} from './route.js';
 
 const MAX_SHOWN_ROWS = 500;
-const MAX_CELL_CHARS = 400;
+const MAX_CELL_CHARS = 100;
 const MAX_SERIES = 6;
 const TIME = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d:\d\d(\.\d+)?Z?)?$/;
 
@@ -28,9 +28,15 @@ group by all order by errors desc`,
   ],
   [
     'Slowest traces',
-    `select trace_id, service_name, name, (epoch_ns(end_time) - epoch_ns(start_time)) / 1e6 as ms
+    `select trace_id, service_name, name, duration_ms
 from traces where start_time > now() - interval '1 hour' and parent_span_id is null
-order by ms desc limit 20`,
+order by duration_ms desc limit 20`,
+  ],
+  [
+    'Busiest counters',
+    `select name, service_name, attributes, sum(increase) / sum(seconds) as per_second
+from increases where type in ('sum', 'gauge') and time > now() - interval '15 minutes'
+group by name, service_name, attributes, resource, scope_name order by per_second desc nulls last limit 20`,
   ],
   [
     'Newest logs',
@@ -47,7 +53,7 @@ group by all order by records desc limit 50`,
 ];
 
 export function openSql(root, {sql}, visit) {
-  const title = heading('SQL', 'The views logs, traces and metrics, in the dialect of DuckDB. Times are in UTC.');
+  const title = heading('SQL', "The views logs, traces, metrics and increases, in DuckDB's SQL. Times are in UTC.");
   if (!visit.flow.has.storage) {
     show(root, title, empty('This node has no storage', 'Open the console of a storage node.'));
     return;
@@ -64,13 +70,9 @@ export function openSql(root, {sql}, visit) {
     show(result, h('p.muted', 'Running …'));
     visit.attempt(
       async () => {
-        const {rows, warnings} = await api.query(statement, AbortSignal.any([own.signal, visit.signal]));
-        show(
-          result,
-          warnings.map(warning => h('p.note.warn', warning)),
-          answer(rows, (performance.now() - began) / 1000),
-        );
-        const lines = linesOf(rows);
+        const found = await api.query(statement, AbortSignal.any([own.signal, visit.signal]));
+        show(result, notes(found), answer(found.rows, (performance.now() - began) / 1000));
+        const lines = linesOf(found.rows);
         plotPanel.hidden = lines === null;
         if (lines) {
           chart.clear();
@@ -145,7 +147,12 @@ function cell(name, value) {
   if (TIME.test(text)) {
     return text.replace(/\.(\d*?)0*Z$/, (_, digits) => `${digits && '.'}${digits}Z`);
   }
-  return text.length > MAX_CELL_CHARS ? `${text.slice(0, MAX_CELL_CHARS)}…` : text;
+  // A long value opens. In a map or a list, a line break is written as in JSON.
+  const isText = typeof value === 'string';
+  const [first] = text.slice(0, MAX_CELL_CHARS).split(isText ? '\n' : '\\n', 1);
+  return first === text
+    ? text
+    : h('details', h('summary', `${first}…`), isText ? h('pre', text) : facts(pairs(value)));
 }
 
 function download(rows) {

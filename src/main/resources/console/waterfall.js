@@ -1,26 +1,31 @@
-// The spans of one trace, each below its parent.
+// The spans of one trace, each below its parent. A span opens to its status, events and attributes.
 
 import * as api from './api.js';
 import {h} from './dom.js';
 import * as format from './format.js';
 import {colorAt} from './chart.js';
+import {facts, idLink, pairs} from './parts.js';
 
 export const MAX_SPANS = 1000;
 
 /** Deeper spans are not indented any further. */
 const MAX_DEPTH = 12;
 
-export async function fetchSpans(traceId, signal) {
-  const {rows} = await api.query(
+/** Only so many failed spans are open at first. */
+const MAX_OPEN = 3;
+
+const STATUSES = ['unset', 'ok', 'error'];
+const KINDS = ['unspecified', 'internal', 'server', 'client', 'producer', 'consumer'];
+
+export const fetchSpans = (traceId, signal) =>
+  api.query(
     `
-    select span_id, parent_span_id, service_name, name, status_code, batch_id,
-           (epoch_ns(start_time) - min(epoch_ns(start_time)) over ()) / 1e9 as start,
-           (epoch_ns(end_time)::hugeint - epoch_ns(start_time)) / 1e9 as seconds
+    select span_id, parent_span_id, service_name, name, kind, status_code, status_message, start_time, attributes,
+           events, links, resource, batch_id,
+           (epoch_ns(start_time) - min(epoch_ns(start_time)) over ()) / 1e9 as start, duration_ms / 1e3 as seconds
     from traces where trace_id = ${api.literal(traceId)} order by start_time limit ${MAX_SPANS}`,
     signal,
   );
-  return rows;
-}
 
 /** Each span once, with its depth. A span whose parent is missing, or is its own descendant, counts as a root. */
 function inTreeOrder(spans) {
@@ -37,32 +42,52 @@ function inTreeOrder(spans) {
   return [...depths];
 }
 
-export function waterfall(spans) {
+function detailsOf(span) {
+  const status = [STATUSES[span.status_code ?? 0] ?? span.status_code, span.status_message];
+  return facts([
+    ['status', status.filter(Boolean).join(': ')],
+    ...(span.events ?? []).flatMap(event => [
+      [h('b', 'event'), [h('b', event.name), event.time && ` at ${event.time.slice(11, 23)}`]],
+      ...pairs(event.attributes, 'event: '),
+    ]),
+    ...pairs(span.attributes),
+    ...pairs(span.resource, 'resource: '),
+    ...(span.links ?? []).filter(to => to.trace_id).map(to => ['link', idLink(to.trace_id, to.span_id)]),
+    ['span', `${span.span_id}, ${KINDS[span.kind] ?? span.kind}, began ${format.time(span.start_time)}`],
+  ]);
+}
+
+/** @param wanted the id of a span that is open at first, like the deepest ones that have failed */
+export function waterfall(spans, wanted) {
   const length = span => Math.max(0, span.seconds ?? 0);
   const total = Math.max(1e-9, ...spans.map(span => span.start + length(span)));
   const services = [...new Set(spans.map(span => span.service_name))];
+  const failed = spans.filter(span => span.status_code === 2);
+  const causes = failed.filter(span => !failed.some(child => child.parent_span_id === span.span_id)).slice(0, MAX_OPEN);
   // Red is kept for spans that have failed.
   const colorOf = span =>
-    span.status_code === 2 ? 'rejected' : colorAt([0, 1, 4, 5, 2][services.indexOf(span.service_name) % 5]);
-  return h(
-    'ol.waterfall',
-    inTreeOrder(spans).map(([span, depth]) =>
+    failed.includes(span) ? 'rejected' : colorAt([0, 1, 4, 5, 2][services.indexOf(span.service_name) % 5]);
+  const summary = (span, depth) =>
+    h(
+      'summary',
       h(
-        'li',
-        h(
-          'span.name',
-          {style: {'padding-left': `${Math.min(depth, MAX_DEPTH) * 0.9}em`}, title: span.name},
-          span.name,
-          h('small', span.service_name, span.status_code === 2 && ', failed'),
-        ),
-        h(
-          'span.track',
-          h(`i.${colorOf(span)}`, {
-            style: {left: `${(span.start / total) * 100}%`, width: `${(length(span) / total) * 100}%`},
-          }),
-        ),
-        h('span.number', format.duration(length(span))),
+        'span.name',
+        {style: {'padding-left': `${Math.min(depth, MAX_DEPTH) * 0.9}em`}, title: span.name},
+        span.name,
+        h('small', [span.service_name, failed.includes(span) && 'failed'].filter(Boolean).join(', ')),
       ),
+      h(
+        'span.track',
+        h(`i.${colorOf(span)}`, {
+          style: {left: `${(span.start / total) * 100}%`, width: `${(length(span) / total) * 100}%`},
+        }),
+      ),
+      h('span.number', format.duration(length(span))),
+    );
+  return h(
+    '.waterfall',
+    inTreeOrder(spans).map(([span, depth]) =>
+      h('details.row', {open: span.span_id === wanted || causes.includes(span)}, summary(span, depth), detailsOf(span)),
     ),
   );
 }

@@ -51,3 +51,27 @@ create macro txid_current() as epoch_us(now())::ubigint;
 create macro current_transaction_id() as txid_current();
 create macro current_query_id() as txid_current();
 create macro current_connection_id() as txid_current();
+
+-- The quantile in the buckets of one histogram. Source: BucketQuantile in promql/quantile.go of Prometheus.
+create macro openwit_quantile(q, counts, bounds) as invoke(
+    lambda openwit_q, openwit_counts, openwit_bounds: invoke(
+        lambda openwit_rank, openwit_totals: invoke(
+            lambda openwit_at: case
+                when openwit_at > len(openwit_bounds) then openwit_bounds[-1]
+                when openwit_at = 1 and openwit_bounds[1] <= 0 then openwit_bounds[1]
+                else openwit_bounds[openwit_at]
+                    - (openwit_bounds[openwit_at] - coalesce(openwit_bounds[openwit_at - 1], 0))
+                    * (openwit_totals[openwit_at] - openwit_rank) / nullif(openwit_counts[openwit_at], 0) end,
+            list_position(list_transform(openwit_totals, lambda openwit_total: openwit_total >= openwit_rank), true)),
+        openwit_q * nullif(list_sum(openwit_counts), 0),
+        list_transform(openwit_counts, lambda openwit_count, openwit_i: list_sum(openwit_counts[1:openwit_i]))),
+    q, counts, bounds);
+
+-- An aggregate. BUCKET_SUMS stands for a sum of each of BUCKETS buckets, which takes no memory for a row.
+create macro histogram_quantile(q, counts, bounds) as openwit_quantile(
+    case when q between 0 and 1 then q::double else error('histogram_quantile takes a share from 0 to 1') end,
+    case when max(len(counts)) > BUCKETS then error('histogram_quantile takes at most BUCKETS buckets')
+        else [BUCKET_SUMS][1:max(len(counts))] end,
+    case when min(hash(bounds)) filter (len(counts) > 0) <> max(hash(bounds)) filter (len(counts) > 0)
+        then error('the histograms have different bounds: group them by explicit_bounds')
+        else any_value(bounds) filter (len(counts) > 0) end);

@@ -84,6 +84,9 @@ public final class AdminAccessGuard {
                     + Request.getPathInContext(request) + ": use the one in admin.token_file"
                     + " (docs/security.md#the-admin-port)");
         }
+        if (caller.isReadOnly() && access == AdminAccessLevel.OWNER_WITHOUT_BROWSER) {
+            throw new AdminRouteException(HttpStatus.FORBIDDEN_403, "the token may only read");
+        }
         return Optional.of(caller);
     }
 

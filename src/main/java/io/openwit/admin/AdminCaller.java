@@ -7,8 +7,13 @@ import org.jspecify.annotations.Nullable;
 /// A caller, and the rows that it may see.
 ///
 /// @param tenant empty if the caller may see the rows of all tenants
-public record AdminCaller(Optional<TenantId> tenant) {
+/// @param isReadOnly whether the caller may not even send its own dead letters again
+public record AdminCaller(Optional<TenantId> tenant, boolean isReadOnly) {
     public static final AdminCaller EVERYTHING = new AdminCaller(Optional.empty());
+
+    public AdminCaller(Optional<TenantId> tenant) {
+        this(tenant, false);
+    }
 
     public boolean maySee(@Nullable TenantId other) {
         return tenant.isEmpty() || tenant.get().equals(other);

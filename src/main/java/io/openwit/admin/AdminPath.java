@@ -40,12 +40,14 @@ public enum AdminPath {
                     + " alarm but causes no 503. A drained node adds a `detail` with the command that ends the drain."),
     QUERY(
             "POST", "/api/query",
-            "Runs one SQL statement on the views `logs`, `traces` and `metrics`.",
+            "Runs one SQL statement on the views `logs`, `traces`, `metrics` and `increases`.",
             AdminAccessLevel.OWNER,
             "The body is the statement. `format`: `json` (the default, an array of objects), `csv`, `spreadsheet`,"
-                    + " `vertical` or `table`. A table cuts values at 60 characters, unless `cut=false`.",
+                    + " `vertical` or `table`. A table cuts values at 60 characters, unless `cut=false`. With"
+                    + " `strict=true`, a warning is an error.",
             "200 with the rows; the header `X-OpenWit-Warning` has a warning about them, if there is one. 400 for"
-                    + " invalid SQL. 403 for a statement that is not allowed. 404 on a node without storage. 413 if the"
+                    + " invalid SQL. 403 for a statement that is not allowed. 404 on a node without storage. 409 for a"
+                    + " strict query with a warning. 413 if the"
                     + " statement or the answer is too large, or takes too long. 500 if storage fails or lacks rows."
                     + " 503 if too many queries run. If a query fails after its answer has begun, the connection is"
                     + " closed."),
@@ -78,7 +80,8 @@ public enum AdminPath {
             "The latest rows of the WAL.",
             AdminAccessLevel.OWNER,
             "All optional: `after`, the `cursor` of the previous answer; `tenant`; `signal`; `service`, in which `*`"
-                    + " stands for any text; `grep`, plain text in any case; `limit`: 100 by default, at most 1,000."
+                    + " stands for any text; `grep`, plain text in any case; `where`, a condition in SQL; `limit`: 100"
+                    + " by default, at most 1,000."
                     + " With `every=true`, rows beyond the limit wait for the next call instead of being skipped. With"
                     + " `whole=true`, a row's texts are truncated at 1 MiB instead of 8 KiB.",
             "200 with `cursor`, `rows`, `more` if rows wait, `skipped_rows`, and `skipped_uncounted` if that count may"

@@ -37,9 +37,11 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -56,16 +58,18 @@ import picocli.CommandLine.Option;
                     + " options. An OTLP backend stores again what it already has."
         })
 final class ArchiveRestoreCommand extends Subcommand {
+    private static final String USUAL_ENDPOINT = "grpc://127.0.0.1:9401";
+
     @Mixin
     private ArchiveSelectionOptions archiveOptions = new ArchiveSelectionOptions();
 
     @Option(
             names = "--endpoint",
-            defaultValue = "grpc://127.0.0.1:9401",
             paramLabel = "[NAME=]grpc://HOST:PORT",
             description = "An Arrow Flight server, such as a storage node; grpc+tls://HOST:PORT uses TLS. With NAME, it"
-                    + " gets the batches of the storage node of that name. Default: ${DEFAULT-VALUE}")
-    private String endpoint;
+                    + " gets the batches of the storage node of that name. Default: the storage of --config, with its token"
+                    + " and certificate, or else " + USUAL_ENDPOINT)
+    private @Nullable String endpoint;
 
     @Option(names = "--all", description = "Also sends the batches that belong to other storage nodes.")
     private boolean all;
@@ -92,6 +96,10 @@ final class ArchiveRestoreCommand extends Subcommand {
                     + " it has only some of the rows.")
     private boolean allRows;
 
+    @Option(names = "--all-traces",
+            description = "With --output: sends all traces, in spite of select.keep_traces. The other keys apply.")
+    private boolean allTraces;
+
     @Option(
             names = "--from",
             paramLabel = "TIME",
@@ -116,10 +124,10 @@ final class ArchiveRestoreCommand extends Subcommand {
     public Integer call() throws CommandException, ConfigException, InterruptedException {
         ArchiveSelection selection =
                 archiveOptions.selection(nanos("--from", from, Long.MIN_VALUE), nanos("--to", to, Long.MAX_VALUE));
-        Optional<OutputConfig> output = outputOptions.read(spec, archiveOptions.isBucket(), "--gaps", "--all-rows");
-        if (!allRows && output.flatMap(config -> config.selection().keptTraces()).isPresent()) {
+        Optional<OutputConfig> output = outputOptions.read(spec, true, "--gaps", "--all-rows", "--all-traces");
+        if (!allRows && !allTraces && output.flatMap(config -> config.selection().keptTraces()).isPresent()) {
             throw CommandException.usage("the output has select.keep_traces, and the archive does not say which traces"
-                    + " were kept: add --all-rows to ignore select, or restore with a configuration without keep_traces");
+                    + " were kept: add --all-traces to send them all");
         }
         try (ProgressBar bar = openBar("restoring", Unit.ROWS)) {
             ResendProgressPrinter report = new ResendProgressPrinter(ResendProgressPrinter.Source.ARCHIVE,
@@ -281,11 +289,26 @@ final class ArchiveRestoreCommand extends Subcommand {
     }
 
     private Optional<String> name() {
-        return endpoint.contains("=") ? Optional.of(NamedStorageEndpoint.parse(endpoint).name()) : Optional.empty();
+        return Optional.ofNullable(endpoint).filter(text -> text.contains("="))
+                .map(text -> NamedStorageEndpoint.parse(text).name());
     }
 
-    private HandoffConfig config() throws CommandException {
-        return flight.to(checked(() -> FlightEndpoint.parse(endpoint.substring(endpoint.indexOf('=') + 1))), 1);
+    /// The token of the configuration goes only to a server that the configuration names.
+    private HandoffConfig config() throws CommandException, ConfigException {
+        List<LocalNodeConfig.Storage> known = outputOptions.configuration.storage();
+        String text = Objects.requireNonNullElse(endpoint, USUAL_ENDPOINT);
+        FlightEndpoint given = checked(() -> FlightEndpoint.parse(text.substring(text.indexOf('=') + 1)));
+        Optional<LocalNodeConfig.Storage> chosen = known.stream()
+                .filter(each -> endpoint == null && known.size() == 1 || each.address().endpoint().isAt(given))
+                .findFirst();
+        if (endpoint == null && chosen.isEmpty() && !known.isEmpty()) {
+            throw CommandException
+                    .usage("the node has several storage nodes; run the command for each, with --endpoint "
+                            + known.stream().map(each -> each.address().toString())
+                                    .collect(Collectors.joining(" or ")));
+        }
+        return flight.to(chosen.filter(_ -> endpoint == null).map(each -> each.address().endpoint()).orElse(given), 1,
+                chosen);
     }
 
     private static long nanos(String option, @Nullable String text, long absent) throws CommandException {

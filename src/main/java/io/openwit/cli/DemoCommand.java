@@ -119,7 +119,8 @@ final class DemoCommand extends Subcommand {
             StopSignalInterrupter signal)
             throws CommandException, InterruptedException, IOException {
         try {
-            Demo demo = new Demo(node, broker, tables, out(), Duration.ofSeconds(seconds));
+            Demo demo =
+                    new Demo(node, DiscardingFlightServer.OUTPUT, broker, tables, out(), Duration.ofSeconds(seconds));
             if (!demo.run()) {
                 return ExitCode.FAILED;
             }

@@ -43,16 +43,24 @@ final class FlightSenderOptions {
     /// @param endpoints that the command sends to at the same time; they share the memory for batches in flight
     /// @throws CommandException a TLS file has a mistake
     HandoffConfig to(FlightEndpoint endpoint, int endpoints) throws CommandException {
+        return to(endpoint, endpoints, Optional.empty());
+    }
+
+    /// @param known gives the token and what to trust, unless an option does
+    HandoffConfig to(FlightEndpoint endpoint, int endpoints, Optional<LocalNodeConfig.Storage> known)
+            throws CommandException {
         return new HandoffConfig(
                 endpoint,
-                Optional.ofNullable(tokenFile),
+                Optional.ofNullable(tokenFile).or(() -> known.flatMap(LocalNodeConfig.Storage::tokenFile)),
                 acknowledge,
                 HandoffConfig.DEFAULT_STREAM_BATCHES,
                 HandoffConfig.DEFAULT_MAX_IN_FLIGHT_BYTES / endpoints,
                 HandoffConfig.DEFAULT_ANSWER_TIMEOUT,
                 Handoff.MAX_WINDOW,
                 compression,
-                tls.read(Optional.ofNullable(serverCertificate), Optional.empty()),
+                tls.read(Optional.ofNullable(serverCertificate)
+                        .or(() -> known.flatMap(LocalNodeConfig.Storage::certificate)),
+                        known.flatMap(LocalNodeConfig.Storage::authorities)),
                 Optional.empty(),
                 Optional.empty());
     }

@@ -1,8 +1,10 @@
 package io.openwit.cli;
 
+import io.openwit.admin.api.SourceTokenChecker;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.tls.TlsSettings;
@@ -10,7 +12,12 @@ import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
 import io.openwit.config.rules.GossipConfigCheck;
+import io.openwit.config.rules.StorageEndpointConfigReader;
 import io.openwit.config.rules.TlsConfigCheck;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
+import io.openwit.storage.config.StorageSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,8 +38,7 @@ record LocalNodeConfig(Config config) {
         if (port == 0) {
             throw CommandException.usage("admin.port is 0, so --url must give the address of the node");
         }
-        String bind = config.get(AdminSettings.ADMIN_BIND);
-        String host = GossipConfigCheck.isAnyAddress(bind) ? "127.0.0.1" : bind;
+        String host = reachable(config.get(AdminSettings.ADMIN_BIND));
         return (usesTls() ? "https://" : "http://") + new HostPort(host, port);
     }
 
@@ -43,6 +49,42 @@ record LocalNodeConfig(Config config) {
 
     private boolean usesTls() {
         return TlsConfigCheck.isEnabled(config, AdminSettings.ADMIN_TLS);
+    }
+
+    /// A Flight server of the node's storage, and how the node's user reaches it.
+    ///
+    /// @param certificate the server's own
+    record Storage(
+            NamedStorageEndpoint address, Optional<Path> tokenFile, Optional<Path> certificate,
+            Optional<Path> authorities) {}
+
+    /// The storage inside the node, or the servers to which it sends.
+    List<Storage> storage() throws CommandException {
+        if (!StorageEndpointConfigReader.isStorageInside(config)) {
+            try {
+                return StorageEndpointConfigReader.of(config).stream()
+                        .map(to -> new Storage(to, config.get(HandoffSettings.FLIGHT_TOKEN_FILE), Optional.empty(),
+                                TlsConfigCheck.files(config, HandoffSettings.FLIGHT_TLS).authorities()))
+                        .toList();
+            } catch (IllegalArgumentException e) {
+                throw CommandException.usage(String.valueOf(e.getMessage()), e);
+            }
+        }
+        HostPort bind = config.get(StorageSettings.STORAGE_BIND);
+        if (bind.port() == 0) {
+            return List.of();
+        }
+        boolean hasTls = TlsConfigCheck.isEnabled(config, StorageSettings.STORAGE_TLS);
+        FlightEndpoint inside = new FlightEndpoint(reachable(bind.host()), bind.port(), hasTls);
+        Path token = config.get(NodeSettings.DATA_DIR).resolve(SourceTokenChecker.OWN_TOKEN_FILE);
+        return List.of(new Storage(
+                new NamedStorageEndpoint(NamedStorageEndpoint.ONLY, inside), Optional.of(token).filter(Files::exists),
+                TlsConfigCheck.files(config, StorageSettings.STORAGE_TLS).certificate().filter(_ -> hasTls),
+                Optional.empty()));
+    }
+
+    private static String reachable(String bind) {
+        return GossipConfigCheck.isAnyAddress(bind) ? "127.0.0.1" : bind;
     }
 
     /// The CAs by which the node verifies other nodes.

@@ -51,6 +51,7 @@ public final class Main implements Runnable {
             TopCommand.class,
             QueryCommand.class,
             TailCommand.class,
+            TraceCommand.class,
             BatchCommand.class,
             WalCommand.class,
             ArchiveCommand.class,

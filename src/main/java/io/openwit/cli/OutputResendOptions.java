@@ -62,7 +62,7 @@ final class OutputResendOptions {
         @Option(
                 names = "--config",
                 paramLabel = "FILE",
-                description = "A configuration, for the object_store of a bucket or for an output.")
+                description = "The node's configuration: for its storage, the object_store of a bucket, or an output.")
         private @Nullable Path file;
 
         @Option(
@@ -81,6 +81,11 @@ final class OutputResendOptions {
                     LakeConfigCheck.buckets(Optional.ofNullable(file), overrides(Optional.empty())), new Metrics());
         }
 
+        /// Empty if no configuration is given.
+        List<LocalNodeConfig.Storage> storage() throws CommandException, ConfigException {
+            return isGiven() ? LocalNodeConfig.read(Optional.ofNullable(file), sets).storage() : List.of();
+        }
+
         private OutputConfig output(String name, Optional<String> forward) throws CommandException, ConfigException {
             return SingleOutputConfigReader.read(name, Optional.ofNullable(file), overrides(forward), System::getenv);
         }
@@ -92,10 +97,10 @@ final class OutputResendOptions {
 
     /// The output that the command sends to; empty for storage.
     ///
-    /// @param hasBucket whether the command needs the configuration even without an output
+    /// @param readsConfiguration whether the command uses the configuration even without an output
     /// @param forOutputs the command's further options that apply only to an output
     /// @throws CommandException options for storage and for an output are mixed
-    Optional<OutputConfig> read(CommandSpec command, boolean hasBucket, String... forOutputs)
+    Optional<OutputConfig> read(CommandSpec command, boolean readsConfiguration, String... forOutputs)
             throws CommandException, ConfigException {
         boolean isOutput = name != null || forward != null;
         for (OptionSpec option : command.commandLine().getParseResult().matchedOptions()) {
@@ -103,7 +108,7 @@ final class OutputResendOptions {
             if (isOutput && FOR_STORAGE.contains(given)) {
                 throw CommandException.usage(given + " does not apply to an output, which has its configuration");
             }
-            boolean isUnused = CONFIGURATION.contains(given) && !hasBucket;
+            boolean isUnused = CONFIGURATION.contains(given) && !readsConfiguration;
             if (!isOutput && (isUnused || List.of(forOutputs).contains(given))) {
                 throw CommandException.usage(given + " needs --output NAME"
                         + (isUnused ? "; storage takes --endpoint, --token-file and --server-cert" : ""));

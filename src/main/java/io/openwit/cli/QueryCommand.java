@@ -7,6 +7,7 @@ import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.terminal.TerminalDetector;
 import java.io.OutputStream;
 import java.util.Locale;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -14,7 +15,7 @@ import picocli.CommandLine.Parameters;
 /// `query "SQL"`.
 @Command(
         name = "query",
-        description = "Runs read-only SQL on a node with storage. Its views are logs, traces and metrics.")
+        description = "Runs read-only SQL on a node with storage. Its views are logs, traces, metrics and increases.")
 final class QueryCommand extends AdminClientCommand {
     /// How the rows are printed.
     enum Format {
@@ -34,6 +35,9 @@ final class QueryCommand extends AdminClientCommand {
                     + " Default: ${DEFAULT-VALUE}")
     private Format format;
 
+    @Option(names = "--strict", description = "Fails where the answer would have a warning.")
+    private boolean isStrict;
+
     @Parameters(paramLabel = "SQL", description = "One SELECT statement.")
     private String sql;
 
@@ -43,7 +47,13 @@ final class QueryCommand extends AdminClientCommand {
         // CSV has no escapes, so a program gets it as it is.
         boolean isExact = (format == Format.CSV || format == Format.SPREADSHEET) && !isTerminal;
         OutputStream out = isExact ? System.out : TerminalEscaper.filtered(System.out);
-        admin.query(sql, format.name().toLowerCase(Locale.ROOT), isTerminal, out).ifPresent(this::warn);
+        String parameters = "format=" + format.name().toLowerCase(Locale.ROOT) + "&cut=" + isTerminal;
+        Optional<String> warning = admin.query(sql, parameters + (isStrict ? "&strict=true" : ""), out);
+        if (isStrict && warning.isPresent()) {
+            // A node of an earlier version ignores the parameter.
+            throw CommandException.failed(warning.get());
+        }
+        warning.ifPresent(this::warn);
         return ExitCode.DONE;
     }
 }

@@ -45,6 +45,11 @@ final class TailCommand extends AdminClientCommand {
             description = "Only rows with this plain text, in any case, in their body, name or attribute values.")
     private @Nullable String grep;
 
+    @Option(names = "--where", paramLabel = "CONDITION",
+            description = "Only rows that meet a condition in SQL, such as \"severity >= 17\". It applies to each"
+                    + " signal that has its columns, and leaves out the others.")
+    private @Nullable String where;
+
     @Option(names = "--format", paramLabel = "text|json", defaultValue = "text",
             description = "text truncates long values. json is one object a line, with up to 1 MiB of a row's texts."
                     + " Default: ${DEFAULT-VALUE}")
@@ -54,7 +59,7 @@ final class TailCommand extends AdminClientCommand {
     int run(AdminClient admin) throws CommandException, InterruptedException {
         String path = "/api/tail?every=true&whole=" + (format == TailFormat.JSON) + parameter("tenant", tenant)
                 + parameter("signal", signal == null ? null : signal.label()) + parameter("service", service)
-                + parameter("grep", grep);
+                + parameter("grep", grep) + parameter("where", where);
         TailPage.Rows page = admin.get(path + "&limit=0", TailPage.Rows.class);
         while (!System.out.checkError() && !TerminalDetector.OUTPUT.isClosed()) {
             if (!page.more()) {

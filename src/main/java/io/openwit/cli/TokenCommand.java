@@ -1,10 +1,17 @@
 package io.openwit.cli;
 
+import static org.assertj.core.api.Assertions.entry;
+
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.gateway.access.Token;
+import io.openwit.gateway.access.TokensFileAppender;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.EnumSet;
@@ -12,6 +19,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -23,7 +31,7 @@ final class TokenCommand extends CommandGroup {
     @Command(
             name = "create",
             description = {
-                "Prints a new token, and below it the line for the tokens file.",
+                "Prints a new token, and adds its entry to a tokens file. Without --file, it prints the entry too.",
                 "The file holds only the token's hash, so keep the token."
             })
     static final class Create extends Subcommand {
@@ -41,12 +49,22 @@ final class TokenCommand extends CommandGroup {
                 description = "The signals that the token can send: logs, traces, metrics. Default: all.")
         private List<String> signals = List.of();
 
+        @Option(names = "--read-only", description = "The token can send and change nothing.")
+        private boolean isReadOnly;
+
+        @Option(names = "--file", paramLabel = "FILE",
+                description = "The tokens file, which is created if it does not exist.")
+        private @Nullable Path file;
+
         @Override
         public Integer call() throws CommandException {
             TenantId owner = checked(() -> new TenantId(tenant));
             Set<Signal> allowed = EnumSet.noneOf(Signal.class);
             allowed.addAll(checked(() -> signals.stream().map(signal -> Signal.ofLabel(signal.strip())).toList()));
-            if (allowed.isEmpty()) {
+            if (isReadOnly && !allowed.isEmpty()) {
+                throw CommandException.usage("--signals does not go with --read-only");
+            }
+            if (allowed.isEmpty() && !isReadOnly) {
                 allowed.addAll(EnumSet.allOf(Signal.class));
             }
             SecureRandom random = new SecureRandom();
@@ -55,14 +73,33 @@ final class TokenCommand extends CommandGroup {
             byte[] name = new byte[NAME_BYTES];
             random.nextBytes(name);
             String token = "owt_" + Base64.getUrlEncoder().withoutPadding().encodeToString(secret);
+            String entry = entry(owner + "-" + HexFormat.of().formatHex(name), token, owner, allowed);
+            if (file != null) {
+                add(file, entry);
+            }
             say(token);
-            say(line(owner + "-" + HexFormat.of().formatHex(name), token, owner, allowed));
+            if (file == null) {
+                say("  - " + entry);
+            }
             return ExitCode.DONE;
         }
 
-        private static String line(String id, String token, TenantId tenant, Set<Signal> signals) {
-            return "  - {id: " + id + ", sha256: " + Token.sha256Of(token) + ", tenant: " + tenant + ", signals: ["
-                    + signals.stream().map(Signal::label).collect(Collectors.joining(", ")) + "]}";
+        private static void add(Path file, String entry) throws CommandException {
+            try {
+                TokensFileAppender.add(file, entry);
+            } catch (InvalidConfigFileException e) {
+                throw CommandException.usage(String.join("; ", e.mistakes()), e);
+            } catch (IOException e) {
+                throw CommandException.failed("the token cannot be added to " + file + ": " + FailureText.of(e), e);
+            }
+        }
+
+        /// @param signals none for a token that may only read
+        private static String entry(String id, String token, TenantId tenant, Set<Signal> signals) {
+            String rights = signals.isEmpty()
+                    ? "read_only: true"
+                    : signals.stream().map(Signal::label).collect(Collectors.joining(", ", "signals: [", "]"));
+            return "{id: " + id + ", sha256: " + Token.sha256Of(token) + ", tenant: " + tenant + ", " + rights + "}";
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.openwit.node;
 
 import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRouteException;
 import io.openwit.admin.AdminServer;
 import io.openwit.admin.NodeReadiness;
 import io.openwit.admin.api.BatchDeadLetterService;
@@ -35,6 +36,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.cluster.OtherStorageNodes;
 import io.openwit.config.AdminSettings;
 import io.openwit.follower.FollowerService;
+import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.metastore.PostgresBatchLookup;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.limits.Quota;
@@ -92,6 +94,19 @@ final class AdminComponent {
         return server.orElseThrow();
     }
 
+    /// Tells a query why a node with a WAL has no storage, if a setting has turned it off.
+    private void explainNoStorage() {
+        Config config = wiring.config();
+        if (!config.get(HandoffSettings.HANDOFF_ENABLED)) {
+            String cause = config.where(HandoffSettings.HANDOFF_ENABLED).startsWith("--forward")
+                    ? "it was started with --forward; add --set handoff.enabled=true to store its rows too"
+                    : "handoff.enabled is false";
+            routes().add(AdminPath.QUERY, _ -> {
+                throw AdminRouteException.unknown("this node has no storage, because " + cause);
+            });
+        }
+    }
+
     void show(StorageNode storage, ClusterComponent cluster) {
         hasStorage = true;
         OtherStorageNodes others = new OtherStorageNodes(self, cluster.members(), storage::otherEndpoints);
@@ -114,6 +129,7 @@ final class AdminComponent {
 
     void show(IngestComponent own) {
         ingest = Optional.of(own);
+        explainNoStorage();
         PostgresBatchLookup finder = new PostgresBatchLookup(own.metadata().database());
         new BatchLookupPages(finder::find, finder::search).addTo(routes());
         routes().add(AdminPath.TAIL, new TailPage(own.node().wal(), own.node().fingerprintKey(), wiring.clocks(),

@@ -4,10 +4,14 @@ import static io.opentelemetry.proto.metrics.v1.AggregationTemporality.AGGREGATI
 import static io.opentelemetry.proto.metrics.v1.AggregationTemporality.AGGREGATION_TEMPORALITY_DELTA;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.common.primitives.Longs;
 import io.opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceRequest;
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.metrics.v1.AggregationTemporality;
 import io.opentelemetry.proto.metrics.v1.ExponentialHistogram;
 import io.opentelemetry.proto.metrics.v1.ExponentialHistogramDataPoint;
@@ -19,8 +23,10 @@ import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.metrics.v1.Sum;
 import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.guards.Effort;
+import io.openwit.pipeline.NodeInJvm;
 import io.openwit.pipeline.NodeProcess;
 import io.openwit.pipeline.Otlp;
+import io.openwit.pipeline.Sql;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Path;
@@ -28,8 +34,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
@@ -112,6 +120,54 @@ class PrometheusTest {
                     .isBetween(20.0, 150.0);
             assertThat(output.rows("refused")).isZero();
         }
+    }
+
+    @Test
+    void ratesAndQuantilesOfStoredPointsAreThoseOfPrometheus() throws Exception {
+        try (BackendProcess prometheus = prometheus();
+                NodeInJvm node = NodeInJvm.startWithFile(
+                        directory, output().writeTo(directory), WatchedOutput.settings(directory))) {
+            WatchedOutput output = new WatchedOutput(node, "prometheus");
+            prometheus.start();
+            output.accept("metrics", request(countersWithResets(new Random(Effort.SEED))));
+            output.awaitDone();
+            node.awaitDone("handoff", Duration.ofMinutes(1));
+            Sql sql = new Sql(node.url("admin", ""), "");
+            // Prometheus leaves out the point at the start of a range, and so the increase up to the next point.
+            String range = "[500s] @ " + (secondZero.getEpochSecond() + 600);
+            String stored = " from increases where time > '" + secondZero.plusSeconds(110) + "' and name = ";
+
+            assertThat(sql.rows("select sum(increase) / 490 as n" + stored + "'orders'").getFirst().get("n").asDouble())
+                    .isCloseTo(value("sum(rate(orders_total" + range + "))"), withinPercentage(1e-6));
+            for (double share : List.of(0.01, 0.5, 0.7, 0.9, 0.999)) {
+                String ours = "select histogram_quantile(" + share + ", bucket_increases, explicit_bounds) as n";
+                String theirs = "histogram_quantile(" + share + ", sum by (le) (rate(wait_bucket" + range + ")))";
+                assertThat(sql.rows(ours + stored + "'wait'").getFirst().get("n").asDouble())
+                        .as("seed %d: %s", Effort.SEED, share).isCloseTo(value(theirs), withinPercentage(1e-6));
+            }
+        }
+    }
+
+    /// Five series of a sum and of a histogram, with a point every ten seconds up to second 600.
+    private List<Metric> countersWithResets(Random random) {
+        List<Metric> metrics = new ArrayList<>();
+        for (int series = 0; series < 5; series++) {
+            KeyValue route =
+                    KeyValue.newBuilder().setKey("route").setValue(AnyValue.newBuilder().setIntValue(series)).build();
+            long[] counts = new long[4];
+            for (int second = 0; second <= 600; second += 10) {
+                boolean isReset = second == 200 + 100 * series;
+                Arrays.setAll(counts, bucket -> (isReset ? 0 : counts[bucket]) + 5 + random.nextInt(20));
+                Metric.Builder sum = sum("orders", AGGREGATION_TEMPORALITY_CUMULATIVE, second).toBuilder();
+                sum.getSumBuilder().getDataPointsBuilder(0).addAttributes(route).setAsInt(counts[0]);
+                Metric.Builder wait = histogram(second).toBuilder();
+                wait.getHistogramBuilder().getDataPointsBuilder(0).addAttributes(route).addExplicitBounds(2.5)
+                        .addExplicitBounds(40).clearBucketCounts().addAllBucketCounts(Longs.asList(counts))
+                        .setCount(Arrays.stream(counts).sum());
+                metrics.addAll(List.of(sum.build(), wait.build()));
+            }
+        }
+        return metrics;
     }
 
     private double value(String query) throws IOException, InterruptedException {

@@ -34,6 +34,7 @@ class ConsoleTest {
     private static final String OPERATOR = "operator";
     private static final String MARKUP = "<img src=x onerror=alert(1)>";
     private static final String TRACE = "ab000000000000000000000000000003";
+    private static final String STACK = "Declined: " + MARKUP + "\n\tat Card.charge\n\tat Shop.pay";
     private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -65,6 +66,7 @@ class ConsoleTest {
                     - {tenant: bob, signal: logs, attributes: {status: int}}
                 """), settings);
         sendTrace();
+        sendFailure();
         for (String body : List.of(MARKUP, "=1+1")) {
             log(node, "acme", Map.of("message", body, "service", MARKUP, "trace_id", TRACE, MARKUP, MARKUP));
         }
@@ -197,14 +199,56 @@ class ConsoleTest {
 
         assertThat(browser.sees(".waterfall", "charge")).containsSubsequence("checkout", "20 ms", "charge", "5 ms");
         browser.sees("h2", "2 log records");
-        browser.clicks(".row summary");
-        browser.clicks(".facts div:has-text('batch') a");
+        browser.clicks(".row:has(time) summary");
+        browser.clicks(".row[open] .facts div:has-text('batch') a");
         browser.sees("main:not(:has(.waterfall)) .steps .done", "Stored");
     }
 
     @Test
+    void theWordsOfAnErrorLeadToItsStackTraceAndItsFailingSpanInTwoClicks() throws Exception {
+        open("find", OPERATOR);
+        browser.run("fill", "[name=words]", "DECLINED \"it's 5%\" Card.charge");
+        browser.run("press", "Enter");
+        browser.sees("h2", "1 log record");
+
+        browser.clicks(".row summary");
+        assertThat(browser.sees(".row[open] dd", "Card.charge")).isEqualTo(STACK);
+        saveInBothThemes("find-words");
+        browser.clicks(".row[open] .facts div:has-text('trace') a");
+
+        assertThat(browser.sees(".waterfall .row[open]", "failed"))
+                .contains("error: no money", STACK, "card.kind", "resource: service.name");
+        assertThat(browser.sees(".waterfall .row:not([open])", "")).contains("order", "2 s");
+        saveInBothThemes("find-trace");
+    }
+
+    @Test
+    void theSearchCountsByServiceAndLevelAndLinksToItsSql() throws Exception {
+        open("find?service=pay", OPERATOR);
+        browser.sees("h2", "3 log records");
+        assertThat(browser.sees(".u-legend", "records")).contains("errors");
+        open("find?service=pay&level=17&range=1) or (true", OPERATOR);
+        browser.sees("h2", "2 log records");
+
+        browser.clicks("text=Open as SQL");
+
+        browser.sees("main", "2 rows");
+        browser.clicks("td summary");
+        assertThat(browser.sees("td dd", "Card.charge")).isEqualTo(STACK);
+        browser.saveScreenshot("sql-stack");
+    }
+
+    private static void saveInBothThemes(String name) throws IOException {
+        for (String theme : List.of("dark", "light")) {
+            browser.run("evaluate", "document.documentElement.dataset.theme = '" + theme + "'");
+            browser.saveScreenshot(name + "-" + theme);
+        }
+    }
+
+    @Test
     void telemetryStaysTextInEveryViewAndInTheExport() throws Exception {
-        for (String view : List.of("tail?tenant=acme", "find?id=" + TRACE, "tenants?tenant=acme")) {
+        for (String view : List.of("tail?tenant=acme", "find?id=" + TRACE, "find?words=onerror",
+                "tenants?tenant=acme")) {
             open(view, OPERATOR);
             browser.sees("main", MARKUP);
         }
@@ -285,6 +329,31 @@ class ConsoleTest {
         String root = span.formatted(TRACE, 1, "", "checkout", start, start + 20_000_000);
         String request = "{\"resourceSpans\": [{\"scopeSpans\": [{\"spans\": [" + child + "," + root + "]}]}]}";
         assertThat(post(node, "acme", "/v1/traces", "application/json", request)).isEqualTo(200);
+    }
+
+    /// A trace whose second span has failed, and three log records of its service.
+    private static void sendFailure() throws Exception {
+        String request =
+                """
+                        {"resourceSpans": [{"resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "pay"}}]},
+                         "scopeSpans": [{"spans": [
+                          {"traceId": "%1$s", "spanId": "0000000000000001", "name": "order",
+                           "startTimeUnixNano": "%2$d000000000", "endTimeUnixNano": "%3$d000000000"},
+                          {"traceId": "%1$s", "spanId": "0000000000000002", "parentSpanId": "0000000000000001", "name": "debit",
+                           "startTimeUnixNano": "%2$d500000000", "endTimeUnixNano": "%3$d000000000",
+                           "status": {"code": 2, "message": "no money"},
+                           "attributes": [{"key": "card.kind", "value": {"stringValue": "visa"}}],
+                           "events": [{"name": "exception", "timeUnixNano": "%3$d000000000",
+                             "attributes": [{"key": "exception.stacktrace", "value": {"stringValue": %4$s}}]}]}]}]}]}""";
+        String trace = "cd".repeat(16);
+        long now = Instant.now().getEpochSecond();
+        String spans = request.formatted(trace, now - 2, now, JSON.writeValueAsString(STACK));
+        assertThat(post(node, "ann", "/v1/traces", "application/json", spans)).isEqualTo(200);
+        log(node, "ann",
+                Map.of("service", "pay", "level", "error", "message", "declined: it's 5% over", "trace_id", trace,
+                        "exception.stacktrace", STACK));
+        log(node, "ann", Map.of("service", "pay", "level", "error", "message", "declined: it's 50 over"));
+        log(node, "ann", Map.of("service", "pay", "level", "info", "message", "paid"));
     }
 
     private static void log(NodeInJvm to, String token, Map<String, String> fields) throws Exception {

@@ -52,6 +52,7 @@ final class ColumnsPage implements Page {
                 .paragraph(
                         """
                                 Each signal has one view, with one row for each log record, span or metric point.
+                                The view [`increases`](sql.md#increases) is made from `metrics`.
                                 Times are in UTC. A query sees only the rows that its token may see.
 
                                 Values of attributes are stored as text, and an array or a map as JSON.

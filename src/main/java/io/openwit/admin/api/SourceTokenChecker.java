@@ -79,7 +79,7 @@ public final class SourceTokenChecker {
         Optional<Path> file = config.get(IngestLinkSettings.INGEST_TOKENS);
         if (file.isPresent()) {
             TokenLookup tokens = watch(IngestLinkSettings.INGEST_TOKENS, file.get());
-            return presented -> tokens.find(presented).isPresent();
+            return presented -> maySend(tokens, presented);
         }
         boolean anybody = !config.get(AccessSettings.AUTHENTICATION)
                 && !TlsConfigCheck.takesCertificates(config, IngestLinkSettings.INGEST_TLS);
@@ -101,7 +101,11 @@ public final class SourceTokenChecker {
                 ? Optional.of(watch(StorageSettings.STORAGE_TOKENS, file.get()))
                 : Optional.empty();
         return Optional.of(presented -> own.filter(token -> same(token, presented)).isPresent()
-                || tokens.flatMap(known -> known.find(presented)).isPresent());
+                || tokens.filter(known -> maySend(known, presented)).isPresent());
+    }
+
+    private static boolean maySend(TokenLookup tokens, String presented) {
+        return tokens.find(presented).filter(token -> !token.isReadOnly()).isPresent();
     }
 
     private static boolean same(String token, String presented) {
@@ -180,7 +184,7 @@ public final class SourceTokenChecker {
             }
             Optional<Token> found = clients.get().find(presented.text());
             if (found.isPresent() || !presented.isBasic()) {
-                return found.map(token -> new AdminCaller(Optional.of(token.tenant())));
+                return found.map(token -> new AdminCaller(Optional.of(token.tenant()), token.isReadOnly()));
             }
         }
         return certificateName

@@ -49,12 +49,19 @@ public record SqlQueryPage(SqlQueryRunner store, Supplier<Optional<String>> othe
 
     private Streamed streamed(AdminRequest request, String contentType, Function<Appendable, QueryResultSink> format) {
         VisibleTenants visible = request.caller().tenant().map(VisibleTenants::only).orElse(VisibleTenants.ALL);
+        boolean isStrict = switch (request.given("strict").orElse("false")) {
+            case "true" -> true;
+            case "false" -> false;
+            default -> throw new IllegalArgumentException("strict must be true or false");
+        };
         return new Streamed(contentType, (out, warnings) -> {
             Writer text = new OutputStreamWriter(out, UTF_8);
             QueryResultSink rows = format.apply(text);
             List<String> found = new ArrayList<>(otherStorage.get().stream().toList());
             try {
-                store.query(request.body(), visible, new Warned(rows, found, warnings));
+                store.query(request.body(), visible, new Warned(rows, found, isStrict, warnings));
+            } catch (RefusedWarningException e) {
+                throw new AdminRouteException(HttpStatus.CONFLICT_409, "the answer may be wrong: " + e.getMessage());
             } catch (QueryFailedException e) {
                 throw new AdminRouteException(status(e), String.valueOf(e.getMessage()));
             }
@@ -63,10 +70,19 @@ public record SqlQueryPage(SqlQueryRunner store, Supplier<Optional<String>> othe
         });
     }
 
+    /// Ends a strict query before its first row.
+    private static final class RefusedWarningException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        RefusedWarningException(String warning) {
+            super(warning);
+        }
+    }
+
     /// Passes a result to its format, and all warnings as one text to the caller.
     ///
     /// @param found the warnings so far; the engine adds its own before the columns
-    private record Warned(QueryResultSink rows, List<String> found,
+    private record Warned(QueryResultSink rows, List<String> found, boolean isStrict,
             Consumer<String> warnings) implements QueryResultSink {
         @Override
         public void warning(String text) {
@@ -75,6 +91,9 @@ public record SqlQueryPage(SqlQueryRunner store, Supplier<Optional<String>> othe
 
         @Override
         public void columns(List<Column> columns) throws IOException {
+            if (isStrict && !found.isEmpty()) {
+                throw new RefusedWarningException(String.join("; and ", found));
+            }
             if (!found.isEmpty()) {
                 warnings.accept(String.join("; and ", found));
             }

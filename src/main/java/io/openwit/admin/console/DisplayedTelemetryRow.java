@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.admin.AdminPageJson;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.DurationText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
-import java.math.BigDecimal;
-import java.math.MathContext;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 /// One opened row as the console and `openwit tail` show it: the same fields for logs, spans and metric points.
 public final class DisplayedTelemetryRow {
     private static final String CUT_MARK = "…";
-    private static final MathContext DURATION_DIGITS = new MathContext(3);
     private static final int STATUS_ERROR = 2;
     private static final int SEVERITY_ERROR = 17;
 
@@ -117,7 +116,7 @@ public final class DisplayedTelemetryRow {
     private Gist readSpan() {
         boolean hasFailed = has("status_code") && number("status_code") == STATUS_ERROR;
         boolean hasDuration = has("start_time") && has("end_time");
-        String duration = hasDuration ? duration(number("end_time") - number("start_time")) : null;
+        String duration = hasDuration ? DurationText.of(Duration.ofNanos(number("end_time") - number("start_time"))) : null;
         return new Gist(time("start_time"), hasFailed ? SEVERITY_ERROR : 0, hasFailed ? "ERROR" : null,
                 words(text("name"), duration, text("status_message")));
     }
@@ -199,12 +198,6 @@ public final class DisplayedTelemetryRow {
 
     private static boolean isInsideCharacter(byte utf8) {
         return (utf8 & 0xC0) == 0x80;
-    }
-
-    private static String duration(long nanos) {
-        boolean isLong = nanos >= 1_000_000_000L;
-        BigDecimal amount = BigDecimal.valueOf(nanos, isLong ? 9 : 6).round(DURATION_DIGITS);
-        return amount.stripTrailingZeros().toPlainString() + (isLong ? " s" : " ms");
     }
 
     private static String words(@Nullable String... parts) {

@@ -11,6 +11,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailureExplainer;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -22,6 +23,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -29,6 +31,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 
 /// Calls the admin address of a node, for the commands that need it.
 public final class AdminClient implements AutoCloseable {
@@ -108,13 +111,27 @@ public final class AdminClient implements AutoCloseable {
 
     /// Runs a query and copies its result to `out`.
     ///
+    /// @param parameters as in a URL
     /// @return the node's warning about the result
-    public Optional<String> query(String sql, String format, boolean cutsCells, OutputStream out)
+    public Optional<String> query(String sql, String parameters, OutputStream out)
             throws CommandException, InterruptedException {
-        HttpResponse<InputStream> response = send(HttpRequest.newBuilder().POST(BodyPublishers.ofString(sql, UTF_8)),
-                "/api/query?format=" + format + "&cut=" + cutsCells);
+        HttpResponse<InputStream> response = send(
+                HttpRequest.newBuilder().POST(BodyPublishers.ofString(sql, UTF_8)), "/api/query?" + parameters);
         copy(response, out);
         return response.headers().firstValue(AdminRoute.WARNING_HEADER);
+    }
+
+    /// Runs a query whose result is small.
+    public <R> List<R> rows(String sql, Class<R> row, Consumer<String> warnings)
+            throws CommandException, InterruptedException {
+        ByteArrayOutputStream answer = new ByteArrayOutputStream();
+        query(sql, "format=json", answer).ifPresent(warnings);
+        try {
+            List<?> rows = AdminPageJson.read(new ByteArrayInputStream(answer.toByteArray()), List.class);
+            return rows.stream().map(each -> AdminPageJson.as(row, each)).toList();
+        } catch (IOException e) {
+            throw broken(e);
+        }
     }
 
     private void copy(HttpResponse<InputStream> response, OutputStream out) throws CommandException {

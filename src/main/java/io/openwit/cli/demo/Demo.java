@@ -1,11 +1,9 @@
 package io.openwit.cli.demo;
 
-import io.openwit.admin.AdminPageJson;
 import io.openwit.admin.console.flow.OutputRowCounts;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.bench.DiscardingFlightServer;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadGeneratorReport;
@@ -14,8 +12,6 @@ import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.node.NodeRuntime;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -35,10 +31,11 @@ import org.jspecify.annotations.Nullable;
 /// everything. Then it compares the clients' counts with the rows that SQL finds.
 ///
 /// @param node not started yet; the caller stops it
+/// @param output the name of its output with [#SAMPLING]
 /// @param broker the node reads from it; null to send nothing through Kafka
 /// @param lake the node stores its rows there
 public record Demo(
-        NodeRuntime node, @Nullable KafkaBrokerProcess broker, Optional<DemoLake> lake, PrintWriter out,
+        NodeRuntime node, String output, @Nullable KafkaBrokerProcess broker, Optional<DemoLake> lake, PrintWriter out,
         Duration traffic) {
     /// The consumer group of the node.
     public static final String GROUP = "demo";
@@ -72,7 +69,7 @@ public record Demo(
             "select service_name, count(*) as records, max(event_time) as latest\n"
                     + "from logs group by 1 order by 2 desc, 1 limit 5",
             "select name, count(*) as spans,\n"
-                    + "       quantile_cont(epoch_ns(end_time) - epoch_ns(start_time), 0.99) / 1e6 as p99_ms\n"
+                    + "       quantile_cont(end_time - start_time, 0.99) as p99\n"
                     + "from traces group by 1 order by 2 desc, 1 limit 5",
             "select name, type, count(*) as points from metrics group by 1, 2 order by 3 desc, 1 limit 5");
 
@@ -140,13 +137,12 @@ public record Demo(
             boolean complete = awaitStored(admin, reports);
             List<Books> books = books(admin, reports);
             print(books, measured);
-            OutputRowCounts output = OutputRowCounts.of(node.metrics(), DiscardingFlightServer.OUTPUT);
-            long left = output.leftOut().getOrDefault("keep_traces", 0L);
+            OutputRowCounts spans = OutputRowCounts.of(node.metrics(), output);
             say("an output got %,d of %,d spans: all traces with an error, and a tenth of the others",
-                    output.sent(), output.sent() + left);
+                    spans.sent(), spans.sent() + spans.leftOut().getOrDefault("keep_traces", 0L));
             for (String query : QUERIES) {
                 say("\n" + query.replace("\n", "\n  ") + ";");
-                admin.query(query, "table", true, System.out);
+                admin.query(query, "format=table", System.out);
             }
             Map<Signal, Long> stored = books.stream().collect(Collectors.toMap(Books::signal, Books::stored));
             return verdict(books, complete) && (lake.isEmpty() || lake.get().show(stored, out));
@@ -270,12 +266,8 @@ public record Demo(
         return books;
     }
 
-    private static Counted row(AdminClient admin, String sql)
-            throws CommandException, IOException, InterruptedException {
-        ByteArrayOutputStream answer = new ByteArrayOutputStream();
-        admin.query(sql, "json", false, answer);
-        List<?> rows = AdminPageJson.read(new ByteArrayInputStream(answer.toByteArray()), List.class);
-        return AdminPageJson.as(Counted.class, rows.getFirst());
+    private static Counted row(AdminClient admin, String sql) throws CommandException, InterruptedException {
+        return admin.rows(sql, Counted.class, _ -> {}).getFirst();
     }
 
     private record Counted(long stored, long different) {}

@@ -15,19 +15,16 @@ import org.jspecify.annotations.Nullable;
 /// @param id name of the token, for people
 /// @param sha256 64 hexadecimal digits; converted to lower case
 /// @param tenant the tenant whose rows the token may write and read
-/// @param signals the signals that the token may send
+/// @param signals the signals that the token may send; none if it may only read
 /// @param expires the moment from which the token is refused; null for never
 public record Token(String id, String sha256, TenantId tenant, Set<Signal> signals, @Nullable Instant expires) {
-    /// @throws IllegalArgumentException the id is empty, the hash is invalid, or there is no signal
+    /// @throws IllegalArgumentException the id is empty, or the hash is invalid
     public Token {
         if (id.isEmpty()) {
             throw new IllegalArgumentException("a token has no id");
         }
         if (!sha256.matches("[0-9a-fA-F]{64}")) {
             throw new IllegalArgumentException("sha256 is not 64 hexadecimal digits");
-        }
-        if (signals.isEmpty()) {
-            throw new IllegalArgumentException("no signal is allowed");
         }
         sha256 = sha256.toLowerCase(java.util.Locale.ROOT);
         signals = Set.copyOf(signals);
@@ -40,6 +37,10 @@ public record Token(String id, String sha256, TenantId tenant, Set<Signal> signa
 
     static HashCode digest(String token) {
         return Hashing.sha256().hashString(token, UTF_8);
+    }
+
+    public boolean isReadOnly() {
+        return signals.isEmpty();
     }
 
     boolean expiredAt(Instant now) {

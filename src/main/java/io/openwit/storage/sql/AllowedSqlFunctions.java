@@ -4,6 +4,7 @@ import io.openwit.base.model.ClasspathText;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /// The SQL functions and operators that a query may call, and what they return. All names are in lower case.
 ///
@@ -12,8 +13,14 @@ import java.util.stream.Collectors;
 /// create a huge value from a small argument, or that take hours for two long strings.
 /// Functions that a later version of the engine adds are rejected until they are added to the list.
 final class AllowedSqlFunctions {
+    /// The most buckets of a histogram in `histogram_quantile`.
+    private static final int BUCKETS = 64;
+
     /// The statements that add OpenWit's own functions to an engine.
-    static final String MACROS = ClasspathText.read("/sql/macros.sql");
+    static final String MACROS = ClasspathText.read("/sql/macros.sql")
+            .replace("BUCKET_SUMS", IntStream.rangeClosed(1, BUCKETS).mapToObj(i -> "sum(counts[" + i + "]::double)")
+                    .collect(Collectors.joining(", ")))
+            .replace("BUCKETS", Integer.toString(BUCKETS));
 
     private static final Set<String> OWN = Pattern.compile("create macro (\\w+)")
             .matcher(MACROS)
@@ -54,6 +61,7 @@ final class AllowedSqlFunctions {
                     "json_group_array", "json_group_object", "json_group_structure", "wavg", "weighted_avg" ->
                 2;
             case "openwit_id" -> 3;
+            case "histogram_quantile" -> BUCKETS + 5;
             case "format_type", "format_pg_type", "map_to_pg_oid" -> 19;
             default -> 1;
         };

@@ -33,6 +33,7 @@ import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.FixedSizeBinaryVector;
 import org.apache.arrow.vector.Float4Vector;
 import org.apache.arrow.vector.Float8Vector;
+import org.apache.arrow.vector.IntervalMonthDayNanoVector;
 import org.apache.arrow.vector.LargeVarBinaryVector;
 import org.apache.arrow.vector.NullVector;
 import org.apache.arrow.vector.TimeMicroVector;
@@ -195,6 +196,7 @@ final class QueryResultConverter {
             case DateDayVector days -> LocalDate.ofEpochDay(days.get(i));
             case TimeMicroVector micros -> LocalTime.ofNanoOfDay(micros.get(i) * 1000).toString();
             case TimeNanoVector nanos -> LocalTime.ofNanoOfDay(nanos.get(i)).toString();
+            case IntervalMonthDayNanoVector intervals -> intervals.getObject(i);
             case VarBinaryVector bytes -> bytes.get(i);
             case LargeVarBinaryVector bytes -> bytes.get(i);
             case FixedSizeBinaryVector bytes -> bytes.get(i);

@@ -1,5 +1,6 @@
 package io.openwit.storage.sql;
 
+import io.openwit.base.model.DurationText;
 import io.openwit.storage.sql.QueryResultSink.Timestamp;
 import java.math.BigDecimal;
 import java.time.Instant;
@@ -9,6 +10,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import org.apache.arrow.vector.PeriodDuration;
 import org.jspecify.annotations.Nullable;
 
 /// Formats the values of a query result as text: timestamps as RFC 3339 with nine digits and `Z`, local times the same
@@ -30,6 +32,13 @@ final class QueryValueFormatter {
             case Map<?, ?> map -> json(map);
             default -> number(value);
         };
+    }
+
+    /// As [#plain], with intervals such as `91.8 ms`. A month has no length, so an interval with months stays as it is.
+    static String forPeople(@Nullable Object value) {
+        return value instanceof PeriodDuration interval && interval.getPeriod().toTotalMonths() == 0
+                ? DurationText.of(interval.getDuration().plusDays(interval.getPeriod().getDays()))
+                : plain(value);
     }
 
     /// The end of a result that people read.

@@ -97,7 +97,12 @@ sealed interface SqlExpressionType {
         }
     }
 
-    /// The columns of a view.
+    /// The columns of the view that has the name of a table in `from`.
+    static Optional<Row> ofView(SqlTree.Node table) {
+        return SqlTree.viewOf(table).map(signal -> IncreasesView.isNamedBy(table) ? IncreasesView.COLUMNS : of(signal));
+    }
+
+    /// The columns of a signal's view.
     static Row of(Signal signal) {
         List<Member> columns = new ArrayList<>(row(ArrowSchemas.of(signal).getFields()).members());
         columns.add(new Member("batch_id", Plain.TEXT));

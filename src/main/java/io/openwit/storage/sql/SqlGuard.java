@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Rejects every statement that does more than read the three views.
+/// Rejects every statement that does more than read the views.
 ///
 /// It checks the syntax tree that the engine's own parser makes of the statement (`json_serialize_sql`), so guard and
 /// engine cannot interpret a statement differently. Tables, table functions and node types must be on a list of allowed
@@ -156,11 +156,12 @@ final class SqlGuard {
         String name = folded(node.text("table_name"));
         if (isQualified(node) || node.get("at_clause") != null) {
             throw forbidden("table " + OneLineText.of(name)
-                    + " cannot have a schema or a version; the tables are logs, traces and metrics");
+                    + " cannot have a schema or a version; the tables are logs, traces, metrics and increases");
         }
         if (!tables.contains(name)) {
             signals.add(SqlTree.viewOf(node).orElseThrow(() -> forbidden(
-                    "there is no table " + OneLineText.of(name) + "; the tables are logs, traces and metrics")));
+                    "there is no table " + OneLineText.of(name)
+                            + "; the tables are logs, traces, metrics and increases")));
         }
     }
 

@@ -281,7 +281,7 @@ final class SqlRewriter {
     private Row columns(Node table, SqlNameScope scope) throws SQLException, QueryFailedException {
         return switch (table.text("type")) {
             case "BASE_TABLE" -> scope.findCommonTable(table.text("table_name"))
-                    .or(() -> SqlTree.viewOf(table).map(SqlExpressionType::of))
+                    .or(() -> SqlExpressionType.ofView(table))
                     .orElse(Row.UNKNOWN);
             case "SUBQUERY" -> query(table.node("subquery").node("node"), scope);
             case "TABLE_FUNCTION" -> tableFunction(table, scope);

@@ -1,7 +1,9 @@
 package io.openwit.storage.sql;
 
+import static io.openwit.storage.sql.IncreasesView.LOOKBACK;
 import static io.openwit.storage.sql.SqlTree.folded;
 
+import com.google.common.math.LongMath;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.sql.QueryTimeRange.Period;
 import io.openwit.storage.sql.SqlTree.Node;
@@ -66,7 +68,7 @@ final class SqlTimeFilterFinder {
     private record Limit(String column, boolean earliest, int constant) {}
 
     /// A table in a statement that has the name of a view.
-    private record Place(Signal signal, List<Limit> limits) {}
+    private record Place(Signal signal, boolean isIncreases, List<Limit> limits) {}
 
     private final List<Node> constants = new ArrayList<>();
     private final List<Place> places = new ArrayList<>();
@@ -85,6 +87,10 @@ final class SqlTimeFilterFinder {
         return constants;
     }
 
+    boolean readsIncreases() {
+        return places.stream().anyMatch(Place::isIncreases);
+    }
+
     /// @param values of the constants; null if one is no finite time
     Map<Signal, QueryTimeRange> needed(List<@Nullable Long> values) {
         Map<Signal, QueryTimeRange> needed = new EnumMap<>(Signal.class);
@@ -94,7 +100,8 @@ final class SqlTimeFilterFinder {
                 Long value = values.get(limit.constant());
                 if (value != null) {
                     Period period = periods.getOrDefault(limit.column(), Period.ALWAYS);
-                    periods.put(limit.column(), limit.earliest() ? period.from(value) : period.to(value));
+                    long from = LongMath.saturatedSubtract(value, place.isIncreases ? LOOKBACK.toNanos() : 0);
+                    periods.put(limit.column(), limit.earliest() ? period.from(from) : period.to(value));
                 }
             }
             needed.merge(place.signal(), new QueryTimeRange(periods), QueryTimeRange::or);
@@ -111,7 +118,8 @@ final class SqlTimeFilterFinder {
                     inside = limits(node);
                 } else if (node.text("type").equals("BASE_TABLE")) {
                     List<Limit> limits = found.getOrDefault(node, List.of());
-                    SqlTree.viewOf(node).ifPresent(signal -> places.add(new Place(signal, limits)));
+                    SqlTree.viewOf(node)
+                            .ifPresent(signal -> places.add(new Place(signal, IncreasesView.isNamedBy(node), limits)));
                 }
                 for (Object member : node.values()) {
                     walk(member, inside);
@@ -182,8 +190,7 @@ final class SqlTimeFilterFinder {
         }
         String name = folded(String.valueOf(path.getLast()));
         List<Node> owners = tables.keySet().stream()
-                .filter(table -> SqlTree.viewOf(table)
-                        .filter(view -> SqlExpressionType.of(view).member(name).isTime()).isPresent())
+                .filter(table -> SqlExpressionType.ofView(table).filter(view -> view.member(name).isTime()).isPresent())
                 .filter(table -> path.size() == 1 || nameOf(table).equals(folded(String.valueOf(path.getFirst()))))
                 .toList();
         boolean isAlias = select.nodes("select_list").stream()

@@ -164,9 +164,9 @@ final class SqlTree {
         return node.text("type").endsWith("_NODE");
     }
 
-    /// The view that has the name of a table in `from`.
+    /// The signal of the view that has the name of a table in `from`.
     static Optional<Signal> viewOf(Node table) {
-        String name = folded(table.text("table_name"));
+        String name = IncreasesView.isNamedBy(table) ? Signal.METRICS.label() : folded(table.text("table_name"));
         return Stream.of(Signal.values()).filter(signal -> signal.label().equals(name)).findFirst();
     }
 

@@ -198,6 +198,9 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
                             List<String> queries = snapshot.queries(current.rows(signal), signal, view.getValue());
                             SqlWithParameters.execute(connection, current.viewStatement(signal, queries));
                         }
+                        if (needed.containsKey(Signal.METRICS) && statement.times().readsIncreases()) {
+                            SqlWithParameters.execute(connection, IncreasesView.STATEMENT);
+                        }
                         if (hasFailed) {
                             long nanosLeft = deadline - clocks.monotonicNanos();
                             throw StreamingQueryExecutor.causeOfFailure(connection, statement, nanosLeft);

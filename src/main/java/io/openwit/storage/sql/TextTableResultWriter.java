@@ -44,7 +44,8 @@ public final class TextTableResultWriter implements QueryResultSink {
         right = new boolean[columns.size()];
         for (int i = 0; i < widths.length; i++) {
             widths[i] = columns.get(i).name().length();
-            right[i] = columns.get(i).type().matches("U?(TINY|SMALL|BIG|HUGE)?INT(EGER)?|DOUBLE|FLOAT|DECIMAL.*");
+            right[i] =
+                    columns.get(i).type().matches("U?(TINY|SMALL|BIG|HUGE)?INT(EGER)?|DOUBLE|FLOAT|DECIMAL.*|INTERVAL");
         }
     }
 
@@ -109,7 +110,7 @@ public final class TextTableResultWriter implements QueryResultSink {
     }
 
     private String cell(@Nullable Object value) {
-        String text = QueryValueFormatter.plain(value).replaceAll("\\p{Cntrl}", ".");
+        String text = QueryValueFormatter.forPeople(value).replaceAll("\\p{Cntrl}", ".");
         if (!cuts || text.length() <= CUT_WIDTH) {
             return text;
         }

@@ -32,7 +32,7 @@ public final class VerticalResultWriter implements QueryResultSink {
     public void row(List<@Nullable Object> values) throws IOException {
         rows++;
         for (int i = 0; i < values.size(); i++) {
-            var lines = QueryValueFormatter.plain(values.get(i)).lines().iterator();
+            var lines = QueryValueFormatter.forPeople(values.get(i)).lines().iterator();
             writeLine(columns.get(i).name(), lines.hasNext() ? lines.next() : "");
             while (lines.hasNext()) {
                 writeLine("", lines.next());

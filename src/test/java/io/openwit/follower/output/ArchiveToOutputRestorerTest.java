@@ -116,6 +116,18 @@ class ArchiveToOutputRestorerTest {
     }
 
     @Test
+    void anOutputThatKeepsTracesNeedsAllTracesWhichLeavesItsOtherKeysInForce() throws Exception {
+        append(ACME, "a", "secret");
+        archive();
+        entry += ", select: {keep_traces: {logs: severity > 16}, where: {logs: body != 'secret'}}";
+
+        assertThat(restore(2).errors()).contains("add --all-traces");
+        restore(0, "--all-traces");
+
+        assertThat(backend.takenBodies()).containsExactly("a");
+    }
+
+    @Test
     void gapsSendsExactlyTheSkippedBatchesAlsoAcrossARestart() throws Exception {
         append(ACME, "before", "first", "delivered", "copied");
         archive.close();

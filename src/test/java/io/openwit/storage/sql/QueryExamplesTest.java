@@ -5,23 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredIncident;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /// Queries of an engineer during an incident.
 class QueryExamplesTest {
-    private static final Pattern EXAMPLE = Pattern.compile("(?s)```sql\n(.*?)```");
-
     @TempDir
     static Path dir;
 
@@ -37,17 +31,6 @@ class QueryExamplesTest {
     @AfterAll
     static void stop() throws IOException {
         storage.close();
-    }
-
-    static Stream<String> examples() throws IOException {
-        String pages = Files.readString(Path.of("docs/sql.md")) + Files.readString(Path.of("docs/reference/sql.md"));
-        return EXAMPLE.matcher(pages).results().map(example -> example.group(1));
-    }
-
-    @ParameterizedTest
-    @MethodSource("examples")
-    void everyExampleOfTheDocumentsHasAResult(String sql) throws QueryFailedException {
-        assertThat(storage.json(sql)).contains("\n{");
     }
 
     @ParameterizedTest

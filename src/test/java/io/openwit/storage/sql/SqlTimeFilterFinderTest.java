@@ -108,6 +108,12 @@ class SqlTimeFilterFinderTest {
     }
 
     @Test
+    void theIncreasesOfATimeNeedThePointsOfTheLookbackBeforeIt() throws Exception {
+        assertThat(needed("from increases where time between '2026-07-01 01:05' and '2026-07-02'", Signal.METRICS))
+                .isEqualTo("time 2026-07-01 to 2026-07-02");
+    }
+
+    @Test
     void theCurrentTimeIsThatOfTheStatement() throws Exception {
         CheckedSqlStatement statement =
                 CheckedSqlStatement.read(connection, "from traces where start_time > now() and end_time < now()");

@@ -79,6 +79,11 @@ final class TailCpuBudget {
         spentNanos += 40L * values + 12L * bytes;
     }
 
+    /// @param values the rows, or the bytes of their texts
+    void chargeCondition(int characters, long values) {
+        spentNanos += values * characters / 4;
+    }
+
     void chargeShown(int bytes) {
         spentNanos += 5_000 + 10L * bytes;
     }

@@ -5,10 +5,17 @@ import io.openwit.admin.console.DisplayedTelemetryRow.Length;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wal.WalTailReader.Seen;
+import io.openwit.wire.condition.Condition;
+import java.util.EnumMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /// The checked parameters of one call.
 ///
+/// @param where for each signal that has its columns; empty without a condition
 /// @param wantsEvery whether rows beyond the limit wait for the next call; otherwise the newest rows are shown
 record TailRequest(
         Optional<String> after,
@@ -16,6 +23,7 @@ record TailRequest(
         Optional<Signal> signal,
         Optional<String> service,
         Optional<String> grep,
+        Map<Signal, Condition> where,
         int limit,
         boolean wantsEvery,
         Length length) {
@@ -30,12 +38,14 @@ record TailRequest(
         if (named.isPresent() && !request.caller().maySee(named.get())) {
             throw new IllegalArgumentException("this token sees only the tenant " + own.orElseThrow());
         }
+        Optional<Signal> signal = request.parameter("signal").map(Signal::ofLabel);
         return new TailRequest(
                 request.parameter("after"),
                 own.or(() -> named),
-                request.parameter("signal").map(Signal::ofLabel),
+                signal,
                 text(request, "service"),
                 text(request, "grep"),
+                text(request, "where").map(text -> conditions(text, signal)).orElse(Map.of()),
                 request.parameter("limit").map(TailRequest::limit).orElse(DEFAULT_LIMIT),
                 flag(request, "every"),
                 flag(request, "whole") ? Length.WHOLE : Length.SHORT);
@@ -46,6 +56,22 @@ record TailRequest(
             throw new IllegalArgumentException(name + " may have at most " + MAX_TEXT_CHARS + " characters");
         }
         return request.parameter(name);
+    }
+
+    private static Map<Signal, Condition> conditions(String text, Optional<Signal> only) {
+        Map<Signal, Condition> conditions = new EnumMap<>(Signal.class);
+        Set<String> mistakes = new LinkedHashSet<>();
+        for (Signal signal : only.map(List::of).orElse(List.of(Signal.values()))) {
+            try {
+                conditions.put(signal, Condition.parse(signal, text));
+            } catch (IllegalArgumentException e) {
+                mistakes.add(String.valueOf(e.getMessage()));
+            }
+        }
+        if (conditions.isEmpty()) {
+            throw new IllegalArgumentException("where: " + String.join("; ", mistakes));
+        }
+        return conditions;
     }
 
     private static int limit(String text) {
@@ -67,6 +93,7 @@ record TailRequest(
     boolean selects(Seen batch) {
         return tenant.map(batch.tenant()::equals).orElse(true)
                 && signal.map(batch.signal()::equals).orElse(true)
-                && (batch.rowBytes() > 0 || (service.isEmpty() && grep.isEmpty()));
+                && (where.isEmpty() || where.containsKey(batch.signal()))
+                && (batch.rowBytes() > 0 || (service.isEmpty() && grep.isEmpty() && where.isEmpty()));
     }
 }

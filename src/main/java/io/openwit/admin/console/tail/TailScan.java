@@ -9,12 +9,15 @@ import io.openwit.wal.WalTailReader.Content;
 import io.openwit.wal.WalTailReader.Seen;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.SealedBatchDecoder;
+import io.openwit.wire.condition.Condition;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +42,9 @@ final class TailScan implements WalTailReader.Visitor {
 
     /// Limits the memory for the opened rows of one batch. A larger batch is skipped.
     private static final long MAX_OPENED_BYTES = 16 << 20;
+
+    /// The columns whose test takes a time that grows with the bytes of a batch, rather than with its rows.
+    private static final Set<String> LONG_TEXTS = Set.of("body", "attributes", "status_message");
 
     private final WalTailReader wal;
     private final TailCpuBudget budget;
@@ -180,7 +186,7 @@ final class TailScan implements WalTailReader.Visitor {
             skippedRows += unseen;
             return unseen;
         }
-        IntPredicate matches = matchesIn(opened);
+        IntPredicate matches = matchesIn(batch, opened);
         int done = 0;
         for (int row = first; done < unseen && !isAnswerFull(); row += step, done++) {
             if (matches.test(row)) {
@@ -203,9 +209,13 @@ final class TailScan implements WalTailReader.Visitor {
         }
     }
 
-    private IntPredicate matchesIn(DecodedBatchRows opened) {
+    private IntPredicate matchesIn(Seen batch, DecodedBatchRows opened) {
         IntPredicate all = _ -> true;
+        Optional<Condition> where = Optional.ofNullable(asked.where().get(opened.signal()));
+        where.ifPresent(own -> budget.chargeCondition(own.toString().length(),
+                Collections.disjoint(own.columns(), LONG_TEXTS) ? batch.rows() : batch.sourceBytes()));
         return asked.service().map(name -> new ServiceNameCondition(List.of(name)).isMetIn(opened)).orElse(all)
+                .and(where.map(own -> own.on(opened)).orElse(all))
                 .and(asked.grep().map(text -> new TailTextSearch(text, budget).in(opened)).orElse(all));
     }
 

@@ -2,6 +2,7 @@ package io.openwit.admin.console.tail;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.AdminCaller;
@@ -229,6 +230,10 @@ class TailPageTest {
         assertThat(latest("grep=dISK f")).containsExactly("Disk FULL", "disk full too");
         assertThat(latest("grep=a.c")).containsExactly("a.c");
         assertThat(latest("service=shop", "grep=full")).containsExactly("disk full too");
+        assertThat(latest("where=body like '%full%' or body in ('abc')")).containsExactly("disk full too", "abc");
+        assertThat(latest("where=name is null")).hasSize(2);
+        assertThatThrownBy(() -> latest("where=name is null", "signal=logs"))
+                .hasMessageContaining("logs have no column name");
         assertThat(latest("signal=traces")).hasSize(1);
         assertThat(latest("tenant=acme")).hasSize(2);
         assertThat(shown("signal")).containsExactly("traces", "metrics");

@@ -1,0 +1,48 @@
+package io.openwit.storage.sql;
+
+import io.openwit.base.model.ClasspathText;
+import io.openwit.storage.sql.SqlExpressionType.ListOf;
+import io.openwit.storage.sql.SqlExpressionType.MapOf;
+import io.openwit.storage.sql.SqlExpressionType.Member;
+import io.openwit.storage.sql.SqlExpressionType.Plain;
+import io.openwit.storage.sql.SqlExpressionType.Row;
+import io.openwit.storage.sql.SqlTree.Node;
+import java.time.Duration;
+import java.util.List;
+
+/// The view `increases`: by how much each point of a sum or a histogram has grown since the one before it.
+final class IncreasesView {
+    static final String NAME = "increases";
+
+    /// An older point does not count as the one before. So a query for a time range reads this much more, and its rows
+    /// do not depend on the range. The margin is for series with a point an hour.
+    static final Duration LOOKBACK = Duration.ofMinutes(65);
+
+    /// Needs the view `metrics`.
+    static final String STATEMENT =
+            ClasspathText.read("/sql/increases.sql").replace("LOOKBACK", Long.toString(LOOKBACK.toNanos()));
+
+    static final Row COLUMNS = new Row(List.of(
+            new Member("tenant", Plain.TEXT),
+            new Member("name", Plain.TEXT),
+            new Member("unit", Plain.TEXT),
+            new Member("type", Plain.TEXT),
+            new Member("service_name", Plain.TEXT),
+            new Member("time", Plain.UTC),
+            new Member("increase", Plain.NUMBER),
+            new Member("bucket_increases", new ListOf(Plain.NUMBER)),
+            new Member("explicit_bounds", new ListOf(Plain.NUMBER)),
+            new Member("seconds", Plain.NUMBER),
+            new Member("attributes", new MapOf(Plain.TEXT)),
+            new Member("resource", new MapOf(Plain.TEXT)),
+            new Member("scope", new MapOf(Plain.TEXT)),
+            new Member("scope_name", Plain.TEXT),
+            new Member("scope_version", Plain.TEXT)), true);
+
+    private IncreasesView() {}
+
+    /// Whether a table in `from` has the name of this view.
+    static boolean isNamedBy(Node table) {
+        return SqlTree.folded(table.text("table_name")).equals(NAME);
+    }
+}

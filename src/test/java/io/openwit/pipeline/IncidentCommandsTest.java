@@ -1,0 +1,157 @@
+package io.openwit.pipeline;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.cli.demo.KafkaBrokerProcess;
+import io.openwit.guards.Effort;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What an operator types to look at stored rows, against a node with tokens.
+@Tag(Effort.SLOW)
+class IncidentCommandsTest {
+    private static final String TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
+    private static final Duration LIMIT = Duration.ofMinutes(1);
+
+    private static final String SPANS = """
+            {"resourceSpans": [{"resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "shop"}}]},
+             "scopeSpans": [{"spans": [
+              {"traceId": "TRACE", "spanId": "0000000000000002", "parentSpanId": "0000000000000001", "name": "charge",
+               "startTimeUnixNano": "SECOND045900000", "endTimeUnixNano": "SECOND091800000",
+               "status": {"code": 2, "message": "declined\\u001b"},
+               "events": [{"timeUnixNano": "SECOND090000000", "name": "exception", "attributes": [
+                 {"key": "exception.stacktrace", "value": {"stringValue": "Declined\\n\\tat Card.charge"}}]}]},
+              {"traceId": "TRACE", "spanId": "0000000000000001", "name": "checkout",
+               "startTimeUnixNano": "SECOND000000000", "endTimeUnixNano": "SECOND091800000"}]}]}]}""";
+    private static final String LOGS = """
+            {"resourceLogs": [{"scopeLogs": [{"logRecords": [
+              {"traceId": "TRACE", "spanId": "0000000000000001", "timeUnixNano": "SECOND001000000",
+               "severityText": "INFO", "body": {"stringValue": "order 17"}},
+              {"traceId": "TRACE", "timeUnixNano": "SECOND002000000", "body": {"stringValue": "no span"}}]}]}]}""";
+
+    @TempDir
+    private static Path directory;
+
+    private static Path config;
+    private static NodeInJvm node;
+    private static String writer;
+    private static String reader;
+    private static Instant second;
+
+    @BeforeAll
+    static void start() throws Exception {
+        String tokens = directory.resolve("tokens.yaml").toString();
+        writer = openwit(0, "token", "create", "--tenant", "acme", "--file", tokens).out().strip();
+        reader = openwit(0, "token", "create", "--tenant", "acme", "--file", tokens, "--read-only").out().strip();
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        settings.remove("storage_node.flight.bind_addr");
+        config = Files.writeString(directory.resolve("openwit.yaml"), """
+                node: {data_dir: '%s'}
+                security: {authentication: {enabled: true, tokens_file: '%s'}}
+                storage_node: {flight: {bind_addr: '127.0.0.1:%d'}}
+                """.formatted(directory.resolve("data"), tokens, KafkaBrokerProcess.freePort()));
+        node = NodeInJvm.startWithFile(directory, config, settings);
+        second = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        assertThat(send("traces", SPANS, writer)).isEqualTo(200);
+        assertThat(send("logs", LOGS, writer)).isEqualTo(200);
+        node.awaitDone("handoff", LIMIT);
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    private static int send(String signal, String json, String token) throws Exception {
+        String body = json.replace("TRACE", TRACE).replace("SECOND", Long.toString(second.getEpochSecond()));
+        return Otlp.post(node.url("http", "/v1/" + signal), "application/json", body.getBytes(UTF_8), "Authorization",
+                "Bearer " + token).statusCode();
+    }
+
+    private static Ended openwit(int code, String... arguments) throws Exception {
+        Ended ended = Ended.openwit(directory, arguments);
+        assertThat(ended.code()).as(ended.out() + ended.errors()).isEqualTo(code);
+        return ended;
+    }
+
+    private static Ended ask(int code, String... arguments) throws Exception {
+        Stream<String> options = Stream.of("--url", node.url("admin", "").toString(), "--token", reader);
+        return openwit(code, Stream.concat(Stream.of(arguments), options).toArray(String[]::new));
+    }
+
+    @Test
+    void traceDrawsEachSpanWithItsEventsAndLogs() throws Exception {
+        assertThat(ask(0, "trace", "00-" + TRACE + "-0000000000000001-01").out()).isEqualTo("""
+                2 spans and 2 log records in 91.8 ms, from %s
+
+                    start  duration                            service: span
+                     0 ms   91.8 ms  ████████████████████████  shop: checkout
+                     1 ms            ·                           [INFO] order 17
+                  45.9 ms   45.9 ms              ████████████    shop: charge  FAILED declined\\u001b
+                    90 ms                                   ·      [exception] Declined
+                                                                   | Declined
+                     2 ms             ·                        [log] no span
+                """.replace("| Declined", "| \tat Card.charge").formatted(second));
+        assertThat(ask(1, "trace", "ab").errors()).contains("no span and no log of the trace ab");
+        assertThat(ask(2, "trace", "x' or true --").errors()).contains("ID must be");
+    }
+
+    @Test
+    void aTableShowsDurationsForPeopleAndJsonAsBefore() throws Exception {
+        String sql = "select max(end_time - start_time) as a, interval '90 seconds' as b, interval '-3 days' as c,"
+                + " interval '1 month' as d from traces";
+
+        assertThat(ask(0, "query", sql).out()).containsPattern("91.8 ms +90 s +-3 d +P1M PT0S");
+        assertThat(ask(0, "query", "--format", "json", sql).out()).contains("\"a\":\"P0D PT0.0918S\"");
+    }
+
+    @Test
+    void aStrictQueryFailsWhereAnotherWarns() throws Exception {
+        String sql = "select attributes['n'] from logs intersect select 200";
+
+        assertThat(ask(0, "query", sql).errors()).contains("number(x)");
+        Ended strict = ask(1, "query", "--strict", sql);
+
+        assertThat(strict.errors()).contains("the answer may be wrong", "number(x)");
+        assertThat(strict.out()).isEmpty();
+        ask(0, "query", "--strict", "select count(*) from logs");
+    }
+
+    @Test
+    void aReadOnlyTokenSendsAndChangesNothing() throws Exception {
+        assertThat(send("logs", LOGS, reader)).isEqualTo(403);
+        assertThat(ask(1, "deadletter", "redrive").errors()).contains("may only read");
+    }
+
+    @Test
+    void aRestoreFindsStorageAndItsTokenInTheConfiguration() throws Exception {
+        node.awaitDone("archive", LIMIT);
+
+        Ended ended =
+                openwit(0, "archive", "restore", directory.resolve("data").toString(), "--config", config.toString());
+
+        assertThat(ended.out()).contains("2 batches");
+    }
+
+    @Test
+    void aQueryNamesTheOptionThatHasTurnedStorageOff(@TempDir Path other) throws Exception {
+        List<String> options = List.of("--forward", "http://127.0.0.1:" + KafkaBrokerProcess.freePort());
+        try (NodeProcess forwarding =
+                NodeProcess.startWithOptions(other, options, Shape.common(other.resolve("data"), "n2"))) {
+            assertThat(openwit(1, "query", "select 1", "--url", forwarding.url("admin", "").toString()).errors())
+                    .contains("because it was started with --forward");
+        }
+    }
+}

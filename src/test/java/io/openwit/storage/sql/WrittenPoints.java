@@ -1,0 +1,87 @@
+package io.openwit.storage.sql;
+
+import static java.util.stream.Collectors.joining;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceRequest;
+import io.opentelemetry.proto.metrics.v1.Gauge;
+import io.opentelemetry.proto.metrics.v1.Histogram;
+import io.opentelemetry.proto.metrics.v1.HistogramDataPoint;
+import io.opentelemetry.proto.metrics.v1.Metric;
+import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
+import io.opentelemetry.proto.metrics.v1.ResourceMetrics;
+import io.opentelemetry.proto.metrics.v1.Sum;
+import io.openwit.base.model.Signal;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.StoredIncident;
+import io.openwit.wire.otlp.Reading;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Makes metrics of points that a test writes as text. Their times are minutes after a time zero.
+record WrittenPoints(long zeroNanos) {
+    static final long MINUTE = 60_000_000_000L;
+    static final int DELTA = 1;
+    static final int CUMULATIVE = 2;
+
+    private static final AtomicInteger BATCHES = new AtomicInteger(1_000);
+
+    /// @param points each is `[ROUTE/][START:]TIME=VALUE`
+    private List<NumberDataPoint> numbers(String points) {
+        return Pattern.compile("(?:(\\w)/)?(?:(\\S+):)?(\\d+)=(\\w+)").matcher(points).results().map(parts -> {
+            NumberDataPoint.Builder point = NumberDataPoint.newBuilder().setTimeUnixNano(time(parts.group(3)));
+            if (parts.group(1) != null) {
+                point.addAttributesBuilder().setKey("route").getValueBuilder().setStringValue(parts.group(1));
+            }
+            point.setStartTimeUnixNano(parts.group(2) == null ? 0 : time(parts.group(2)));
+            return (parts.group(4).equals("stale") ? point.setFlags(1) : point.setAsInt(Long.parseLong(parts.group(4))))
+                    .build();
+        }).toList();
+    }
+
+    private long time(String minutes) {
+        return zeroNanos + Long.parseLong(minutes) * MINUTE;
+    }
+
+    Metric sum(String name, int temporality, boolean isMonotonic, String points) {
+        return Metric.newBuilder().setName(name).setSum(Sum.newBuilder().setAggregationTemporalityValue(temporality)
+                .setIsMonotonic(isMonotonic).addAllDataPoints(numbers(points))).build();
+    }
+
+    Metric gauge(String name, String points) {
+        return Metric.newBuilder().setName(name).setGauge(Gauge.newBuilder().addAllDataPoints(numbers(points))).build();
+    }
+
+    Metric histogram(String name, List<Double> bounds, String points) {
+        Histogram.Builder all = Histogram.newBuilder().setAggregationTemporalityValue(CUMULATIVE);
+        for (String point : points.split(" ", -1)) {
+            String[] parts = point.split("[=,]", -1);
+            List<Long> counts = Stream.of(parts).skip(1).map(Long::valueOf).toList();
+            all.addDataPoints(HistogramDataPoint.newBuilder().setTimeUnixNano(time(parts[0]))
+                    .addAllExplicitBounds(bounds).addAllBucketCounts(counts)
+                    .setCount(counts.stream().mapToLong(Long::longValue).sum()));
+        }
+        return Metric.newBuilder().setName(name).setHistogram(all).build();
+    }
+
+    static void put(RunningStorage into, String service, Metric... metrics) throws Exception {
+        ExportMetricsServiceRequest.Builder request = ExportMetricsServiceRequest.newBuilder();
+        ResourceMetrics.Builder resource = request.addResourceMetricsBuilder();
+        Stream.of("service.name", "service.instance.id", "host.name", "k8s.pod.name", "k8s.namespace.name").forEach(
+                key -> resource.getResourceBuilder().addAttributesBuilder().setKey(key).getValueBuilder()
+                        .setStringValue(service));
+        resource.addScopeMetricsBuilder().addAllMetrics(List.of(metrics));
+        Reading rows = new Reading(Signal.METRICS);
+        rows.reader.checkTimes(false);
+        StoredIncident.put(into, Signal.METRICS, BATCHES.incrementAndGet(), rows.read(request.build()).seal());
+    }
+
+    /// The rows of an answer, with `/` between values and `-` for null.
+    static String cells(RunningStorage from, String sql) throws Exception {
+        return new ObjectMapper().readTree(from.json(sql)).valueStream()
+                .map(row -> row.valueStream().map(Object::toString).collect(joining("/")))
+                .collect(joining(" ")).replace(".0", "").replace("null", "-").replace("\"", "");
+    }
+}
