@@ -2,6 +2,7 @@ package io.openwit.wire.condition;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
+import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
@@ -44,9 +45,13 @@ public final class Condition {
         };
     }
 
+    public List<Operand> operands() {
+        return root.operands();
+    }
+
     /// The columns of a batch that [#on(DecodedBatchRows)] reads.
     public Set<String> columns() {
-        return root.operands().stream().flatMap(ColumnOperands::columnsOf).collect(Collectors.toSet());
+        return operands().stream().flatMap(ColumnOperands::columnsOf).collect(Collectors.toSet());
     }
 
     @Override

@@ -54,6 +54,14 @@ final class RowShaper {
     /// The rules of `set` without a condition, one bit for each.
     private long unconditional;
 
+    /// The rules of `discard` that read nothing of the row itself, one bit for each.
+    private long ofEnvelopes;
+
+    /// The rules of `discard` that may apply to rows in the resource, scope and metric that [#envelope] identifies.
+    private long candidates;
+
+    private long envelope = -1;
+
     private final long[] discarded;
     private RuleOutcomes outcomes = new RuleOutcomes();
     private long rowNumber;
@@ -83,6 +91,10 @@ final class RowShaper {
         ofRows = new SetRuleEntries(protobuf, rules.set(), SetRule::attributes);
         ofResources = new SetRuleEntries(protobuf, rules.set(), SetRule::resource);
         discarded = new long[discards.length];
+        UndecodedOperands operands = new UndecodedOperands(signal, sent, row);
+        for (int i = 0; i < discards.length; i++) {
+            ofEnvelopes |= rules.discard().get(i).rows().where().filter(operands::readsNoRow).isPresent() ? 1L << i : 0;
+        }
         for (int i = 0; i < sets.length; i++) {
             unconditional |= rules.set().get(i).rows().where().isEmpty() ? 1L << i : 0;
         }
@@ -131,7 +143,7 @@ final class RowShaper {
         sent.moveTo(message);
         int parse = bodies == null ? -1 : parse(bodies);
         // The rows of such a dead letter have passed `discard`, whose conditions would now see hashes and masks.
-        int discard = row.isRedacted ? -1 : firstThatApplies(discards);
+        int discard = row.isRedacted || discards.length == 0 ? -1 : firstDiscard();
         long set = discard < 0 ? unconditional : 0;
         for (int i = 0; i < sets.length && discard < 0; i++) {
             set |= (set >>> i & 1) != 0 || sets[i].getAsBoolean() ? 1L << i : 0;
@@ -158,6 +170,22 @@ final class RowShaper {
 
     AddedAttributes ofResource() {
         return ofResources.last();
+    }
+
+    private int firstDiscard() {
+        long present = sent.resources + sent.scopes + sent.metrics;
+        if (present != envelope) {
+            envelope = present;
+            candidates = -1L >>> -discards.length;
+        }
+        for (long left = candidates; left != 0; left &= left - 1) {
+            int rule = Long.numberOfTrailingZeros(left);
+            if (discards[rule].getAsBoolean()) {
+                return rule;
+            }
+        }
+        candidates &= ~ofEnvelopes;
+        return -1;
     }
 
     private static int firstThatApplies(BooleanSupplier[] conditions) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.condition.Condition;
 import io.openwit.wire.condition.Operand;
 import io.openwit.wire.condition.OperandReader;
 import io.openwit.wire.condition.OperandValue;
@@ -85,6 +86,19 @@ record UndecodedOperands(Signal signal, UndecodedRow sent, RequestReaderState ro
     private OperandReader number(int tag) {
         return new IdentifiedReader(
                 into -> into.setInteger((int) sent.number(sent.message, tag)), sent, Identity.NUMBER, tag);
+    }
+
+    /// Whether a condition has one result for all rows of a resource, a scope and a metric.
+    boolean readsNoRow(Condition condition) {
+        return condition.operands().stream().allMatch(operand -> switch (operand) {
+            case Operand.Column column -> isOfNoRow(of(column));
+            case Operand.Entry entry -> isOfNoRow(of(entry));
+            case Operand.Literal _ -> true;
+        });
+    }
+
+    private static boolean isOfNoRow(OperandReader reader) {
+        return reader instanceof IdentifiedReader identified && identified.kind != Identity.NUMBER;
     }
 
     @Override

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Two nodes that get parts of the same traces, on a simulated clock.
 class KeptTracesTest {
@@ -217,10 +217,11 @@ class KeptTracesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"n2", "n3"})
-    void aRunningNodeThatDoesNotReportCausesDoubtWhetherItHasStoppedBeforeOrIsNew(String node) throws Exception {
+    @CsvSource({"n2, 0", "n2, 600", "n3, 600"})
+    void aRunningNodeThatDoesNotReportCausesDoubtWhetherItHasStoppedBeforeOrIsNew(String node, int downSeconds)
+            throws Exception {
         other.stop();
-        pass(600);
+        pass(downSeconds);
         store.live = Set.of(new NodeId("n1"), new NodeId(node));
         one.accept(1, "in doubt", false);
         pass(55);
