@@ -69,6 +69,8 @@ export class Chart {
       ticks.map(tick =>
         new Date(tick * 1000).toISOString().slice(...(step >= 86400 ? [0, 10] : [11, step < 60 ? 19 : 16])),
       );
+    // Bars count rows.
+    const amount = tick => (this.#hasBars && !Number.isInteger(tick) ? '' : format.short(tick));
     return {
       width: this.#element.clientWidth,
       height: HEIGHT,
@@ -81,7 +83,7 @@ export class Chart {
       },
       axes: [
         {...axis, grid: {show: false}, values: clock, space: 90, size: 32},
-        {...axis, size: 48, space: 40, values: (_, ticks) => ticks.map(format.short)},
+        {...axis, size: 48, space: 40, values: (_, ticks) => ticks.map(amount)},
       ],
       series: [
         {

@@ -55,9 +55,10 @@ const asWords = words => h('a', {href: link('find', {words})}, 'Search the logs 
 export function openFind(root, {id = '', span, ...filter}, visit) {
   const [data, batches] = [h('.stack', h('p.muted', 'Looking …')), h('.stack')];
   const input = (name, value) => h('input', {name, value, spellcheck: 'false', autocomplete: 'off'});
+  const hasFilters = visit.flow.has.storage && !id;
   const submit = values => {
     const words = values.words.trim();
-    const target = link('find', isId(words) ? {id: words} : {...values, words, service: values.service.trim()});
+    const target = link('find', isId(words) ? {id: words} : {...values, words, service: values.service?.trim()});
     // The same search again changes no URL, but must show the newer rows.
     history[target === location.hash ? 'replaceState' : 'pushState'](null, '', target);
     dispatchEvent(new Event('hashchange'));
@@ -68,7 +69,7 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
     form(
       submit,
       field('Words, or the id of a trace or batch', input('words', id || filter.words)),
-      visit.flow.has.storage && [
+      hasFilters && [
         field('Time', choice('range', filter.range, RANGES)),
         field('Service', input('service', filter.service)),
         field('Level', choice('level', filter.level, LEVELS)),
@@ -85,7 +86,7 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
     return;
   }
   if (!visit.flow.has.storage) {
-    show(data, empty('This node has no storage', 'Open the console of a storage node to find logs and traces.'));
+    show(data, empty('This node has no storage', 'Only a node with storage can find logs and traces.'));
   } else if (traceId) {
     const showAll = async () => showBatches(batches, await showTrace(data, {traceId, id, span}, visit), visit);
     visit.attempt(showAll, failedIn(data));

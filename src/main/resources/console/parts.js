@@ -122,12 +122,13 @@ export const LOG_COLUMNS = `event_time as time, 'logs' as signal, tenant, servic
 
 /** One row of telemetry, which opens to show its attributes. */
 export function rowLine(row, {isOpen = false} = {}) {
+  const isOfToday = row.time?.startsWith(new Date().toISOString().slice(0, 10));
   return h(
     `details.row.${row.duplicate ? 'duplicate' : ''}`,
     {open: isOpen},
     h(
       'summary',
-      h('time', row.time?.slice(11, 23)),
+      h('time', row.time?.slice(isOfToday ? 11 : 0, 23).replace('T', ' ')),
       badge(
         row.severity_text || {logs: 'log', traces: 'span', metrics: 'point'}[row.signal],
         severityLevel(row.severity),
@@ -136,7 +137,6 @@ export function rowLine(row, {isOpen = false} = {}) {
       h('span.text', row.duplicate && badge('duplicate', 'duplicate'), row.text),
     ),
     facts([
-      row.time && ['time', format.time(row.time)],
       row.trace_id && ['trace', idLink(row.trace_id, row.span_id)],
       ...pairs(row.attributes),
       ...pairs(row.resource, 'resource: '),

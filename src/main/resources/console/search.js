@@ -27,7 +27,7 @@ export const LEVELS = [
   ['17', 'errors'],
 ];
 
-const SEARCHED = "lower(concat_ws(' ', body, event_name, array_to_string(map_values(attributes), ' ')))";
+const SEARCHED = "lower(array_to_string([body, event_name] || map_values(attributes) || map_values(resource), ' '))";
 
 /** A value of the URL counts only if it is one of the options. */
 const chosen = (value, options) => (options.some(([each]) => each === value) ? value : options[0][0]);
@@ -36,7 +36,8 @@ const chosen = (value, options) => (options.some(([each]) => each === value) ? v
 function conditionOf({words = '', service, level}, seconds) {
   const parts = [...words.matchAll(/"([^"]+)"|\S+/g)].map(([word, phrase]) => phrase ?? word);
   return [
-    `event_time > now() - interval '${seconds / 60} minutes'`,
+    // A sender's clock may be a little ahead.
+    `event_time between now() - interval '${seconds / 60} minutes' and now() + interval '1 minute'`,
     service && `service_name = ${api.literal(service)}`,
     chosen(level, LEVELS) && `severity >= ${level}`,
     ...parts.map(part => `contains(${SEARCHED}, lower(${api.literal(part)}))`),
@@ -53,15 +54,16 @@ export async function showLogs(root, filter, visit) {
   const [logs, bars] = await Promise.all([
     api.query(`select ${LOG_COLUMNS} ${newest}`, visit.signal),
     api.query(
-      `select floor(epoch(event_time) / ${step}) as bar, floor(epoch(now()) / ${step}) as last, count(*) as records,
-              count(*) filter (severity >= 17) as errors ${rest} group by all`,
+      `select floor(epoch(now()) / ${step}) as last, floor(least(epoch(event_time), epoch(now())) / ${step}) as bar,
+              count(*) as records, count(*) filter (severity >= 17) as errors ${rest} group by all`,
       visit.signal,
     ),
   ]);
   const sql = `select event_time, service_name, severity_text, body, trace_id, attributes\n${newest}`;
   const toSql = h('a.button.small', {href: link('sql', {sql})}, 'Open as SQL');
   if (logs.rows.length === 0 || bars.rows.length === 0) {
-    show(root, notes(logs), empty('No log record matches', 'Try a longer time range, or fewer words. ', toSql));
+    const advice = 'Each word, or "phrase in quotes", must be in the body, an attribute or the resource. ';
+    show(root, notes(logs), empty('No log record matches', advice, toSql));
     return;
   }
   const total = bars.rows.reduce((sum, bar) => sum + bar.records, 0);

@@ -82,7 +82,7 @@ export function waterfall(spans, wanted) {
           style: {left: `${(span.start / total) * 100}%`, width: `${(length(span) / total) * 100}%`},
         }),
       ),
-      h('span.number', format.duration(length(span))),
+      h('span.number', format.duration(span.seconds < 0 ? null : span.seconds)),
     );
   return h(
     '.waterfall',

@@ -98,13 +98,13 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
     @Override
     void measure(Setup setup) throws CommandException, IOException, InterruptedException {
         Optional<BenchedProgram> peer = peer();
-        if (waitSeconds != null) {
-            measureSampling(setup, waitSeconds);
-            return;
-        }
         ComparisonBenchPlan plan =
                 checked(() -> new ComparisonBenchPlan(peer, forwards, shapes, Protocol.ofLabel(protocol),
                         Signal.ofLabel(signal), rounds, Duration.ofSeconds(warm), setup.time()));
+        if (waitSeconds != null) {
+            measureSampling(setup, waitSeconds, plan.warm());
+            return;
+        }
         if (chart != null && (Files.isDirectory(chart) || !Files.isWritable(chart.toAbsolutePath().getParent()))) {
             throw CommandException.usage("--chart " + chart + " cannot be written");
         }
@@ -116,17 +116,19 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
         }
     }
 
-    private void measureSampling(Setup setup, int wait) throws CommandException, IOException, InterruptedException {
+    private void measureSampling(Setup setup, int wait, Duration warmUp)
+            throws CommandException, IOException, InterruptedException {
         if (wait < 1 || wait > SamplingBench.MAX_WAIT_SECONDS) {
             throw CommandException.usage("--keep-traces must be 1 to " + SamplingBench.MAX_WAIT_SECONDS);
         }
         for (OptionSpec given : spec.commandLine().getParseResult().matchedOptions()) {
-            if (!List.of("--keep-traces", "--collector", "--seconds", "--dir").contains(given.longestName())) {
+            if (!List.of("--keep-traces", "--collector", "--warm", "--seconds", "--dir")
+                    .contains(given.longestName())) {
                 throw CommandException.usage(given.longestName() + " does not go with --keep-traces");
             }
         }
         Optional<Path> peer = Optional.ofNullable(collector).map(Path::toAbsolutePath);
-        out().print(new SamplingBench(setup, Duration.ofSeconds(wait), preparedScript(), peer).run());
+        out().print(new SamplingBench(setup, Duration.ofSeconds(wait), warmUp, preparedScript(), peer).run());
         out().flush();
     }
 

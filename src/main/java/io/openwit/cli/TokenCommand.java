@@ -11,6 +11,7 @@ import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.gateway.access.Token;
 import io.openwit.gateway.access.TokensFileAppender;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Base64;
@@ -49,7 +50,7 @@ final class TokenCommand extends CommandGroup {
                 description = "The signals that the token can send: logs, traces, metrics. Default: all.")
         private List<String> signals = List.of();
 
-        @Option(names = "--read-only", description = "The token can send and change nothing.")
+        @Option(names = "--read-only", description = "The token can only read.")
         private boolean isReadOnly;
 
         @Option(names = "--file", paramLabel = "FILE",
@@ -81,6 +82,10 @@ final class TokenCommand extends CommandGroup {
             if (file == null) {
                 say("  - " + entry);
             }
+            if (out().checkError()) {
+                throw CommandException
+                        .failed("the token cannot be printed" + (file == null ? "" : "; remove its entry"));
+            }
             return ExitCode.DONE;
         }
 
@@ -89,6 +94,8 @@ final class TokenCommand extends CommandGroup {
                 TokensFileAppender.add(file, entry);
             } catch (InvalidConfigFileException e) {
                 throw CommandException.usage(String.join("; ", e.mistakes()), e);
+            } catch (CharacterCodingException e) {
+                throw CommandException.usage(file + ": not UTF-8", e);
             } catch (IOException e) {
                 throw CommandException.failed("the token cannot be added to " + file + ": " + FailureText.of(e), e);
             }

@@ -29,12 +29,12 @@ final class TraceCommand extends AdminClientCommand {
     private static final Pattern ID = Pattern.compile(
             "H{2}-(H{32})-H{16}-H{2}|(H{1,32}|H{8}(?:-H{4}){3}-H{12})".replace("H", "\\p{XDigit}"));
 
-    /// A text is cut after 16,384 characters.
+    /// A text is cut after 16,384 characters. A span shows its last 32 events, because an exception usually ends it.
     private static final String SPANS = """
             select span_id as id, parent_span_id as parent, service_name as service, left(name, 200) as name,
                    epoch_ns(start_time) as start, epoch_ns(end_time) as "end",
                    case when status_code = 2 then left(coalesce(status_message, ''), 16384) end as failure,
-                   list_transform(events[1:16], lambda e: {
+                   greatest(0, len(events) - 32) as earlier_events, list_transform(events[-32:], lambda e: {
                        'span': span_id, 'time': epoch_ns(e.time), 'level': left(e.name, 200),
                        'text': left(coalesce(e.attributes['exception.stacktrace'], e.attributes['exception.message']),
                                     16384)}) as events

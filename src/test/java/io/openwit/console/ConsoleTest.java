@@ -207,7 +207,7 @@ class ConsoleTest {
     @Test
     void theWordsOfAnErrorLeadToItsStackTraceAndItsFailingSpanInTwoClicks() throws Exception {
         open("find", OPERATOR);
-        browser.run("fill", "[name=words]", "DECLINED \"it's 5%\" Card.charge");
+        browser.run("fill", "[name=words]", "DECLINED \"it's 5%\" Card.charge PAY");
         browser.run("press", "Enter");
         browser.sees("h2", "1 log record");
 
@@ -224,7 +224,7 @@ class ConsoleTest {
 
     @Test
     void theSearchCountsByServiceAndLevelAndLinksToItsSql() throws Exception {
-        open("find?service=pay", OPERATOR);
+        open("find?service=pay&words=pay", OPERATOR);
         browser.sees("h2", "3 log records");
         assertThat(browser.sees(".u-legend", "records")).contains("errors");
         open("find?service=pay&level=17&range=1) or (true", OPERATOR);

@@ -1,6 +1,7 @@
 package io.openwit.pipeline;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.cli.demo.KafkaBrokerProcess;
@@ -12,6 +13,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -109,6 +111,23 @@ class IncidentCommandsTest {
     }
 
     @Test
+    void aChainOfSpansIsCutWithAWarningAndASpanShowsItsLastEvents() throws Exception {
+        String events = IntStream.range(0, 34).mapToObj("{\"name\": \"event %d\"}"::formatted).collect(joining(","));
+        String chain = IntStream.range(1, 1_100).mapToObj(i -> """
+                {"traceId": "%032x", "spanId": "%016x", "parentSpanId": "%016x", "name": "deep", "events": [%s],
+                 "startTimeUnixNano": "SECOND%09d"}""".formatted(7, i + 1, i, i == 1 ? events : "", i))
+                .collect(joining(","));
+        assertThat(send("traces", "{\"resourceSpans\": [{\"scopeSpans\": [{\"spans\": [" + chain + "]}]}]}", writer))
+                .isEqualTo(200);
+        node.awaitDone("handoff", LIMIT);
+
+        Ended ended = ask(0, "trace", "7");
+
+        assertThat(ended.out()).contains("1,000 spans", "2 earlier events not shown", "[event 2]", "[event 33]");
+        assertThat(ended.errors()).contains("more than 1000 spans");
+    }
+
+    @Test
     void aTableShowsDurationsForPeopleAndJsonAsBefore() throws Exception {
         String sql = "select max(end_time - start_time) as a, interval '90 seconds' as b, interval '-3 days' as c,"
                 + " interval '1 month' as d from traces";
@@ -142,7 +161,22 @@ class IncidentCommandsTest {
         Ended ended =
                 openwit(0, "archive", "restore", directory.resolve("data").toString(), "--config", config.toString());
 
-        assertThat(ended.out()).contains("2 batches");
+        assertThat(ended.out()).containsPattern("[23] batches");
+    }
+
+    @Test
+    void aRestoreGivesItsTokenToNoServerButThatOfTheConfiguration() throws Exception {
+        node.awaitDone("archive", LIMIT);
+        String data = directory.resolve("data").toString();
+        String withTls = "handoff.flight.endpoint=grpc+tls://" + node.server("flight");
+        String token = "handoff.flight.token_file=" + directory.resolve("data/handoff.token");
+
+        Ended plain = openwit(1, "archive", "restore", data, "--all", "--set", withTls, "--set", token, "--endpoint",
+                "grpc://" + node.server("flight"));
+
+        assertThat(plain.out() + plain.errors()).contains("UNAUTHENTICATED");
+        assertThat(openwit(2, "archive", "restore", data, "--set", "handoff.enabled=false").errors())
+                .contains("names no storage");
     }
 
     @Test

@@ -30,13 +30,14 @@ public final class SamplingBench extends DiskWritingBench {
     private static final int SPANS_PER_ERROR = 100;
     private static final int WAL_BYTES_PER_SPAN = 250;
 
-    /// The time in which a program warms up, catches up after its start, or sends what has waited.
+    /// The time in which a program catches up after its start, or sends what has waited.
     private static final Duration SETTLING = Duration.ofSeconds(15);
 
     /// The beginnings of the names of the threads of OpenWit's two followers.
     private static final List<String> FOLLOWERS = List.of(KeptTraceFinder.PREFIX, "derive");
 
     private final Duration wait;
+    private final Duration warm;
     private final List<BenchedProgram> programs;
 
     /// @param cpuMicros for each span
@@ -44,9 +45,11 @@ public final class SamplingBench extends DiskWritingBench {
     /// @param kept the traces with an error
     private record Result(double cpuMicros, double followersMicros, long peakBytes, SentSpans.Traces kept) {}
 
-    public SamplingBench(Setup setup, Duration wait, Path script, Optional<Path> collector) {
+    /// @param warm the time between the end of the first wait and the measurement
+    public SamplingBench(Setup setup, Duration wait, Duration warm, Path script, Optional<Path> collector) {
         super(setup);
         this.wait = wait;
+        this.warm = warm;
         programs = Stream.<BenchedProgram>concat(
                 Stream.of(new OpenWit(script, wait)), collector.stream().map(program -> new Collector(program, wait)))
                 .toList();
@@ -55,7 +58,8 @@ public final class SamplingBench extends DiskWritingBench {
     /// @return a table in Markdown
     /// @throws CommandException OpenWit has lost a span of a trace with an error
     public String run() throws CommandException, IOException, InterruptedException {
-        directory.require(wait.plus(time).plus(SETTLING).toSeconds() * SPANS_PER_SECOND * WAL_BYTES_PER_SPAN);
+        directory
+                .require(wait.plus(warm).plus(time).plus(SETTLING).toSeconds() * SPANS_PER_SECOND * WAL_BYTES_PER_SPAN);
         StringBuilder table = new StringBuilder(format("""
                 %,d spans a second, 1 %% with an error; a wait of %d s, measured for %d s
 
@@ -85,7 +89,7 @@ public final class SamplingBench extends DiskWritingBench {
                     .rowsPerRequest(SPANS_PER_REQUEST).rowsPerSecond(SPANS_PER_SECOND).spansPerError(SPANS_PER_ERROR)
                     .duration(Duration.ofDays(1));
             try (LoadRun load = DemoLoadStarter.start(options)) {
-                Thread.sleep(wait.plus(SETTLING));
+                Thread.sleep(wait.plus(warm));
                 long spans = -load.progress().counts().rowsAcknowledged();
                 long nanos = -process.cpuTime().nanos();
                 long ofFollowers = -process.cpuNanosOfThreads(FOLLOWERS);

@@ -34,9 +34,10 @@ public final class TraceWaterfall {
     private final StringBuilder out = new StringBuilder();
 
     /// @param failure the message of its status; null unless the span has failed
+    /// @param earlierEvents the number of those before `events`
     public record Span(
             String id, @Nullable String parent, @Nullable String service, @Nullable String name, @Nullable Long start,
-            @Nullable Long end, @Nullable String failure, @Nullable List<Note> events) {}
+            @Nullable Long end, @Nullable String failure, int earlierEvents, @Nullable List<Note> events) {}
 
     /// A log record, or an event with its name as the level.
     public record Note(@Nullable String span, @Nullable Long time, @Nullable String level, @Nullable String text) {}
@@ -71,11 +72,18 @@ public final class TraceWaterfall {
         String failure = span.failure == null ? "" : "  FAILED " + span.failure;
         line(between(first, span.start), between(span.start, span.end), bar(span.start, span.end, "█"),
                 indent + requireNonNullElse(span.service, "-") + ": " + requireNonNullElse(span.name, "-") + failure);
+        if (span.earlierEvents > 0) {
+            line("", "", "", indent + "  (" + UnitFormat.about(span.earlierEvents, "earlier event") + " not shown)");
+        }
         List<Note> notes = new ArrayList<>(requireNonNullElse(span.events, List.of()));
         logs.removeIf(log -> span.id.equals(log.span) && notes.add(log));
         notes.sort(Comparator.comparingLong(note -> requireNonNullElse(note.time, first)));
         notes.forEach(note -> draw(note, indent + "  "));
-        spans.stream().filter(child -> span.id.equals(child.parent)).forEach(child -> draw(child, depth + 1));
+        for (Span child : spans) {
+            if (span.id.equals(child.parent)) {
+                draw(child, depth + 1);
+            }
+        }
     }
 
     private void draw(Note note, String indent) {

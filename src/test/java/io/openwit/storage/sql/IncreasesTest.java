@@ -51,12 +51,14 @@ class IncreasesTest {
                 POINTS.sum("apart", CUMULATIVE, true, "60=7 200=9 201=10"),
                 POINTS.sum("falls", CUMULATIVE, true, "1=10 2=20 3=4 4=6"),
                 POINTS.sum("restarts", CUMULATIVE, true, "0:1=10 0:2=20 3:5=30 3:6=31"),
+                POINTS.sum("two_processes", CUMULATIVE, true, "0:2=10 1:3=900 0:4=20 1:5=1200"),
+                POINTS.sum("start_of_first", CUMULATIVE, true, "1:1=500 1:2=510"),
                 POINTS.sum("old", CUMULATIVE, true, "-900:1=500 -900:2=510"),
                 POINTS.sum("unknown_start", CUMULATIVE, true, "1:1=500 2:2=510"),
                 POINTS.sum("stale", CUMULATIVE, true, "1=10 2=stale 3=16"),
                 POINTS.sum("twice", CUMULATIVE, true, "1=10 2=16 2=16"),
                 POINTS.sum("queue", CUMULATIVE, false, "1=10 2=4"),
-                POINTS.sum("delta", DELTA, true, "0:1=10 1:3=4 4=1"),
+                POINTS.sum("delta", DELTA, true, "0:1=10 1:3=4 4=1 5=2"),
                 POINTS.gauge("jobs_total", "1=10 2=13 3=1"), POINTS.gauge("jobs", "1=10 2=13"),
                 POINTS.sum("routes", CUMULATIVE, true, "a/1=1000 1=1 a/2=1060 2=7 b/2=50"),
                 POINTS.histogram("latency", List.of(10.0, 100.0), "1=5,5,0 2=5,15,0 3=0,0,1 4=10,0,1"),
@@ -72,6 +74,8 @@ class IncreasesTest {
     @CsvSource(delimiter = '|', textBlock = """
             falls         | -/- 10/60 4/60 2/60
             restarts      | 10/60 10/60 30/120 1/60
+            two_processes | 10/120 900/120 10/120 300/120
+            start_of_first| -/- 10/60
             old           | -/- 10/60
             unknown_start | -/- 10/60
             late          | -/- 5/60 25/60
@@ -79,7 +83,7 @@ class IncreasesTest {
             stale         | -/- -/- 6/120
             twice         | -/- 0/- 6/60
             queue         | -/- -6/60
-            delta         | 10/60 4/120 1/60
+            delta         | 10/60 4/120 1/- 2/60
             jobs_total    | -/- 3/60 1/60
             jobs          | ''
             routes        | -/- -/- 6/60 60/60 -/-

@@ -6,12 +6,11 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wal.WalTailReader.Seen;
 import io.openwit.wire.condition.Condition;
+import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /// The checked parameters of one call.
 ///
@@ -60,7 +59,7 @@ record TailRequest(
 
     private static Map<Signal, Condition> conditions(String text, Optional<Signal> only) {
         Map<Signal, Condition> conditions = new EnumMap<>(Signal.class);
-        Set<String> mistakes = new LinkedHashSet<>();
+        List<String> mistakes = new ArrayList<>();
         for (Signal signal : only.map(List::of).orElse(List.of(Signal.values()))) {
             try {
                 conditions.put(signal, Condition.parse(signal, text));
@@ -69,7 +68,9 @@ record TailRequest(
             }
         }
         if (conditions.isEmpty()) {
-            throw new IllegalArgumentException("where: " + String.join("; ", mistakes));
+            // A signal that has the columns has found the real mistake.
+            throw new IllegalArgumentException("where: " + mistakes.stream()
+                    .filter(mistake -> !mistake.contains(" have no column ")).findFirst().orElse(mistakes.getFirst()));
         }
         return conditions;
     }
