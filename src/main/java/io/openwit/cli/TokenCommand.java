@@ -1,7 +1,5 @@
 package io.openwit.cli;
 
-import static org.assertj.core.api.Assertions.entry;
-
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
