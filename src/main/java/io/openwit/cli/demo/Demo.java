@@ -68,8 +68,7 @@ public record Demo(
     private static final List<String> QUERIES = List.of(
             "select service_name, count(*) as records, max(event_time) as latest\n"
                     + "from logs group by 1 order by 2 desc, 1 limit 5",
-            "select name, count(*) as spans,\n"
-                    + "       quantile_cont(end_time - start_time, 0.99) as p99\n"
+            "select name, count(*) as spans, round(quantile_cont(duration_ms, 0.99), 1) as p99_ms\n"
                     + "from traces group by 1 order by 2 desc, 1 limit 5",
             "select name, type, count(*) as points from metrics group by 1, 2 order by 3 desc, 1 limit 5");
 

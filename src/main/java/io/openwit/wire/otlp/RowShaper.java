@@ -54,6 +54,9 @@ final class RowShaper {
     /// The rules of `set` without a condition, one bit for each.
     private long unconditional;
 
+    /// Whether there are no other rules, so that all rows get what [#open] has prepared.
+    private final boolean hasOnlyConstants;
+
     /// The rules of `discard` that read nothing of the row itself, one bit for each.
     private long ofEnvelopes;
 
@@ -98,6 +101,7 @@ final class RowShaper {
         for (int i = 0; i < sets.length; i++) {
             unconditional |= rules.set().get(i).rows().where().isEmpty() ? 1L << i : 0;
         }
+        hasOnlyConstants = parses.length + discards.length == 0 && Long.bitCount(unconditional) == sets.length;
     }
 
     private BooleanSupplier[] conditions(List<? extends RowShaping.Rule> ofRules) {
@@ -119,6 +123,7 @@ final class RowShaper {
         forgetParsed();
         // The first resource is read with these attributes, so that it is usually read only once.
         ofResources.of(unconditional, 0);
+        ofRows.of(unconditional, 0);
     }
 
     /// Ends a pass that has read the whole request.
@@ -140,6 +145,10 @@ final class RowShaper {
     /// @return the [Slice] to decode in its place, or [#DISCARDED]
     long shape(long message) throws MalformedRequestException {
         rowNumber++;
+        return hasOnlyConstants && !outcomes.wantsNote(rowNumber) ? message : apply(message);
+    }
+
+    private long apply(long message) throws MalformedRequestException {
         sent.moveTo(message);
         int parse = bodies == null ? -1 : parse(bodies);
         // The rows of such a dead letter have passed `discard`, whose conditions would now see hashes and masks.
