@@ -43,6 +43,9 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
 
     private static final int ROOM = 128 << 10;
 
+    /// Two equal decoders differ by up to 30 ns a row, so the cost of rules is the median of so many pairs.
+    private static final int PAIRS = 7;
+
     /// Number of declared attributes, and of renamed ones.
     private static final int RULES = 20;
 
@@ -115,14 +118,19 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
     ///
     /// @param requests of the load generator
     private double nanosOfRules(Signal signal, byte[][] requests, Function<List<AttributeTypeCounts>, RowRules> rules) {
-        BenchBatches.Decoder plain = new BenchBatches.Decoder(signal, RowRules.NONE);
-        plain.read(requests);
-        BenchBatches.Decoder ruled = new BenchBatches.Decoder(signal, rules.apply(plain.seen.keys()));
-        double nanos = addedNanos(reading(plain, requests), reading(ruled, requests));
-        if (ruled.rejected() > 0) {
-            throw new IllegalStateException("the rules reject " + ruled.rejected() + " rows of the generator");
+        double[] nanos = new double[PAIRS];
+        for (int pair = 0; pair < PAIRS; pair++) {
+            BenchBatches.Decoder plain = new BenchBatches.Decoder(signal, RowRules.NONE);
+            plain.read(requests);
+            BenchBatches.Decoder ruled = new BenchBatches.Decoder(signal, rules.apply(plain.seen.keys()));
+            nanos[pair] = new DecodeBench(time.dividedBy(PAIRS), progress)
+                    .addedNanos(reading(plain, requests), reading(ruled, requests));
+            if (ruled.rejected() > 0) {
+                throw new IllegalStateException("the rules reject " + ruled.rejected() + " rows of the generator");
+            }
         }
-        return nanos;
+        Arrays.sort(nanos);
+        return nanos[PAIRS / 2];
     }
 
     /// The arrays have room behind the requests, as most of a gateway's have. Rules write there.

@@ -12,10 +12,16 @@ import io.openwit.wire.condition.Expression.Leaf;
 import io.openwit.wire.redact.CustomRedactionPattern;
 import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Matcher;
 
 /// The tests of which conditions consist. Each method throws an [IllegalArgumentException] if its operands have types
 /// that do not fit.
 final class ValueTests {
+    /// A pattern that has its alternatives only in plain brackets. The group leaves out the last of the first
+    /// characters, because a repetition may follow it.
+    private static final java.util.regex.Pattern ANCHORED =
+            java.util.regex.Pattern.compile("\\^([\\w/ ]*)[\\w/ ](?:[\\w/ .*+?$]|\\([\\w/ .*+?|]*+\\))*+");
+
     private ValueTests() {}
 
     /// @param orders as in [Comparison#test]
@@ -79,7 +85,13 @@ final class ValueTests {
                 ? Expression.UNKNOWN
                 : Expression
                         .of(pattern.matcher(Arrays.copyOfRange(values[0].bytes, values[0].from, values[0].end)).find()),
-                true, "");
+                true, startOf(written));
+    }
+
+    /// A text with which all texts begin that a pattern such as `^go_(gc|memstats)` finds; empty for other patterns.
+    private static String startOf(String pattern) {
+        Matcher simple = ANCHORED.matcher(pattern);
+        return simple.matches() ? simple.group(1) : "";
     }
 
     /// `contains` or `starts_with`.

@@ -28,7 +28,7 @@ final class DrawnCondition {
             "σ%", "%σ", "ss", "😀_", "%%7%%", "long %g ");
     private static final List<String> REGEXPS = List.of(
             "", "^a", "7$", "^\\d+$", "(?i)get", "a.b", "(?s)a.b", "^.{2}$", "\\pL\\s", "[^\\x00-\\x7f]",
-            "^(gauge|sum)$",
+            "^(gauge|sum)$", "^gau(ge|x)", "^abc?", "^GE|a", "^17*$", "^ga(x)|(sum)",
             "\\bb");
     private static final List<String> KEYS = List.of("a", "a", "b", "é", "🚀", "service.name", "none");
 
