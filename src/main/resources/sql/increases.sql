@@ -27,7 +27,8 @@ with points as not materialized (
         -- A start time that is not before the point's time says that the start is unknown.
         coalesce(epoch_ns(time) - epoch_ns(previous_time) between 0 and LOOKBACK
             and (start_time is not distinct from previous_start or start_time >= time), false) as has_previous,
-        coalesce(not has_previous and epoch_ns(time) - epoch_ns(start_time) between 1 and LOOKBACK, false) as has_started,
+        coalesce(not has_previous and epoch_ns(time) - epoch_ns(start_time) between 1 and LOOKBACK, false)
+            as has_started,
         -- Null if the increase is unknown.
         case when not has_amount then null
             when is_delta or has_started then true

@@ -7,7 +7,8 @@ enum AdminAccessLevel {
     TENANT("Any tenant, or an operator."),
     OWNER("A tenant for its own data, or an operator."),
     /// For changes: in a browser, only an operator changes anything.
-    OWNER_WITHOUT_BROWSER("A tenant for its own data, unless it calls from a browser or may only read, or an operator."),
+    OWNER_WITHOUT_BROWSER(
+            "A tenant for its own data, unless it calls from a browser or may only read, or an operator."),
     OPERATOR("An operator.");
 
     private final String description;

@@ -116,7 +116,9 @@ public final class DisplayedTelemetryRow {
     private Gist readSpan() {
         boolean hasFailed = has("status_code") && number("status_code") == STATUS_ERROR;
         boolean hasDuration = has("start_time") && has("end_time");
-        String duration = hasDuration ? DurationText.of(Duration.ofNanos(number("end_time") - number("start_time"))) : null;
+        String duration = hasDuration
+                ? DurationText.of(Duration.ofNanos(number("end_time") - number("start_time")))
+                : null;
         return new Gist(time("start_time"), hasFailed ? SEVERITY_ERROR : 0, hasFailed ? "ERROR" : null,
                 words(text("name"), duration, text("status_message")));
     }

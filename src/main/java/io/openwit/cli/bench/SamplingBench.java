@@ -43,7 +43,7 @@ public final class SamplingBench extends DiskWritingBench {
     /// @param cpuMicros for each span
     /// @param followersMicros the part of [#FOLLOWERS]
     /// @param kept the traces with an error
-    private record Result(double cpuMicros, double followersMicros, long peakBytes, SentSpans.Traces kept) {}
+    private record Result(double cpuMicros, double followersMicros, long peakBytes, ReceivedSpanChecker.Traces kept) {}
 
     /// @param warm the time between the end of the first wait and the measurement
     public SamplingBench(Setup setup, Duration wait, Duration warm, Path script, Optional<Path> collector) {
@@ -81,7 +81,7 @@ public final class SamplingBench extends DiskWritingBench {
     }
 
     private Result measure(BenchedProgram program) throws CommandException, IOException, InterruptedException {
-        SentSpans sent = new SentSpans();
+        ReceivedSpanChecker sent = new ReceivedSpanChecker();
         try (DiscardingFlightServer sink = new DiscardingFlightServer(Optional.of(sent));
                 BenchedProcess process = new BenchedProcess(program, directory.resolve(program.name()), sink.port())) {
             process.awaitPort(Protocol.HTTP);

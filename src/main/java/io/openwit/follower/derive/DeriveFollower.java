@@ -61,8 +61,8 @@ final class DeriveFollower implements Stepper {
     private final FollowerCursor cursor;
     private final Surroundings around;
     private final SeriesTable table;
-    private final RowCounter counter;
-    private final PointWriter points;
+    private final SeriesCounter counter;
+    private final DerivedPointWriter points;
     private final SealedBatchDecoder decoder = new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES);
     private final AtomicInteger unanswered = new AtomicInteger();
     private final Wakeup drain = new Wakeup();
@@ -114,8 +114,8 @@ final class DeriveFollower implements Stepper {
         this.cursor = cursor;
         this.around = around;
         table = new SeriesTable(config.maxSeries());
-        counter = new RowCounter(table, () -> startNanos = startNanos == 0 ? tick() : startNanos);
-        points = new PointWriter(around.node, around.key);
+        counter = new SeriesCounter(table, () -> startNanos = startNanos == 0 ? tick() : startNanos);
+        points = new DerivedPointWriter(around.node, around.key);
         position = cursor.durable().bytes();
         try {
             around.file.read(config.metrics(), table, cursor.nowNanos()).ifPresent(head -> {
@@ -206,7 +206,7 @@ final class DeriveFollower implements Stepper {
         TenantId tenant = frame.header().tenant();
         DecodedBatchRows rows;
         try {
-            Set<String> read = config.metrics().stream().flatMap(RowCounter::columnsOf).collect(Collectors.toSet());
+            Set<String> read = config.metrics().stream().flatMap(SeriesCounter::columnsOf).collect(Collectors.toSet());
             rows = decoder.open(frame.header().signal(), frame.lentRows(), read::contains);
         } catch (MalformedBatchException e) {
             LOG.warning("batch is not counted: id=" + frame.id() + " reason=" + e.getMessage());

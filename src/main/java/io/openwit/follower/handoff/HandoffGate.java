@@ -2,8 +2,8 @@ package io.openwit.follower.handoff;
 
 import io.openwit.base.model.Signal;
 
-/// Keeps the new batches of a [Handoff] in the WAL until their time has come. Times are those of the WAL's clock. Called
-/// by the handoff's thread.
+/// Keeps the new batches of a [Handoff] in the WAL until their time has come. Times are those of the WAL's clock.
+/// Called by the handoff's thread.
 public interface HandoffGate {
     /// Whether a batch of this signal has to be admitted. The later batches wait behind it.
     boolean holds(Signal signal);

@@ -28,7 +28,8 @@ public final class KeptTraceGate implements HandoffGate {
     /// While the set is half full, the unanswered batches span at most this time, so that old ids can be forgotten.
     private static final long MAX_SPAN_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /// A batch that is overdue by this much belongs to a backlog, for which the loader must not wait for its next round.
+    /// A batch that is overdue by this much belongs to a backlog, for which the loader must not wait for its next
+    /// round.
     private static final long LATE_NANOS = Duration.ofSeconds(5).toNanos();
 
     private static final long NO_TIME = Long.MIN_VALUE;

@@ -34,12 +34,25 @@ public final class TokensFileAppender {
                     .decode(ByteBuffer.wrap(Channels.newInputStream(channel).readAllBytes())).toString();
             int tokens = TokensFileParser.parse(file, before).tokens().size();
             String after = with(entry, before);
-            if (tokensIn(file, after) != tokens + 1) {
-                throw new InvalidConfigFileException(file + ": write `tokens:` alone on its line, and an entry below");
-            }
+            // The entry is checked alone, so that its mistake is not taken for one of the file.
+            TokensFileParser.parse(Path.of("the new entry"), with(entry, ""));
+            requireTokens(file, after, tokens + 1);
             // The file only grows, so a running node never finds it empty.
             Channels.newOutputStream(channel.position(0)).write(after.getBytes(UTF_8));
             channel.force(true);
+        }
+    }
+
+    private static void requireTokens(Path file, String text, int tokens) throws InvalidConfigFileException {
+        String advice = file + ": write `tokens:` alone on its line, and an entry below";
+        int found;
+        try {
+            found = TokensFileParser.parse(file, text).tokens().size();
+        } catch (InvalidConfigFileException e) {
+            throw new InvalidConfigFileException(advice + " (with the new entry: " + e.getMessage() + ")");
+        }
+        if (found != tokens) {
+            throw new InvalidConfigFileException(advice);
         }
     }
 
@@ -56,13 +69,5 @@ public final class TokensFileAppender {
         }
         return head + lineEnd + requireNonNullElse(list.group(3), "  ") + "- " + entry + lineEnd
                 + file.substring(list.end());
-    }
-
-    private static int tokensIn(Path file, String text) {
-        try {
-            return TokensFileParser.parse(file, text).tokens().size();
-        } catch (InvalidConfigFileException _) {
-            return 0;
-        }
     }
 }

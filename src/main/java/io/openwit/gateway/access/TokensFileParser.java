@@ -24,7 +24,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a tokens file. Its section `tokens` is a list of `{id, sha256, tenant, signals, read_only, expires}`. Its section
+/// Reads a tokens file. Its section `tokens` is a list of `{id, sha256, tenant, signals, read_only, expires}`. Its
+/// section
 /// `quotas` has the quotas of each tenant. A quota that is missing is unlimited.
 ///
 /// A token without `signals` may send all signals, and one without `expires` is valid for ever. No message contains a

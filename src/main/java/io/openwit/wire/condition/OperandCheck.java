@@ -51,7 +51,7 @@ final class OperandCheck implements Expression.Check {
         List<OperandReader> read = Stream.of(readers).filter(Objects::nonNull).toList();
         OperandCheck check = new OperandCheck(leaf, readers);
         return read.size() == 1 && read.getFirst().hasIdentities()
-                ? new RememberingCheck(read.getFirst(), check)
+                ? new CachedOperandCheck(read.getFirst(), check)
                 : check;
     }
 

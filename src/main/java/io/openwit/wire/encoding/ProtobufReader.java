@@ -23,8 +23,9 @@ import java.util.Arrays;
 /// }
 /// ```
 ///
-/// If a submessage occurs more than once, its parts are copied together behind the request, in the same array. So is what
-/// rules add to a request. Existing positions stay valid, but [#bytes] may return another array afterwards. Not thread-safe.
+/// If a submessage occurs more than once, its parts are copied together behind the request, in the same array. So is
+/// what rules add to a request. Existing positions stay valid, but [#bytes] may return another array afterwards. Not
+/// thread-safe.
 ///
 /// Source: protobuf encoding, "Last One Wins", "Merge".
 public final class ProtobufReader {

@@ -34,7 +34,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /// Turns series into batches of points. It writes OTLP, which the usual decoder reads. Not thread-safe.
-final class PointWriter {
+final class DerivedPointWriter {
     /// The series of one batch. With the longest keys, their points fit into any segment of the WAL.
     private static final int MAX_BATCH_BYTES = 128 << 10;
 
@@ -52,7 +52,7 @@ final class PointWriter {
     /// @param values of the series' key
     private record Point(List<Optional<String>> values, Series series, long nanos) {}
 
-    PointWriter(NodeId node, FingerprintKey key) {
+    DerivedPointWriter(NodeId node, FingerprintKey key) {
         this.node = node;
         reader = new OtlpReader(RowContentLimits.DEFAULT, key);
         reader.checkTimes(false);

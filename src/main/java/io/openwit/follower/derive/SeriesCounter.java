@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /// Counts the rows of a batch in their series. Not thread-safe.
-final class RowCounter {
+final class SeriesCounter {
     private static final List<byte[]> KINDS =
             names("SPAN_KIND_", "UNSPECIFIED", "INTERNAL", "SERVER", "CLIENT", "PRODUCER", "CONSUMER");
     private static final List<byte[]> STATUS_CODES = names("STATUS_CODE_", "UNSET", "OK", "ERROR");
@@ -37,7 +37,7 @@ final class RowCounter {
     }
 
     /// @param startNanos gives the start time of a new series
-    RowCounter(SeriesTable table, LongSupplier startNanos) {
+    SeriesCounter(SeriesTable table, LongSupplier startNanos) {
         this.table = table;
         this.startNanos = startNanos;
     }

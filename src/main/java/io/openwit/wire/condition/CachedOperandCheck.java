@@ -3,7 +3,7 @@ package io.openwit.wire.condition;
 import io.openwit.wire.encoding.MalformedRequestException;
 
 /// A check of one operand that remembers its results by the [OperandReader#identity] of the value. Owned by one thread.
-final class RememberingCheck implements Expression.Check {
+final class CachedOperandCheck implements Expression.Check {
     /// The number of results that are remembered; a power of two.
     private static final int SLOTS = 256;
 
@@ -15,7 +15,7 @@ final class RememberingCheck implements Expression.Check {
     /// Each has an identity plus 1, followed by the bits of its result.
     private final long[] slots = new long[SLOTS];
 
-    RememberingCheck(OperandReader reader, OperandCheck check) {
+    CachedOperandCheck(OperandReader reader, OperandCheck check) {
         this.reader = reader;
         this.check = check;
     }
@@ -26,7 +26,7 @@ final class RememberingCheck implements Expression.Check {
         try {
             identity = reader.identity();
         } catch (MalformedRequestException _) {
-            return check.run();
+            return Expression.UNKNOWN; // the decoder rejects the request when it reads this message
         }
         int slot = (int) identity & SLOTS - 1;
         long known = slots[slot];

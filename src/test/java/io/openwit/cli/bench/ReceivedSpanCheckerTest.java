@@ -12,11 +12,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class SentSpansTest {
+class ReceivedSpanCheckerTest {
     private static final int ROWS = 3_000;
 
     private final LoadOptions load = LoadOptions.to("127.0.0.1:1", LoadOptions.Protocol.HTTP).seed(7);
-    private final SentSpans sent = new SentSpans();
+    private final ReceivedSpanChecker sent = new ReceivedSpanChecker();
 
     @Test
     void aTraceWithAnErrorIsIncompleteUntilItsLastSpanHasArrived() throws Exception {
@@ -35,9 +35,9 @@ class SentSpansTest {
                 sent.read(span.toByteString().newCodedInput());
             }
         }
-        assertThat(sent.tracesWithErrors(load, all)).isEqualTo(new SentSpans.Traces(traces, 1));
+        assertThat(sent.tracesWithErrors(load, all)).isEqualTo(new ReceivedSpanChecker.Traces(traces, 1));
 
         sent.read(failed.getFirst().toByteString().newCodedInput());
-        assertThat(sent.tracesWithErrors(load, all)).isEqualTo(new SentSpans.Traces(traces, 0));
+        assertThat(sent.tracesWithErrors(load, all)).isEqualTo(new ReceivedSpanChecker.Traces(traces, 0));
     }
 }

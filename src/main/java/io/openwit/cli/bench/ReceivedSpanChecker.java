@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /// The spans that have reached a benchmark's sink. Thread-safe.
-final class SentSpans implements OtlpRowCounter.RowReader {
+final class ReceivedSpanChecker implements OtlpRowCounter.RowReader {
     private static final int STATUS_ERROR = 2;
 
     private final Set<Long> ids = ConcurrentHashMap.newKeySet();
