@@ -22,19 +22,18 @@ final class CachedOperandCheck implements Expression.Check {
 
     @Override
     public int run() {
-        long identity;
         try {
-            identity = reader.identity();
+            long identity = reader.identity();
+            int slot = (int) identity & SLOTS - 1;
+            long known = slots[slot];
+            if (known >>> RESULT_BITS != identity + 1) {
+                known = identity + 1 << RESULT_BITS | check.runSeldom();
+                slots[slot] = known;
+            }
+            return (int) known & (1 << RESULT_BITS) - 1;
         } catch (MalformedRequestException _) {
             return Expression.UNKNOWN; // the decoder rejects the request when it reads this message
         }
-        int slot = (int) identity & SLOTS - 1;
-        long known = slots[slot];
-        if (known >>> RESULT_BITS != identity + 1) {
-            known = identity + 1 << RESULT_BITS | check.run();
-            slots[slot] = known;
-        }
-        return (int) known & (1 << RESULT_BITS) - 1;
     }
 
     /// The method of the interface would call [#run] through it, for each row.

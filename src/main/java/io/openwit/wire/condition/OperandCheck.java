@@ -60,14 +60,20 @@ final class OperandCheck implements Expression.Check {
         try {
             if (first != null) {
                 first.read(values[0]);
-                if (values[0].lacks(start, startMask)) {
-                    return Expression.FALSE;
-                }
             }
-            return testAll();
+            return values[0].lacks(start, startMask) ? Expression.FALSE : testAll();
         } catch (MalformedRequestException _) {
             return Expression.UNKNOWN; // the decoder rejects the request when it reads this message
         }
+    }
+
+    /// Like [#run], for a caller that seldom needs it. The call of the reader in [#run] then sees few classes, and the
+    /// compiler inlines it.
+    int runSeldom() throws MalformedRequestException {
+        if (first != null) {
+            first.read(values[0]);
+        }
+        return values[0].lacks(start, startMask) ? Expression.FALSE : testAll();
     }
 
     /// The method of the interface would call [#run] through it, for each row.
