@@ -28,7 +28,9 @@ public record ComparisonBenchPlan(
         Duration warm,
         Duration time) {
     public static final int MAX_ROUNDS = 15;
-    public static final int MAX_WARM_SECONDS = 60;
+
+    /// The JVM compiles the code that runs once for each request only after some 15,000 requests.
+    public static final int MAX_WARM_SECONDS = 600;
 
     /// @throws IllegalArgumentException the values do not fit; the message is for the user of the command
     public ComparisonBenchPlan {
