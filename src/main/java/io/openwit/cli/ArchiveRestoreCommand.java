@@ -67,8 +67,8 @@ final class ArchiveRestoreCommand extends Subcommand {
             names = "--endpoint",
             paramLabel = "[NAME=]grpc://HOST:PORT",
             description = "An Arrow Flight server, such as a storage node; grpc+tls://HOST:PORT uses TLS. With NAME, it"
-                    + " gets the batches of the storage node of that name. Default: the storage of --config, with its token"
-                    + " and certificate, or else " + USUAL_ENDPOINT)
+                    + " gets the batches of the storage node of that name. Default: the storage of --config, with its"
+                    + " token and certificate, or else " + USUAL_ENDPOINT)
     private @Nullable String endpoint;
 
     @Option(names = "--all", description = "Also sends the batches that belong to other storage nodes.")

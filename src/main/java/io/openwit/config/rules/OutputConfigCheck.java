@@ -26,7 +26,6 @@ import io.openwit.follower.handoff.otlp.OutputHeaderValidator;
 import io.openwit.follower.output.OtlpOutputEndpoint;
 import io.openwit.follower.output.OtlpOutputEndpoint.Scheme;
 import io.openwit.follower.output.OutputConfigEntry;
-import io.openwit.follower.output.OutputEntryKeys;
 import io.openwit.follower.output.OutputHeadersReader;
 import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
@@ -66,7 +65,6 @@ final class OutputConfigCheck {
         rules.token();
         rules.tls();
         rules.lag();
-        rules.keptTraces();
         return rules.mistakes;
     }
 
@@ -75,14 +73,6 @@ final class OutputConfigCheck {
         OutputConfigCheck rules = new OutputConfigCheck(config, entry);
         rules.headers(entry.get(OTLP_ENDPOINT).orElseThrow(), ofFile);
         return rules.mistakes;
-    }
-
-    private void keptTraces() {
-        if (entry.written().anyMatch(setting -> setting.key().equals(OutputEntryKeys.KEEP_WAIT))
-                && !OutputConfigFactory.keepsTraces(entry)) {
-            mistakes.add(entry.where(OutputEntryKeys.KEEP_WAIT) + "select.keep_traces needs spans or logs, with the"
-                    + " condition that makes a trace kept");
-        }
     }
 
     private static void withoutHandoff(Config config, List<String> mistakes) {

@@ -104,7 +104,7 @@ public final class OutputConfigFactory {
         }
         WHERE.forEach((signal, key) -> entry.get(key)
                 .ifPresent(condition -> conditions.add(new WhereCondition(signal, condition))));
-        if (keepsTraces(entry)) {
+        if (entry.keepsTraces()) {
             Map<Signal, Condition> keeping = new EnumMap<>(Signal.class);
             entry.get(KEEP_SPANS).ifPresent(condition -> keeping.put(Signal.TRACES, condition));
             entry.get(KEEP_LOGS).ifPresent(condition -> keeping.put(Signal.LOGS, condition));
@@ -114,10 +114,6 @@ public final class OutputConfigFactory {
             conditions.add(new TraceSampler(entry.get(SAMPLE)));
         }
         return new OutputRowSelection(Set.copyOf(entry.get(SIGNALS)), Set.copyOf(entry.get(TENANTS)), conditions);
-    }
-
-    static boolean keepsTraces(OutputConfigEntry entry) {
-        return entry.get(KEEP_SPANS).isPresent() || entry.get(KEEP_LOGS).isPresent();
     }
 
     /// The entries that apply to this node. One file often serves all roles.

@@ -97,7 +97,8 @@ public final class KeptTraceTables implements KeptTraceStore {
         ByteBuffer ids = ByteBuffer.allocate(block.ids().length() * Long.BYTES);
         block.ids().forEach(ids::putLong);
         SqlWithParameters.of(connection,
-                "insert into openwit_kept_traces (output, node, from_nanos, to_nanos, ids, doubt) values (?, ?, ?, ?, ?, ?)",
+                "insert into openwit_kept_traces (output, node, from_nanos, to_nanos, ids, doubt)"
+                        + " values (?, ?, ?, ?, ?, ?)",
                 output, node.value(), block.fromNanos(), block.toNanos(), ids.array(), block.doubt()).update();
     }
 

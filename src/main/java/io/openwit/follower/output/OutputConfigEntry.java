@@ -35,6 +35,10 @@ public final class OutputConfigEntry extends ConfigValues {
                 && hasSample() == entry.hasSample();
     }
 
+    public boolean keepsTraces() {
+        return get(OutputEntryKeys.KEEP_SPANS).isPresent() || get(OutputEntryKeys.KEEP_LOGS).isPresent();
+    }
+
     /// Whether `select.sample` is set. Its default depends on `select.keep_traces`.
     public boolean hasSample() {
         return written().anyMatch(setting -> setting.key().equals(OutputEntryKeys.SAMPLE));

@@ -99,6 +99,10 @@ public final class OutputConfigReader {
                 && entry.get(OutputEntryKeys.FLIGHT_ENDPOINT).isEmpty()) {
             found.add(origin + ": an output needs otlp.endpoint or flight.endpoint");
         }
+        if (found.isEmpty() && has(fields, OutputEntryKeys.KEEP_TRACES) && !entry.keepsTraces()) {
+            found.add(entry.where(OutputEntryKeys.KEEP_WAIT) + "select.keep_traces needs spans or logs, with the"
+                    + " condition that makes a trace kept");
+        }
         if (hasOtlp && hasFlight) {
             found.add(origin + ": an output has either otlp or flight: write one output for each backend");
         }
@@ -112,8 +116,11 @@ public final class OutputConfigReader {
         return found.isEmpty() ? Optional.of(entry) : Optional.empty();
     }
 
-    private static boolean has(Fields entry, String section) {
-        return entry.values().keySet().stream().anyMatch(name -> isIn(section, name));
+    /// Whether a section is written, even if it is empty.
+    private static boolean has(Fields fields, String section) {
+        return fields.values().entrySet().stream().anyMatch(field -> isIn(section, field.getKey())
+                || (section.startsWith(field.getKey() + ".") && field.getValue().value() instanceof Fields below
+                        && has(below, section.substring(field.getKey().length() + 1))));
     }
 
     /// Leaves out the keys of the other kind of backend, so that they are neither suggested nor shown.

@@ -44,6 +44,8 @@ public final class OutputEntryKeys {
 
     static final String FLIGHT = "flight";
 
+    static final String KEEP_TRACES = "select.keep_traces";
+
     private static final ConfigKeySection ENTRY = new ConfigKeySection();
 
     /// The keys for the token and the TLS settings of an output.

@@ -25,8 +25,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Reads a tokens file. Its section `tokens` is a list of `{id, sha256, tenant, signals, read_only, expires}`. Its
-/// section
-/// `quotas` has the quotas of each tenant. A quota that is missing is unlimited.
+/// section `quotas` has the quotas of each tenant. A quota that is missing is unlimited.
 ///
 /// A token without `signals` may send all signals, and one without `expires` is valid for ever. No message contains a
 /// hash.

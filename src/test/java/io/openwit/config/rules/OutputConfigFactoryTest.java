@@ -256,6 +256,8 @@ class OutputConfigFactoryTest {
             flight.endpoint: b, select: {sample: 10}                       | must be a number, 0.0 to 1.0
             flight.endpoint: b, select: {exclude: {url.path: []}}          | select.exclude.url.path is empty
             flight.endpoint: b, select: {exclude: [url.path]}              | select.exclude is a section
+            flight.endpoint: b, select: {sample: 0.1, keep_traces: {}}     | select.keep_traces needs spans or logs
+            flight.endpoint: b, select.keep_traces.wait: 1m                | select.keep_traces needs spans or logs
             flight.endpoint: b, sample: 0.5                                | the nearest known one is select.sample
             """)
     void aMistakeIsExplainedOnceAndShowsNoSecret(String keys, String explanation) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.reload.InvalidConfigFileException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,5 +51,14 @@ class TokensFileAppenderTest {
         assertThatThrownBy(() -> TokensFileAppender.add(file, NEW)).isInstanceOf(InvalidConfigFileException.class);
 
         assertThat(Files.readString(file)).isEqualTo(text(before));
+    }
+
+    @Test
+    void theMessageSaysWhetherTheFileOrTheEntryIsAtFault() throws Exception {
+        Path file = Files.writeString(directory.resolve("tokens.yaml"), text("tokens: [OLD]"));
+
+        assertThatThrownBy(() -> TokensFileAppender.add(file, NEW))
+                .hasMessageStartingWith(file + ": write `tokens:` alone on its line");
+        assertThatThrownBy(() -> TokensFileAppender.add(file, "{id: new}")).hasMessageStartingWith("the new entry");
     }
 }
