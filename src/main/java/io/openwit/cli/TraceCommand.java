@@ -40,13 +40,11 @@ final class TraceCommand extends AdminClientCommand {
                                     16384)}) as events
             from traces where trace_id = '%s' order by start_time limit %d""";
 
-    private static final String LOGS =
-            """
-                     select span_id as span, epoch_ns(event_time) as time,
-                    left(coalesce(severity_text, 'log'), 200) as level,
-                            left(concat_ws(chr(10), coalesce(body, event_name), attributes['exception.stacktrace']),
-                         16384) as text
-                     from logs where trace_id = '%s' order by event_time limit %d""";
+    private static final String LOGS = """
+            select span_id as span, epoch_ns(event_time) as time, left(coalesce(severity_text, 'log'), 200) as level,
+                   left(concat_ws(chr(10), coalesce(body, event_name), attributes['exception.stacktrace']),
+                        16384) as text
+            from logs where trace_id = '%s' order by event_time limit %d""";
 
     @Parameters(paramLabel = "ID", description = "The id of the trace, or a traceparent header.")
     private String id;

@@ -67,6 +67,7 @@ class IncidentCommandsTest {
         node = NodeInJvm.startWithFile(directory, config, settings);
         second = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         assertThat(send("traces", SPANS, writer)).isEqualTo(200);
+        assertThat(send("traces", chainOfSpans(), writer)).isEqualTo(200);
         assertThat(send("logs", LOGS, writer)).isEqualTo(200);
         node.awaitDone("handoff", LIMIT);
     }
@@ -74,6 +75,16 @@ class IncidentCommandsTest {
     @AfterAll
     static void stop() {
         node.close();
+    }
+
+    /// Trace 7: 1,099 spans, each below the one before. The first has 34 events.
+    private static String chainOfSpans() {
+        String events = IntStream.range(0, 34).mapToObj("{\"name\": \"event %d\"}"::formatted).collect(joining(","));
+        String chain = IntStream.range(1, 1_100).mapToObj(i -> """
+                {"traceId": "%032x", "spanId": "%016x", "parentSpanId": "%016x", "name": "deep", "events": [%s],
+                 "startTimeUnixNano": "SECOND%09d"}""".formatted(7, i + 1, i, i == 1 ? events : "", i))
+                .collect(joining(","));
+        return "{\"resourceSpans\": [{\"scopeSpans\": [{\"spans\": [" + chain + "]}]}]}";
     }
 
     private static int send(String signal, String json, String token) throws Exception {
@@ -112,15 +123,6 @@ class IncidentCommandsTest {
 
     @Test
     void aChainOfSpansIsCutWithAWarningAndASpanShowsItsLastEvents() throws Exception {
-        String events = IntStream.range(0, 34).mapToObj("{\"name\": \"event %d\"}"::formatted).collect(joining(","));
-        String chain = IntStream.range(1, 1_100).mapToObj(i -> """
-                {"traceId": "%032x", "spanId": "%016x", "parentSpanId": "%016x", "name": "deep", "events": [%s],
-                 "startTimeUnixNano": "SECOND%09d"}""".formatted(7, i + 1, i, i == 1 ? events : "", i))
-                .collect(joining(","));
-        assertThat(send("traces", "{\"resourceSpans\": [{\"scopeSpans\": [{\"spans\": [" + chain + "]}]}]}", writer))
-                .isEqualTo(200);
-        node.awaitDone("handoff", LIMIT);
-
         Ended ended = ask(0, "trace", "7");
 
         assertThat(ended.out()).contains("1,000 spans", "2 earlier events not shown", "[event 2]", "[event 33]");
@@ -161,7 +163,7 @@ class IncidentCommandsTest {
         Ended ended =
                 openwit(0, "archive", "restore", directory.resolve("data").toString(), "--config", config.toString());
 
-        assertThat(ended.out()).containsPattern("[23] batches");
+        assertThat(ended.out()).contains("3 batches");
     }
 
     @Test
