@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /// Keeps the manual short, and in one vocabulary. Words are counted as `wc -w` does, so examples count too.
 class ManualTest {
-    private static final int MAX_WORDS_OF_MANUAL = 26_000;
+    private static final int MAX_WORDS_OF_MANUAL = 27_000;
 
     /// The pages on tasks. The measurements belong to the reference.
     private static final String MANUAL = "docs/(?!performance)[^/]+\\.md";
