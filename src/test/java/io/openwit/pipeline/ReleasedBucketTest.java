@@ -22,16 +22,24 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// The data directory and the bucket of a node of version 0.4.0, killed in the middle of its work. The node had a lake,
-/// an archive and a copy of its WAL in the bucket, and 400 rows of each signal with the attribute `seq` from 0 on.
+/// The data directory and the bucket of an earlier release's node, killed in the middle of its work. The node had a
+/// lake, an archive and a copy of its WAL in the bucket, and 400 rows of each signal with the attribute `seq` from 0.
 @Tag(Effort.WIDE)
+@ParameterizedClass
+@ValueSource(strings = {"9aab346", "3fee4ea"})
 class ReleasedBucketTest {
     /// The tables and the data directory name these URLs, so the objects cannot go to a new directory of the bucket.
     private static final Map<String, String> URLS = Map.of(
             "lake.warehouse", "s3://telemetry/lake",
             "archive.url", "s3://telemetry/archive",
             "processing.wal.copy.url", "s3://telemetry/wal");
+
+    @Parameter
+    String release;
 
     @TempDir
     Path directory;
@@ -41,7 +49,7 @@ class ReleasedBucketTest {
     @BeforeEach
     void fillBucket() throws Exception {
         s3 = SharedS3.get();
-        ReleasedData.unpack("9aab346-bucket", directory);
+        ReleasedData.unpack(release + "-bucket", directory);
         Path bucket = directory.resolve("bucket");
         try (ObjectStore store = openStore(); Stream<Path> files = Files.walk(bucket)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {

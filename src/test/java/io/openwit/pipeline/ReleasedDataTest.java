@@ -1,13 +1,21 @@
 package io.openwit.pipeline;
 
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.opentelemetry.proto.trace.v1.Span;
+import io.openwit.follower.handoff.otlp.FakeBackend;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,8 +26,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReleasedDataTest {
     private static final int ROWS = 400;
 
+    /// The sum of the last points. A series that began again would lower it.
+    private static final String CALLS = """
+            select sum(last)::int as calls from (select arg_max(value, time) as last from metrics
+            where name = 'traces.span.metrics.calls' group by service_name, attributes['status.code'])""";
+
     @ParameterizedTest
-    @ValueSource(strings = {"89d7077", "50c5db9", "2fb4643", "9aab346"})
+    @ValueSource(strings = {"89d7077", "50c5db9", "2fb4643", "9aab346", "3fee4ea"})
     void everyRowIsThere(String release, @TempDir Path directory) throws Exception {
         ReleasedData.unpack(release, directory);
         Path data = directory.resolve("data");
@@ -43,5 +56,44 @@ class ReleasedDataTest {
             await().atMost(Duration.ofSeconds(60)).until(() -> node.metric("openwit_storage_scrub_passes_total") >= 1);
             assertThat(node.admin("/health/ready")).doesNotContain("storage-");
         }
+    }
+
+    /// The node had counted the 200 spans of 100 traces, and all of them waited for its output. Ten have an error.
+    @Test
+    void waitingTracesAreSentWholeAndCountersGoOn(@TempDir Path directory) throws Exception {
+        ReleasedData.unpack("3fee4ea-shaping", directory);
+        try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {
+            Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "release");
+            settings.put("derive.spans", "{}");
+            settings.put("derive.interval", "1s");
+            settings.put("outputs", """
+                    [{name: vendor, otlp.endpoint: "%s", select.keep_traces: {spans: status_code = 2, wait: 1s}}]"""
+                    .formatted(backend.url()));
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                node.awaitDone("output:vendor", Duration.ofSeconds(60));
+
+                Map<ByteString, List<Span>> traces = backend.taken().stream()
+                        .flatMap(request -> request.spans().stream()).distinct().collect(groupingBy(Span::getTraceId));
+                assertThat(traces.values()).allSatisfy(spans -> assertThat(spans).hasSize(2))
+                        .filteredOn(spans -> spans.stream().anyMatch(span -> span.getStatus().getCodeValue() == 2))
+                        .hasSize(10);
+                // The data ages, and a node that was away for a day sends all traces.
+                assertThat(traces).hasSize(node.errors().contains("output-keeps-all") ? 100 : 10);
+
+                assertThat(Otlp.post(node, "traces", spanOfWeb()).statusCode()).isEqualTo(200);
+
+                await().atMost(Duration.ofSeconds(60)).ignoreExceptions().untilAsserted(() -> assertThat(
+                        Sql.of(node).rows(CALLS).toString()).isEqualTo("[{\"calls\":201}]"));
+            }
+        }
+    }
+
+    /// One more span of a series that the release has counted.
+    private static byte[] spanOfWeb() throws Exception {
+        ExportTraceServiceRequest.Builder request =
+                ExportTraceServiceRequest.parseFrom(Otlp.traces("web", 0, 1)).toBuilder();
+        request.getResourceSpansBuilder(0).getScopeSpansBuilder(0).getSpansBuilder(0).setName("work")
+                .setKind(Span.SpanKind.SPAN_KIND_SERVER).clearStatus();
+        return request.build().toByteArray();
     }
 }

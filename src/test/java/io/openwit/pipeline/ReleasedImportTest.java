@@ -31,7 +31,7 @@ class ReleasedImportTest {
     Path dir;
 
     @ParameterizedTest
-    @ValueSource(strings = {"89d7077", "50c5db9", "9aab346"})
+    @ValueSource(strings = {"89d7077", "50c5db9", "9aab346", "3fee4ea"})
     void commandMovesEveryValueOnceAndMayBeRepeated(String release) throws Exception {
         ReleasedData.unpack(release, dir);
         Path local = dir.resolve("data/storage/parquet");
