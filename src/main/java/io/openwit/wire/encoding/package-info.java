@@ -5,6 +5,7 @@
 ///    [ProtobufValidator] checks bytes against it, and notes [UnknownFields].
 /// 3. [JsonTokenizer] reads JSON token by token, with [JsonMemberReader] and [JsonNumberParser].
 /// 4. [MalformedRequestException] reports bytes that are not OTLP.
+/// 5. [SamplingThreshold] reads and rewrites the threshold in a tracestate.
 @NullMarked
 package io.openwit.wire.encoding;
 
