@@ -144,6 +144,10 @@ public final class OperandValue {
         return number;
     }
 
+    String string() {
+        return new String(bytes, from, end - from, UTF_8);
+    }
+
     int compareText(OperandValue other) {
         return Arrays.compareUnsigned(bytes, from, end, other.bytes, other.from, other.end);
     }

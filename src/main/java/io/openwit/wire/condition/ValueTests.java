@@ -73,7 +73,7 @@ final class ValueTests {
                 .startingWith(pattern.start());
     }
 
-    /// The library needs an array of its own for each text.
+    /// The library gets a string, because it [misreads bytes][io.openwit.wire.redact.PatternInput].
     static Leaf regexp(Operand text, String written) {
         Pattern pattern;
         try {
@@ -83,8 +83,7 @@ final class ValueTests {
         }
         return new Leaf(texts(text), values -> values[0].isNull()
                 ? Expression.UNKNOWN
-                : Expression
-                        .of(pattern.matcher(Arrays.copyOfRange(values[0].bytes, values[0].from, values[0].end)).find()),
+                : Expression.of(pattern.matcher(values[0].string()).find()),
                 true, startOf(written));
     }
 

@@ -11,6 +11,7 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.TextScans;
 import io.openwit.wire.otlp.shaping.SecretGroups;
 import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.redact.PatternInput;
 import io.openwit.wire.redact.SensitiveKind;
 import io.openwit.wire.rules.RowRules;
 import java.util.ArrayList;
@@ -49,21 +50,37 @@ final class PatternGroups {
     /// Searches a text, and writes [#json] if the pattern is found.
     boolean match(Pattern pattern, byte[] bytes, long slice) throws MalformedRequestException {
         matched = Arrays.copyOfRange(bytes, Slice.at(slice), Slice.end(slice));
-        Matcher matcher = pattern.matcher(matched);
-        if (!matcher.find()) {
+        PatternInput input = new PatternInput(matched, 0, matched.length);
+        Matcher matcher = find(pattern, input);
+        if (matcher == null) {
             return false;
         }
         groups.clear();
         for (Map.Entry<String, Integer> group : pattern.namedGroups().entrySet()) {
             int number = group.getValue();
             if (matcher.end(number) > matcher.start(number)) {
-                groups.add(new Group(group.getKey(), matcher.start(number), matcher.end(number)));
+                groups.add(new Group(group.getKey(), input.position(matcher.start(number)),
+                        input.position(matcher.end(number))));
             }
         }
         groups.sort(Comparator.comparingInt(Group::from).thenComparingInt(group -> -group.end));
         hidden = new SecretGroups(pattern, matched, this::isSecret);
-        writeJson(hidden, TextScans.endOfLine(matched, matcher.end(), matched.length));
+        writeJson(hidden, input.position(input.string().lastIndexOf('\n', matcher.start() - 1) + 1),
+                TextScans.endOfLine(matched, input.position(matcher.end()), matched.length));
         return true;
+    }
+
+    /// Tries the first line on its own unless a match begins in it, because `$` does not match before a stack trace.
+    private static @Nullable Matcher find(Pattern pattern, PatternInput input) {
+        Matcher whole = pattern.matcher(input.string());
+        boolean isFound = whole.find();
+        if (input.hasLineBreak() && (!isFound || whole.start() >= input.firstLine().length())) {
+            Matcher first = pattern.matcher(input.firstLine());
+            if (first.find()) {
+                return first;
+            }
+        }
+        return isFound ? whole : null;
     }
 
     private boolean isSecret(String group) {
@@ -72,8 +89,11 @@ final class PatternGroups {
                 || redactsSecrets && FieldNameRedactionHint.of(group).namesSecret();
     }
 
-    /// @param laterLines where the lines after the match begin. They stay with the message, as a stack trace must
-    private void writeJson(SecretGroups others, int laterLines) throws MalformedRequestException {
+    /// The lines around the match stay with the message, as a stack trace must.
+    ///
+    /// @param earlierLines where the lines before the match end
+    /// @param laterLines where the lines after the match begin
+    private void writeJson(SecretGroups others, int earlierLines, int laterLines) throws MalformedRequestException {
         json.clear();
         json.put('{');
         for (Group group : groups) {
@@ -84,6 +104,9 @@ final class PatternGroups {
             putString(name, name.length);
             json.put(':');
             text.clear();
+            if (earlierLines > 0 && isMessage(name)) {
+                others.write(0, earlierLines, text);
+            }
             if (isSecret(group.name)) {
                 text.put(matched, group.from, group.end - group.from);
             } else {

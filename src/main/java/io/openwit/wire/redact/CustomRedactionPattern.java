@@ -1,11 +1,8 @@
 package io.openwit.wire.redact;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import java.util.Arrays;
 
 /// A regular expression of the operator, in the syntax of RE2. Thread-safe.
 public record CustomRedactionPattern(Pattern pattern) {
@@ -61,48 +58,27 @@ public record CustomRedactionPattern(Pattern pattern) {
     ///
     /// @param searched `marked`, or its original
     void mark(SearchedText searched, SearchedText marked, int kind) {
-        Chars chars = new Chars(searched);
+        PatternInput input = new PatternInput(searched.bytes, searched.offset, searched.length());
+        Chars chars = new Chars(input.string());
         Matcher matcher = pattern.matcher(chars);
         boolean hasReadTooMuch = false;
         while (!hasReadTooMuch && matcher.find()) {
             hasReadTooMuch = chars.reads > MAX_READS * (chars.length() + 16L);
-            int from = searched.origin(chars.position(matcher.start()));
-            int to = searched.origin(chars.position(hasReadTooMuch ? chars.length() : matcher.end()));
+            int from = searched.origin(input.position(matcher.start()));
+            int to = searched.origin(input.position(hasReadTooMuch ? chars.length() : matcher.end()));
             if (from < to) {
                 marked.mark(marked.position(from), marked.position(to - 1) + 1, kind);
             }
         }
     }
 
-    /// The characters of a text, which count how often they are read. Invalid UTF-8 is read as ISO-8859-1.
+    /// The characters of a text, which count how often they are read.
     private static final class Chars implements CharSequence {
         private final String string;
-        private final boolean hasOnlySingleBytes;
         private long reads;
 
-        /// The last argument and result of [#position].
-        private int index;
-        private int position;
-
-        Chars(SearchedText text) {
-            String decoded = new String(text.bytes, text.offset, text.length(), UTF_8);
-            boolean isValid = decoded.indexOf('\uFFFD') < 0
-                    || Arrays.equals(decoded.getBytes(UTF_8), text.copy(0, text.length()));
-            string = isValid ? decoded : text.string(0, text.length());
-            hasOnlySingleBytes = string.length() == text.length();
-        }
-
-        /// The position in the text of a character that is not before the last one asked for.
-        int position(int wanted) {
-            for (; index < wanted; index++) {
-                position += hasOnlySingleBytes ? 1 : utf8Bytes(string.charAt(index));
-            }
-            return position;
-        }
-
-        /// Each half of a surrogate pair counts for two of the pair's four bytes.
-        private static int utf8Bytes(char c) {
-            return c < 0x80 ? 1 : c < 0x800 || Character.isSurrogate(c) ? 2 : 3;
+        Chars(String string) {
+            this.string = string;
         }
 
         @Override

@@ -174,6 +174,58 @@ class RowShapingTest {
     }
 
     @Test
+    void aTextDoesNotBeginAgainAfterACharacterOutsideAscii() throws Exception {
+        use(Signal.LOGS, """
+                parse: [{pattern: '(?m)^(?P<level>INFO|WARN) (?P<message>.*)'}]
+                discard: [{signal: logs, where: 'regexp_matches(body, ''^\\s*$|^DEBUG'')'}]
+                """);
+
+        assertThat(stored(request("shop", log("ERROR Zahlung für José"), log("支付失败"), log("deploy failed ❌"),
+                log("ERROR 付款INFO ok"), log("WARN 付款 🚀"), log(" "), log("DEBUG é"))))
+                .extracting("severity", "body")
+                .containsExactly(tuple(0, "ERROR Zahlung für José"), tuple(0, "支付失败"), tuple(0, "deploy failed ❌"),
+                        tuple(0, "ERROR 付款INFO ok"), tuple(13, "付款 🚀"));
+    }
+
+    @Test
+    void groupsAreFoundBesideInvalidUtf8() throws Exception {
+        use(Signal.LOGS, "parse: [{pattern: '(?P<who>José) (?P<all>.* pin (?P<pin>\\d+)) (?P<n>.)$'}]\ndrop: [pin]");
+        byte[] request = request("shop", log("🚀 José ~ pin 4711 é"));
+        request[new String(request, ISO_8859_1).indexOf(" ~ ") + 1] = (byte) 0xf0;
+
+        assertThat(stored(request)).extracting("body", "attributes").containsExactly(
+                tuple("🚀 José \uFFFD pin <pin> é", Map.of("who", "José", "all", "\uFFFD pin <pin>", "n", "é")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"^", "''"})
+    void aPatternIsTriedOnTheFirstLineToo(String start) throws Exception {
+        use(Signal.LOGS, "parse: [{pattern: '" + start + "(?P<level>\\w+): (?P<message>.*)$'}]");
+
+        assertThat(stored(request("shop", log("ERROR: é\n\tat A.b\nCaused by: x"), log("WARN: slow\r\n"))))
+                .extracting("severity", "body")
+                .containsExactly(tuple(17, "é\n\tat A.b\nCaused by: x"), tuple(13, "slow"));
+    }
+
+    @Test
+    void theLinesBeforeAMatchStayWithItsMessage() throws Exception {
+        use(Signal.LOGS, "parse: [{pattern: 'cause=(?P<message>.*)'}]");
+
+        assertThat(stored(request("shop", log("é failed\ncause=disk")))).extracting("body")
+                .containsExactly("é failed\ndisk");
+    }
+
+    @Test
+    void aSecretGroupOfTheFirstLineIsHiddenAlsoInADeadLetter() throws Exception {
+        use(Signal.LOGS, "parse: [{pattern: '^pin (?P<pin>\\d+) n (?P<n>\\w+)$'}]\ndrop: [pin]",
+                "validation.schemas: [{tenant: acme, signal: logs, attributes: {n: int}}]");
+
+        assertThat(stored(request("lb", log("pin 4711 n 1\nmore"), log("pin 4712 n x\nmore"))))
+                .extracting("body").containsExactly("pin <pin> n 1\nmore");
+        assertThat(new String(letters.kept.getFirst().value(), UTF_8)).contains("pin <pin> n x").doesNotContain("471");
+    }
+
+    @Test
     void eventsThatDifferOnlyInWhatAPatternLeavesOutAreNoRetries() throws Exception {
         use(Signal.LOGS, "parse: [{pattern: '^\\S+ (?P<message>.*)'}]");
 

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.logs.v1.ScopeLogs;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
@@ -22,6 +24,10 @@ import io.openwit.wire.rules.RowShaping;
 import io.openwit.wire.rules.RowShaping.DiscardRule;
 import io.openwit.wire.rules.RowShaping.Rows;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +36,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -73,6 +80,35 @@ class ConditionAgainstSqlTest {
             }
         }
         assertThat(dividing).as("conditions that some rows meet and others do not").isGreaterThan(conditions / 3);
+    }
+
+    /// Among random conditions, too few have a pattern, and a column whose texts it can tell apart.
+    @Test
+    void randomPatternsFindTheTextsThatSqlFinds() throws Exception {
+        ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
+        ScopeLogs.Builder logs = request.addResourceLogsBuilder().addScopeLogsBuilder();
+        DrawnCondition.TEXTS.forEach(text -> logs.addLogRecordsBuilder().getBodyBuilder().setStringValue(text));
+        DecodedBatchRows rows = DecodedBatchRows.open(new Reading(Signal.LOGS).read(request.build()).seal(), 1 << 24);
+        try (Connection duckDb = DriverManager.getConnection("jdbc:duckdb:");
+                PreparedStatement query = duckDb.prepareStatement(
+                        "select body from (select unnest(string_split(?, '~')) as body) where regexp_matches(body, ?)")) {
+            query.setString(1, String.join("~", DrawnCondition.TEXTS));
+            for (int left = Effort.of(500, 20_000); left > 0; left--) {
+                String pattern = new DrawnCondition(Signal.LOGS, random).regexp();
+                query.setString(2, pattern);
+                List<String> found = new ArrayList<>();
+                try (ResultSet result = query.executeQuery()) {
+                    while (result.next()) {
+                        found.add(result.getString(1));
+                    }
+                }
+                Condition condition = Condition.parse(Signal.LOGS, "regexp_matches(body, '" + pattern + "')");
+
+                assertThat(
+                        IntStream.range(0, rows.rows()).filter(condition.on(rows)).mapToObj(DrawnCondition.TEXTS::get))
+                        .as("seed %d: %s", Effort.SEED, pattern).containsExactlyElementsOf(found);
+            }
+        }
     }
 
     private Condition draw(Signal signal) {

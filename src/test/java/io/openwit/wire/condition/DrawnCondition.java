@@ -16,7 +16,7 @@ final class DrawnCondition {
             "9223372036854775808", "170141183460469231731687303715884105728", "nan", "NaN", "inf", "-Infinity", "null",
             "[]", "{\"a\":1}", "naïve ☃", "NAÏVE ☃", "😀🚀", "ß", "İ", "ı", "K", "k", "Σς", "\uffee", "it's", "50%",
             "a_b",
-            "a\\b", "a\nb", "gauge", "sum", "cumulative");
+            "a\\b", "a\nb", "gauge", "sum", "cumulative", "José", "éa", "支付a\n", "a❌ b", "é\nb", "🚀a", "\ufffda");
 
     private static final List<String> NUMBERS = List.of(
             "0", "1", "-1", "2", "3", "8", "17", "17.0", "42", "0.1", "-0.5", "-1.5", ".5", "1e23", "1.7e1", "-0.0",
@@ -30,6 +30,9 @@ final class DrawnCondition {
             "", "^a", "7$", "^\\d+$", "(?i)get", "a.b", "(?s)a.b", "^.{2}$", "\\pL\\s", "[^\\x00-\\x7f]",
             "^(gauge|sum)$", "^gau(ge|x)", "^abc?", "^GE|a", "^17*$", "^ga(x)|(sum)",
             "\\bb");
+    private static final List<String> ATOMS = List.of(
+            "a", "A", "b", "k", "é", "É", "ß", "σ", "🚀", "支", "7", " ", "\\n", ".", "\\s", "\\S", "\\w", "\\W", "\\d",
+            "\\pL", "\\PL", "[aA]", "[^a]", "[à-ü]", "\\x{fffd}");
     private static final List<String> KEYS = List.of("a", "a", "b", "é", "🚀", "service.name", "none");
 
     private final RandomGenerator random;
@@ -59,11 +62,28 @@ final class DrawnCondition {
                 left + not + " in (" + right() + (", " + right()).repeat(random.nextInt(2)) + ", " + right() + ")";
             case 3, 4 -> left + not + one(List.of(" like ", " ilike ")) + quoted(one(LIKES));
             case 5 -> left + " is" + not + " null";
-            case 6 -> "regexp_matches(" + left + ", " + quoted(one(REGEXPS)) + ")";
+            case 6 -> "regexp_matches(" + left + ", " + quoted(random.nextBoolean() ? one(REGEXPS) : regexp()) + ")";
             case 7 -> one(List.of("contains(", "starts_with(")) + left + ", " + right() + ")";
             case 8 -> columns.get(left) == ScalarType.BOOLEAN ? left : left + " = " + right();
             default -> left + " " + one(List.of("=", "<>", "!=", "<", "<=", ">", ">=")) + " " + right();
         };
+    }
+
+    /// Has anchors anywhere. The library stops early if a whole pattern begins with `^`, and then tests no later place.
+    String regexp() {
+        return one(List.of("", "", "(?m)", "(?i)", "(?s)", "(?mi)")) + alternatives(1);
+    }
+
+    private String alternatives(int levels) {
+        StringBuilder pattern = new StringBuilder();
+        for (int parts = 1 + random.nextInt(4); parts > 0; parts--) {
+            pattern.append(switch (random.nextInt(levels > 0 ? 6 : 5)) {
+                case 0, 1 -> one(List.of("^", "^", "$", "\\A", "\\z", "\\b"));
+                case 5 -> one(List.of("(", "(?:", "(?i:")) + alternatives(levels - 1) + one(List.of(")", ")?", ")+"));
+                default -> one(ATOMS) + one(List.of("", "", "", "*", "+", "?", "{2}"));
+            });
+        }
+        return random.nextInt(5) < 2 ? pattern + "|" + alternatives(levels) : pattern.toString();
     }
 
     private String right() {

@@ -6,6 +6,7 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.redact.PatternInput;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -30,19 +31,26 @@ public final class SecretGroups {
         this.text = text;
         List<String> names = pattern.namedGroups().keySet().stream().filter(isSecret).toList();
         if (!names.isEmpty()) {
-            find(pattern.matcher(text), names);
+            PatternInput input = new PatternInput(text, 0, text.length);
+            find(pattern.matcher(input.string()), input, names);
+            // `parse` tries the first line on its own too.
+            if (input.hasLineBreak()) {
+                find(pattern.matcher(input.firstLine()), input, names);
+            }
         }
         places.sort(Comparator.comparingInt(Place::from).thenComparingInt(place -> -place.end));
     }
 
-    private void find(Matcher matcher, List<String> names) {
+    private void find(Matcher matcher, PatternInput input, List<String> names) {
         for (int matches = 0; matcher.find(); matches++) {
             if (matches == MAX_MATCHES) {
-                places.add(new Place(names.getFirst(), matcher.start(), text.length));
+                places.add(new Place(names.getFirst(), input.position(matcher.start()), text.length));
                 return;
             }
-            names.stream().map(name -> new Place(name, matcher.start(name), matcher.end(name)))
-                    .filter(place -> place.end > place.from).forEach(places::add);
+            names.stream().filter(name -> matcher.end(name) > matcher.start(name))
+                    .map(name -> new Place(name, input.position(matcher.start(name)),
+                            input.position(matcher.end(name))))
+                    .forEach(places::add);
         }
     }
 
