@@ -237,6 +237,8 @@ public final class JsonLogLineReader {
         isOfConnection |= key.isOfConnection;
         if (!key.isOrdinary) {
             offerMember(key, at, from, valueBytes);
+        } else if (key.isOfPino || key.isOfMongo) {
+            fields.see(key);
         }
     }
 

@@ -6,8 +6,6 @@ import java.time.Instant;
 import java.time.Month;
 import java.time.ZoneId;
 import java.util.List;
-import java.util.Locale;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -24,9 +22,6 @@ import java.util.regex.Pattern;
 ///
 /// Source: RFC 5424; RFC 3164; Apache HTTP Server, "Log Files".
 public final class LinePrefixParser {
-    /// The level is one of the first words after the time, after a thread, a process or a logger.
-    private static final int MAX_WORDS = 4;
-
     /// No time or level is longer.
     static final int MAX_VALUE_CHARS = 100;
 
@@ -39,13 +34,7 @@ public final class LinePrefixParser {
             "(?:\\S++ ){3,6}?\\[(\\d\\d/[^\\]]{17,30})] \"(?:[^\"\\\\]++|\\\\.)*+\" (\\d)\\d\\d\\b", Pattern.DOTALL);
     private static final Pattern PAIR = Pattern.compile(
             "\\G\\s*+([^\\s=\"]++)(?:=(?:\"((?:[^\"\\\\]++|\\\\.)*+)\"|(\\S*+)))?", Pattern.DOTALL);
-    private static final Pattern WORD = Pattern.compile(
-            "\\[(?:\\w*+:)? *+([^\\[\\]]*+)]|(?:level=|\\w++\\.(?=[A-Z]++:))?(\\w[\\w.@/#=-]*+)");
-    private static final Pattern HOST_AND_PROCESS = Pattern.compile(" [a-z][\\w.-]*+ [\\w./-]++\\[\\d++]:");
     private static final Pattern COLOUR = Pattern.compile("\u001b\\[[\\d;]*+m");
-
-    /// Levels of some logger that are mostly ordinary words.
-    private static final Set<String> ORDINARY = Set.of("log", "note", "config", "success", "fine", "information");
 
     private static final List<String> SYSLOG_LEVELS =
             List.of("emerg", "alert", "crit", "err", "warning", "notice", "info", "debug");
@@ -114,7 +103,9 @@ public final class LinePrefixParser {
         Matcher dateless = DATELESS.matcher(line);
         if (dateless.lookingAt()) {
             String word = dateless.group(1);
-            return new Head(LogTimeParser.NONE, word == null ? levelAfter(line, dateless.end()) : levelAfter(word, 0));
+            return new Head(LogTimeParser.NONE, word == null
+                    ? LineLevelFinder.after(line, dateless.end(), false)
+                    : LineLevelFinder.after(isLow(word) ? line : word, 0, false));
         }
         return ofPairs(line);
     }
@@ -124,24 +115,17 @@ public final class LinePrefixParser {
         if (time == null) {
             return Head.NONE;
         }
-        return time.head().level().isEmpty() ? time.head().withLevel(levelAfter(line, time.end())) : time.head();
+        String before = time.head().level();
+        if (isLow(before)) {
+            return time.head().withLevel(LineLevelFinder.after(before + " | " + line.substring(time.end()), 0, false));
+        }
+        return before.isEmpty()
+                ? time.head().withLevel(LineLevelFinder.after(line, time.end(), time.isYearless()))
+                : time.head();
     }
 
-    /// A word counts as the level if it is in capitals, comes first, or is marked as in `[warn]` and `level=warn`.
-    private static String levelAfter(String line, int from) {
-        Matcher sender = HOST_AND_PROCESS.matcher(line).region(from, line.length());
-        Matcher words = WORD.matcher(line).region(sender.lookingAt() ? sender.end() : from, line.length());
-        for (int i = 0; i < MAX_WORDS && words.find(); i++) {
-            String word = words.group(words.start(1) < 0 ? 2 : 1).strip();
-            String small = word.toLowerCase(Locale.ROOT);
-            boolean isMarked = word.length() < words.end() - words.start();
-            boolean standsOut = word.equals(word.toUpperCase(Locale.ROOT)) || (i == 0 && !ORDINARY.contains(small));
-            if ((isMarked || (standsOut && word.length() > 2)) && !small.equals("http")
-                    && word.chars().allMatch(Character::isLetter) && LogSeverities.ofName(word) > 0) {
-                return word;
-            }
-        }
-        return "";
+    private static boolean isLow(String level) {
+        return !level.isEmpty() && LogSeverities.isLow(LogSeverities.ofName(level));
     }
 
     private Head ofPairs(String line) {
@@ -165,8 +149,9 @@ public final class LinePrefixParser {
                 } else if (head.nanos == LogTimeParser.NONE && LineTimeFinder.seemsToHaveTime(value)) {
                     head = new Head(LogTimeParser.NONE, "", ImportTimeWarning.UNKNOWN_FORM);
                 }
-            } else if (name.field() == LogFieldNames.Field.SEVERITY && !name.guarded() && level.isEmpty()) {
-                level = LogSeverities.ofName(value) > 0 ? value : "";
+            } else if (name.field() == LogFieldNames.Field.SEVERITY && !name.guarded()
+                    && (level.isEmpty() || isLow(level))) {
+                level = LogSeverities.ofName(value) >= (level.isEmpty() ? 1 : LogSeverities.INFO) ? value : level;
             }
         }
         return head.withLevel(level);

@@ -77,7 +77,8 @@ final class LineTimeFinder {
 
     /// @param head has a level if one stands before the time
     /// @param end the position after the time and its zone
-    record Found(Head head, int end) {}
+    /// @param isYearless whether the time has the form of syslog
+    record Found(Head head, int end, boolean isYearless) {}
 
     LineTimeFinder(ZoneId zone, Instant written) {
         this.zone = zone;
@@ -134,7 +135,8 @@ final class LineTimeFinder {
         ImportTimeWarning doubt = unread == null || head.nanos() == LogTimeParser.NONE
                 ? head.doubt()
                 : new ImportTimeWarning(ImportTimeWarning.Kind.UNKNOWN_ZONE, unread);
-        return new Found(new Head(head.nanos(), level == null ? "" : level, doubt), hasName ? name.end() : time.end());
+        return new Found(new Head(head.nanos(), level == null ? "" : level, doubt), hasName ? name.end() : time.end(),
+                isYearless);
     }
 
     /// @param mayBeHost whether the name is where syslog has the host

@@ -39,12 +39,14 @@ public final class LogFieldNameCache {
         final byte[] written;
         final @Nullable Name name;
 
-        /// Whether the key neither fills a field nor tells which logger has written its line.
+        /// Whether the value of the key is needed only as an attribute.
         final boolean isOrdinary;
         final boolean isMerged;
         final boolean hasMembers;
         final boolean isOfConnection;
         final boolean isOfJournal;
+        final boolean isOfMongo;
+        final boolean isOfPino;
         final boolean isOfSerilog;
         final boolean isOfSyslog;
         final boolean isOfWindows;
@@ -72,6 +74,8 @@ public final class LogFieldNameCache {
             hasMembers = LogFieldNames.hasMembers(plain);
             isOfConnection = LogFieldNames.isOfConnection(plain);
             isOfJournal = LogFieldNames.isOfJournal(plain);
+            isOfMongo = LogFieldNames.isOfMongo(plain);
+            isOfPino = LogFieldNames.isOfPino(plain);
             isOfSerilog = LogFieldNames.isOfSerilog(plain);
             isOfSyslog = LogFieldNames.isOfSyslog(plain);
             isOfWindows = LogFieldNames.isOfWindows(plain);

@@ -189,6 +189,13 @@ public final class LogFieldNames {
     /// The name under which Windows writes the number of a level.
     public static final Name LEVEL = Objects.requireNonNull(NAMES.get("level"));
 
+    /// Names of a level that applications mostly use for other things.
+    static final Name MONGO_LEVEL = Objects.requireNonNull(NAMES.get("s"));
+
+    static final Name ZAP_LEVEL = Objects.requireNonNull(NAMES.get("l"));
+    static final Name LABEL = Objects.requireNonNull(NAMES.get("label"));
+
+    static final Name PLAIN_TIME = Objects.requireNonNull(NAMES.get("time"));
     static final Name HOST_NAME = Objects.requireNonNull(NAMES.get("hostname"));
     static final Name PLAIN_HOST = Objects.requireNonNull(NAMES.get("host"));
 
@@ -281,6 +288,16 @@ public final class LogFieldNames {
     /// Whether Serilog has written a line with such a member.
     static boolean isOfSerilog(String plain) {
         return plain.equals("@t");
+    }
+
+    /// Whether pino or bunyan may have written a line with such a member.
+    static boolean isOfPino(String plain) {
+        return plain.equals("pid") || plain.equals("v");
+    }
+
+    /// Whether MongoDB may have written a line with such a member.
+    static boolean isOfMongo(String plain) {
+        return plain.equals("ctx");
     }
 
     /// Whether a line with such a member is an entry of journald.

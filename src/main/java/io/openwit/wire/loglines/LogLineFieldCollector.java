@@ -116,7 +116,7 @@ final class LogLineFieldCollector {
     /// @return whether the field has taken the value
     boolean take(Name name, int at, ByteSink in, long value) throws LargeRequestException {
         int field = name.field().ordinal();
-        boolean isOutranked = name.rank() >= ranks[field] && !name.equals(LogFieldNames.LEVEL);
+        boolean isOutranked = name.rank() >= ranks[field] && name.field() != Field.SEVERITY;
         if (isOutranked || (onlyLevel ? !isLevel(name.field()) : closed.contains(name.field()))) {
             return false;
         }
@@ -127,7 +127,7 @@ final class LogLineFieldCollector {
         json.goTo(at);
         try {
             boolean fits = switch (name.field()) {
-                case TIME -> takeTime(in, value);
+                case TIME -> takeTime(name, in, value);
                 case SEVERITY -> takeLevel(name);
                 case SEVERITY_NUMBER -> level.takeNumber(written());
                 case BODY -> takeBody(name, in, value);
@@ -191,12 +191,15 @@ final class LogLineFieldCollector {
         }
     }
 
-    private boolean takeTime(ByteSink in, long value) throws MalformedRequestException {
+    private boolean takeTime(Name name, ByteSink in, long value) throws MalformedRequestException {
         long nanos = json.next() == '"' ? times.ofString(in.array(), textOf(in, value)) : times.read(texts);
         if (nanos == LogTimeParser.NONE) {
             return false;
         }
         time = nanos;
+        if (in.array()[Slice.at(value)] == ValueTag.INT_VALUE && name.equals(LogFieldNames.PLAIN_TIME)) {
+            level.seeTimeOfPino();
+        }
         return true;
     }
 

@@ -23,7 +23,7 @@ public final class LogSeverities {
     /// Names of levels in lower case, by their severity number.
     private static final Map<String, Integer> NAMES = names(
             0, "default unspecified",
-            1, "trace trc t finest verbose vrb silly",
+            1, "trace trc finest verbose vrb silly",
             5, "debug dbug dbg d finer",
             6, "fine",
             7, "config http",
@@ -104,6 +104,11 @@ public final class LogSeverities {
         return Map.copyOf(names);
     }
 
+    /// Whether a severity number is one of TRACE or DEBUG. Rules discard such rows, so a doubtful level gets none.
+    static boolean isLow(int severity) {
+        return severity > 0 && severity < INFO;
+    }
+
     /// The severity number of a level that has a name; [#UNKNOWN] if no logger is known to use that name.
     public static int ofName(String written) {
         Integer usual = USUAL.get(written);
@@ -123,6 +128,9 @@ public final class LogSeverities {
         if (name.startsWith(OTLP_PREFIX)) {
             name = name.substring(OTLP_PREFIX.length());
         }
+        if (name.equals("d") && !plain.contains("D")) {
+            return UNKNOWN;
+        }
         Integer number = NAMES.get(name);
         return number != null ? number : ofDistance(name);
     }
@@ -136,7 +144,8 @@ public final class LogSeverities {
         int distance = Integer.parseInt(matcher.group(3));
         return switch (matcher.group(2)) {
             case "+" -> Math.min(base + distance, MAX);
-            case "-" -> Math.max(base - distance, 1);
+            // Go writes a minus only after DEBUG, so `ERROR-42` is rather a code.
+            case "-" -> Math.max(base - distance, isLow(base) ? 1 : INFO);
             // A name has four numbers, of which the first is written without a digit.
             default -> base + Math.clamp(distance - 1, 0, 3);
         };
@@ -155,6 +164,15 @@ public final class LogSeverities {
                         : level < 100 ? ofTens(level, PINO)
                         : LARGE.getOrDefault(level, UNKNOWN);
             }
+        };
+    }
+
+    /// Whether [#ofNumber] gives a level below INFO, and a logger uses the same number for a higher one: 3 is syslog's
+    /// error, 4 is Serilog's and 8 is slog's, 20 is Python's INFO, and 100 is log4j2's FATAL.
+    static boolean isDoubtful(int level, Scale scale) {
+        return isLow(ofNumber(level, scale)) && switch (scale) {
+            case SYSLOG, WINDOWS -> false;
+            case OTEL, PYTHON, ANY -> level < 10 || (level >= 20 && level <= 100);
         };
     }
 

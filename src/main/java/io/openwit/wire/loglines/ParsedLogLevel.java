@@ -4,10 +4,12 @@ import io.openwit.wire.loglines.LogFieldNames.Name;
 import io.openwit.wire.loglines.LogSeverities.Scale;
 
 /// The level of a log line, and what it means. Reused; not thread-safe.
+///
+/// Rules discard the rows below INFO, so a level that may mean something else has no severity number.
 public final class ParsedLogLevel {
     private static final int MAX_DIGITS = 9;
 
-    /// Added to the rank of a name that no logger is known to use, so that any known level wins.
+    /// Added to the rank of an unknown name or a doubtful small number, so that any known level wins.
     private static final int UNKNOWN_RANK = 1000;
 
     /// What the line has: nothing, a name that no logger is known to use, or a known name or number.
@@ -24,11 +26,14 @@ public final class ParsedLogLevel {
     /// The severity number of a name, or the number as it is written.
     private int value;
 
-    private Scale scale = Scale.ANY;
+    /// The member that has the level.
+    private Name member = LogFieldNames.LEVEL;
 
     /// The severity number that the line gives beside its level; 0 if it gives none.
     private int explicit;
 
+    private boolean ofMongo;
+    private boolean ofPino;
     private boolean ofSyslog;
     private boolean ofSerilog;
     private boolean ofWindows;
@@ -42,6 +47,8 @@ public final class ParsedLogLevel {
         kind = Kind.NONE;
         rank = Integer.MAX_VALUE;
         explicit = 0;
+        ofMongo = false;
+        ofPino = false;
         ofSyslog = false;
         ofSerilog = false;
         ofWindows = false;
@@ -50,12 +57,19 @@ public final class ParsedLogLevel {
 
     /// Notes the name of a member, because some loggers can only be recognised by their other members.
     void see(LogFieldNameCache.Key key) {
+        ofMongo |= key.isOfMongo;
+        ofPino |= key.isOfPino;
         ofSyslog |= key.isOfSyslog;
         ofSerilog |= key.isOfSerilog;
         ofWindows |= key.isOfWindows;
     }
 
-    /// Takes the value of a member, unless it is no level or has a higher rank than the level before.
+    /// Notes that `time` is a whole number, as pino writes it.
+    void seeTimeOfPino() {
+        ofPino = true;
+    }
+
+    /// Takes the value of a member, unless it is no level or the level before wins.
     ///
     /// @param isText whether the value is a string in JSON
     public boolean take(Name name, String written, boolean isText) {
@@ -72,16 +86,34 @@ public final class ParsedLogLevel {
                             : Kind.NONE;
         }
         // Windows translates the names of its levels.
-        boolean isUnknown = found == Kind.UNKNOWN_NAME && name.scale() != Scale.WINDOWS;
+        boolean isUnknown = found == Kind.UNKNOWN_NAME && name.scale() != Scale.WINDOWS
+                || found == Kind.NUMBER && read < LogSeverities.INFO && LogSeverities.isDoubtful(read, name.scale());
         int itsRank = isUnknown ? UNKNOWN_RANK + name.rank() : name.rank();
-        if (found == Kind.NONE || name.guarded() && found != Kind.NAME || itsRank >= rank) {
+        if (found == Kind.NONE || (name.guarded() && (found != Kind.NAME || isOtherWord(name, written, read)))) {
+            return false;
+        }
+        boolean contradicts = found == Kind.NAME && kind == Kind.NAME && isOfLogger(name) && isOfLogger(member)
+                && LogSeverities.isLow(Math.min(read, value)) && Math.max(read, value) >= LogSeverities.INFO;
+        if (contradicts ? read < value : itsRank >= rank) {
             return false;
         }
         rank = itsRank;
         kind = found;
         value = read;
-        scale = name.scale();
+        member = name;
         return true;
+    }
+
+    /// Under the most common words, a level below INFO counts only as MongoDB or zap spells it.
+    private static boolean isOtherWord(Name name, String written, int severity) {
+        return LogSeverities.isLow(severity) && (name.equals(LogFieldNames.LABEL)
+                || (name.equals(LogFieldNames.MONGO_LEVEL) && !(written.startsWith("D") && written.length() <= 2))
+                || (name.equals(LogFieldNames.ZAP_LEVEL) && !written.equals("DEBUG")));
+    }
+
+    /// The level of syslog is often that of a whole stream.
+    private static boolean isOfLogger(Name name) {
+        return !name.guarded() && name.scale() != Scale.SYSLOG;
     }
 
     /// Takes a severity number of OpenTelemetry, or the name of one.
@@ -109,13 +141,13 @@ public final class ParsedLogLevel {
 
     /// Whether the severity number says all that the line says, so that no text is needed.
     boolean isSeverityNumber() {
-        return kind == Kind.NUMBER && !ofWindows && value == severity();
+        return kind == Kind.NUMBER && !ofWindows && value > 0 && value == severity();
     }
 
     /// The severity number of OpenTelemetry; 0 if it is unknown.
     public int severity() {
         if (explicit > 0) {
-            return explicit;
+            return LogSeverities.isLow(explicit) && kind == Kind.NAME && value >= LogSeverities.INFO ? value : explicit;
         }
         if (ofWindows && !ofSyslog && inWindows != LogSeverities.UNKNOWN) {
             return inWindows;
@@ -123,11 +155,19 @@ public final class ParsedLogLevel {
         return switch (kind) {
             case NONE -> ofSerilog ? LogSeverities.INFO : 0; // Serilog leaves out this level
             case UNKNOWN_NAME -> 0;
-            case NAME -> value;
-            case NUMBER -> {
-                int syslog = ofSyslog ? LogSeverities.ofNumber(value, Scale.SYSLOG) : LogSeverities.UNKNOWN;
-                yield syslog != LogSeverities.UNKNOWN ? syslog : LogSeverities.ofNumber(value, scale);
-            }
+            case NAME -> LogSeverities.isLow(value) && !ofMongo && member.equals(LogFieldNames.MONGO_LEVEL) ? 0 : value;
+            case NUMBER -> ofNumber();
         };
+    }
+
+    private int ofNumber() {
+        int syslog = ofSyslog ? LogSeverities.ofNumber(value, Scale.SYSLOG) : LogSeverities.UNKNOWN;
+        if (syslog != LogSeverities.UNKNOWN) {
+            return syslog;
+        }
+        boolean isPinosDebug = ofPino && value / 10 == 2;
+        return LogSeverities.isDoubtful(value, member.scale()) && !isPinosDebug
+                ? 0
+                : LogSeverities.ofNumber(value, member.scale());
     }
 }

@@ -9,6 +9,7 @@
 /// 4. [LogTimeParser] and [LogSeverities] read the forms in which loggers write times and levels.
 /// 5. [LinePrefixParser] and [ImportLineDefaultsAdder] give the lines of a file their time, level and service, for
 ///    `import`. [LineTimeFinder] finds the time, and an [ImportTimeWarning] says why it may be wrong.
+///    [LineLevelFinder] finds the level.
 @NullMarked
 package io.openwit.wire.loglines;
 

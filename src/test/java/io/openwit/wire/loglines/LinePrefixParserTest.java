@@ -59,6 +59,58 @@ final class LinePrefixParserTest {
                 .containsExactly(time == null ? 0 : nanos(time), level == null ? "" : level);
     }
 
+    /// Rules discard the rows below INFO.
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', textBlock = """
+            @ [config] ERROR disk full                   ; ERROR
+            @ - trace - ERROR - disk full                ; ERROR
+            @ - debug - error - disk full                ; error
+            @ [debug] [error] disk full                  ; error
+            @ [TRACE] ERROR disk full                    ; ERROR
+            @ [DEBUG] [WARN] slow                        ; WARN
+            @ [trace] worker INFO started                ; INFO
+            @ [trace] [t-1] [r-2] [u-3] a.B ERROR x      ; ERROR
+            @ [debug] a=1 msg="it is full" level=error   ; error
+            @ [main] [D] ERROR x                         ; ERROR
+            [config] @ ERROR disk full                   ; ERROR
+            trace @ ERROR disk full                      ; ERROR
+            [TRACE] ERROR disk full                      ; ERROR
+            14:05:06 [fine] SEVERE disk full             ; SEVERE
+            lvl=debug severity=error                     ; error
+            @ [config] disk full                         ;
+            @ CONFIG file is missing                     ;
+            @ [T] disk full                              ;
+            @ [d] disk full                              ;
+            @ trace export failed                        ;
+            @ Debug port 5005 is taken                   ;
+            @ invalid DEBUG flag                         ;
+            @ unsupported method TRACE                   ;
+            @ cannot read [debug]: no such section       ;
+            @ TRACE /index.html 405                      ;
+            CONFIG file is missing                       ;
+            @ DEBUG ERROR count is 0                     ; DEBUG
+            @ [DEBUG] got ERROR from a peer              ; DEBUG
+            @ TRACE [alert] sent                         ; TRACE
+            @ [config] DEBUG loaded                      ; DEBUG
+            @ - shop - DEBUG - error count is 0          ; DEBUG
+            @ main DEBUG starting                        ; DEBUG
+            @ shop DEBUG a.B - starting                  ; DEBUG
+            @ [debug] 7#7: retrying after ERROR          ; debug
+            @ [shop] [trace] entered                     ; trace
+            @ debug: error count is 0                    ; debug
+            @\tdebug\tstarting                           ; debug
+            @ level=debug msg=ERROR                      ; debug
+            @ app.DEBUG: starting                        ; DEBUG
+            @ FINE [main] starting                       ; FINE
+            @ [D] starting                               ; D
+            debug @ starting                             ; debug
+            DEBUG:root:ERROR count is 0                  ; DEBUG
+            <15>Jan  3 14:05:06 host su: ERROR           ; debug
+            """)
+    void onlyAClearLevelIsBelowInfo(String line, String level) {
+        assertThat(HEADS.read(line.replace("@", "2026-01-31 14:05:06")).level()).isEqualTo(level == null ? "" : level);
+    }
+
     @Test
     void eachFormGivesBackAnyMomentOfTheLastYearWhateverTheMessage() {
         RandomCases.check(seed -> {

@@ -142,7 +142,52 @@ class LoggerFormatsTest {
             assertThat(event.getSeverityText()).isEqualTo(Integer.toString(level));
         }
         LogRecord other = record("{\"level\":%d,\"event_id\":7,\"providerName\":\"bank\"}".formatted(level));
-        assertThat(other.getSeverityNumberValue()).isEqualTo(level);
+        assertThat(other.getSeverityNumberValue()).isZero();
+    }
+
+    /// Rules discard the rows below INFO.
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            0  | 3       | {"level":3}
+            0  | 8       | {"level":8}
+            0  | 4       | {"Level":4}
+            0  | 0       | {"level":0}
+            0  | 3       | {"severity":"3"}
+            0  | 3       | {"level_number":3}
+            0  | 8       | {"level":8,"facility":"shop"}
+            0  | 20      | {"level":20,"time":1772600767.5,"msg":"INFO in Python"}
+            0  | 25      | {"level":25}
+            0  | 100     | {"level":100,"msg":"FATAL in log4j2"}
+            0  | T       | {"level":"T"}
+            0  | D2      | {"msg":"seat","s":"D2"}
+            0  |         | {"msg":"dogs found","label":"debug"}
+            0  |         | {"label":"DEBUG"}
+            0  |         | {"msg":"size S","s":"T"}
+            0  |         | {"s":"trace","l":"d"}
+            9  | ERROR-42 | {"level":"ERROR-42"}
+            17 | error   | {"level":3,"lvl":"error"}
+            17 | error   | {"severity":"trace","level":"error"}
+            17 | error   | {"level":"error","severity":"trace"}
+            17 | err     | {"severity_number":3,"severity_text":"err"}
+            5  | debug   | {"level":"debug","label":"error","PRIORITY":"6"}
+            5  | D       | {"level":"D"}
+            1  | DEBUG-4 | {"level":"DEBUG-4"}
+            5  |         | {"severity_number":5}
+            5  | 7       | {"level":7,"short_message":"GELF"}
+            5  | 7       | {"PRIORITY":"7"}
+            5  | 10      | {"levelno":10}
+            1  | 10      | {"level":10}
+            5  | 20      | {"level":20,"time":1772600767042}
+            5  | 20      | {"level":20,"time":"2026-03-04T05:06:07Z","pid":7}
+            5  | 10000   | {"level":10000}
+            5  | DEBUG   | {"level":100,"level_name":"DEBUG"}
+            5  | DEBUG   | {"L":"DEBUG","M":"zap"}
+            6  | D2      | {"s":"D2","c":"STORAGE","ctx":"conn1"}
+            5  | debug   | {"severity_level":"debug"}
+            """)
+    void onlyAClearLevelIsBelowInfo(int severity, String text, String line) throws Exception {
+        assertThat(record(line)).extracting(LogRecord::getSeverityNumberValue, LogRecord::getSeverityText)
+                .containsExactly(severity, text == null ? "" : text);
     }
 
     @ParameterizedTest
