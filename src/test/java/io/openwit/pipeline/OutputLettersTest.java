@@ -3,6 +3,9 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
@@ -98,6 +101,54 @@ class OutputLettersTest {
         assertThat(picky.takenBodies()).hasSize(5).doesNotHaveDuplicates();
         awaitBatch(id, "state FAILED", "outputs.picky.state STORED", "outputs.warehouse.state STORED");
         assertThat(node.admin("/health/ready")).contains("1 batch was rejected").doesNotContain("output picky");
+    }
+
+    /// The span has an explicit randomness, so a second pass through the sampler would raise its threshold again.
+    @Test
+    void aSampledSpanHasItsThresholdOnEveryWayOutAndStorageKeepsItAsItCame() throws Exception {
+        String arrived = "ot=rv:90000000000000;th:8";
+        String sampled = "ot=rv:90000000000000;th:e";
+        ExportTraceServiceRequest.Builder spans = ExportTraceServiceRequest.parseFrom(Otlp.traces("shop", 0, 1))
+                .toBuilder();
+        spans.getResourceSpansBuilder(0).getScopeSpansBuilder(0).getSpansBuilder(0)
+                .setTraceId(ByteString.fromHex("ff".repeat(16))).setTraceState(arrived);
+        picky.answerWith(request -> request.spans().isEmpty() ? Answer.ok() : Answer.invalid("old"));
+        warehouse.react((_, _) -> {});
+        try (FakeBackend grpc = FakeBackend.of(Protocol.GRPC)) {
+            grpc.answerWith(request -> request.number() == 0 ? Answer.unavailable() : Answer.ok());
+            String outputs = """
+                    [{name: picky, otlp: {endpoint: "%s"}, select: {sample: 0.25}},
+                     {name: grpc, otlp: {endpoint: "%s", protocol: grpc}, select: {sample: 0.25}},
+                     {name: warehouse, flight: {endpoint: "grpc://127.0.0.1:%d"}, select: {sample: 0.25}}]"""
+                    .formatted(picky.url(), grpc.url(), warehouse.port());
+            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+            settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + storage.port());
+            settings.put("outputs", outputs);
+            node = NodeInJvm.start(directory, "standalone", settings);
+            Otlp.post(node, "traces", spans.build().toByteArray());
+            await().atMost(LIMIT).until(() -> !storage.received().isEmpty() && !warehouse.received().isEmpty()
+                    && grpc.takenRows() == 1 && node.admin("/health/ready").contains("picky: 1 batch was rejected"));
+
+            String id = FakeStorage.idOf(storage.received().getFirst().metadata());
+            run("deadletter", "set-aside", id, "--output", "warehouse");
+            picky.answerWith(_ -> Answer.ok());
+            warehouse.react((batch, answers) -> answers.answer(batch));
+            assertThat(run("deadletter", "redrive", id).out()).contains("2 stored");
+            node.awaitDone("archive", LIMIT);
+            for (String output : List.of("picky", "grpc", "warehouse")) {
+                Ended restore = Ended.openwit(directory, "archive", "restore", directory.resolve("data").toString(),
+                        "--output", output, "--set", "outputs=" + outputs);
+                assertThat(restore.code()).as(restore.errors()).isZero();
+            }
+
+            for (FakeBackend backend : List.of(picky, grpc)) {
+                assertThat(backend.requests().stream().flatMap(request -> request.spans().stream())
+                        .map(Span::getTraceState)).hasSizeGreaterThanOrEqualTo(3).containsOnly(sampled);
+            }
+        }
+        assertThat(warehouse.received().stream().flatMap(batch -> batch.texts().stream()))
+                .hasSizeGreaterThanOrEqualTo(3).containsOnly(sampled);
+        assertThat(storage.received().getFirst().texts()).containsExactly(arrived);
     }
 
     @Test

@@ -24,6 +24,7 @@ import static io.openwit.follower.output.OutputEntryKeys.OTLP_PATHS;
 import static io.openwit.follower.output.OutputEntryKeys.OTLP_PROTOCOL;
 import static io.openwit.follower.output.OutputEntryKeys.OTLP_TIMEOUT;
 import static io.openwit.follower.output.OutputEntryKeys.SAMPLE;
+import static io.openwit.follower.output.OutputEntryKeys.SAMPLE_BY;
 import static io.openwit.follower.output.OutputEntryKeys.SERVICES;
 import static io.openwit.follower.output.OutputEntryKeys.SIGNALS;
 import static io.openwit.follower.output.OutputEntryKeys.TENANTS;
@@ -108,10 +109,10 @@ public final class OutputConfigFactory {
             Map<Signal, Condition> keeping = new EnumMap<>(Signal.class);
             entry.get(KEEP_SPANS).ifPresent(condition -> keeping.put(Signal.TRACES, condition));
             entry.get(KEEP_LOGS).ifPresent(condition -> keeping.put(Signal.LOGS, condition));
-            TraceSampler others = new TraceSampler(entry.hasSample() ? entry.get(SAMPLE) : 0);
+            TraceSampler others = new TraceSampler(entry.hasSample() ? entry.get(SAMPLE) : 0, entry.get(SAMPLE_BY));
             conditions.add(new KeptTraceSampler(keeping, entry.get(KEEP_WAIT), others));
         } else if (entry.get(SAMPLE) < 1) {
-            conditions.add(new TraceSampler(entry.get(SAMPLE)));
+            conditions.add(new TraceSampler(entry.get(SAMPLE), entry.get(SAMPLE_BY)));
         }
         return new OutputRowSelection(Set.copyOf(entry.get(SIGNALS)), Set.copyOf(entry.get(TENANTS)), conditions);
     }

@@ -5,6 +5,7 @@ import static io.openwit.follower.output.OutputEntryKeys.EXCLUDE;
 import static io.openwit.follower.output.OutputEntryKeys.MAX_LAG;
 import static io.openwit.follower.output.OutputEntryKeys.ON_LAG;
 import static io.openwit.follower.output.OutputEntryKeys.OTLP_ENDPOINT;
+import static io.openwit.follower.output.OutputEntryKeys.SAMPLE_BY;
 import static io.openwit.follower.output.OutputEntryKeys.SIGNALS;
 import static io.openwit.follower.output.OutputEntryKeys.TENANTS;
 
@@ -49,6 +50,9 @@ final class OutputConfigWarnings {
             entry.get(OTLP_ENDPOINT).flatMap(address -> portOfOtherProtocol(entry, address)).ifPresent(warnings::add);
             if (entry.get(ON_LAG) != OnLag.GAP && entry.get(MAX_LAG).isPresent()) {
                 warnings.add(entry.where(MAX_LAG) + "max_lag_bytes has no effect without on_lag: gap");
+            }
+            if (entry.get(SAMPLE_BY) != SAMPLE_BY.defaultValue() && !entry.hasSample()) {
+                warnings.add(entry.where(SAMPLE_BY) + "select.sample_by has no effect without select.sample");
             }
             if (entry.get(ON_LAG) == OnLag.GAP && !config.get(ArchiveSettings.ARCHIVE_ENABLED)) {
                 warnings.add(entry.where(ON_LAG)

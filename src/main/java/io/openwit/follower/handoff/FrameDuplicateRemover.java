@@ -3,6 +3,7 @@ package io.openwit.follower.handoff;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.handoff.select.SampledSpans;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
@@ -34,7 +35,8 @@ public final class FrameDuplicateRemover {
                 : rows;
     }
 
-    /// The selected ones among some rows of a batch.
+    /// The selected ones among some rows of a batch. Sampled spans get their threshold, so the result must not pass
+    /// the selection again.
     ///
     /// @param sealed the result may share its bytes
     /// @param wanted loses the rows that are not selected
@@ -47,10 +49,11 @@ public final class FrameDuplicateRemover {
         if (count == 0) {
             return new SelectedRows(ByteBuffer.allocate(0), 0, leftOut);
         }
-        if (count == SealedArrowMessages.of(sealed).record().rows()) {
+        SampledSpans sampled = opened == null ? SampledSpans.NONE : selection.sampledAmong(opened, wanted);
+        if (sampled.isEmpty() && count == SealedArrowMessages.of(sealed).record().rows()) {
             return new SelectedRows(sealed, count, leftOut);
         }
-        DecodedBatchRows rows = opened == null ? openOnce(signal, sealed) : opened;
+        DecodedBatchRows rows = opened == null ? openOnce(signal, sealed) : sampled.withThresholds(opened);
         return new SelectedRows(SelectedRowsBatchBuilder.keep(rows, wanted, sealer), count, leftOut);
     }
 

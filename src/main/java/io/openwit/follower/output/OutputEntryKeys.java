@@ -27,6 +27,7 @@ import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.follower.handoff.select.TraceSampler;
 import io.openwit.wire.condition.Condition;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -120,11 +121,15 @@ public final class OutputEntryKeys {
     public static final Map<Signal, ConfigKey<Optional<Condition>>> WHERE = conditions();
     public static final ConfigKey<Double> SAMPLE = ENTRY.key(
             "select.sample", decimal(0, 1), 1.0,
-            "share of the traces whose spans and log records are sent, whatever their severity or status, chosen by the"
-                    + " last 7 bytes of the trace id as in OpenTelemetry's consistent probability sampling; metrics and"
-                    + " log records without a trace id are all sent; the tracestate is neither read nor changed, so a"
-                    + " backend cannot scale its counts by it; with select.keep_traces, the share of the traces that"
-                    + " are not kept, and 0 by default");
+            "share of the traces whose spans and log records are sent, whatever their severity or status, chosen as"
+                    + " select.sample_by says; metrics and log records without a trace id are all sent; a span leaves"
+                    + " with a threshold in its tracestate, by which a backend can scale its counts; with"
+                    + " select.keep_traces, the share of the traces that are not kept, and 0 by default");
+    public static final ConfigKey<TraceSampler.By> SAMPLE_BY = ENTRY.key(
+            "select.sample_by", choice(TraceSampler.By.class), TraceSampler.By.TRACE_ID,
+            "how select.sample chooses; trace_id: by the last 7 bytes of the trace id, as in OpenTelemetry's consistent"
+                    + " probability sampling; hash: by a hash of the whole id, which also gives the share if an SDK or"
+                    + " a Collector has sampled before");
     public static final ConfigKey<Optional<Condition>> KEEP_SPANS = ENTRY.key(
             "select.keep_traces.spans", optional(OutputKeyTypes.condition(Signal.TRACES)), Optional.empty(),
             "a trace is sent whole if one of its spans meets this condition in SQL");

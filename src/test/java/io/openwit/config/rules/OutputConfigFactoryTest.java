@@ -68,6 +68,22 @@ class OutputConfigFactoryTest {
     }
 
     @Test
+    void sampleByAppliesBesideKeptTracesAndNeedsAShare() throws Exception {
+        Config config = read("""
+                outputs:
+                  - {name: x, otlp: {endpoint: "http://b"}, select: {sample_by: hash}}
+                  - name: y
+                    otlp: {endpoint: "http://b"}
+                    select: {sample: 0.5, sample_by: hash, keep_traces: {spans: "status_code = 2"}}
+                """);
+
+        assertThat(OutputConfigFactory.of(config).getLast().selection().keptTraces().orElseThrow().others())
+                .isEqualTo(new TraceSampler(0.5, TraceSampler.By.HASH));
+        assertThat(OutputConfigWarnings.of(config, Instant.now())).singleElement().asString()
+                .contains("outputs[x]", "select.sample_by has no effect without select.sample");
+    }
+
+    @Test
     void allKeysReachTheSettings() throws Exception {
         Config config = read("""
                 outputs:
@@ -88,6 +104,7 @@ class OutputConfigFactoryTest {
                       services: [checkout, "pay*"]
                       exclude: {url.path: [/healthz, /ready], http.status_code: 200}
                       sample: 0.1
+                      sample_by: hash
                     on_lag: gap
                     max_lag_bytes: 1GiB
                   - name: warehouse
@@ -106,7 +123,7 @@ class OutputConfigFactoryTest {
                         new ServiceNameCondition(List.of("checkout", "pay*")),
                         new ExcludedValueCondition(
                                 Map.of("url.path", List.of("/healthz", "/ready"), "http.status_code", List.of("200"))),
-                        new TraceSampler(0.1)));
+                        new TraceSampler(0.1, TraceSampler.By.HASH)));
         HandoffConfig warehouse = new HandoffConfig(
                 new FlightEndpoint("warehouse.example", 9401, true), token, Acknowledge.PER_STREAM, 7, 8 << 20,
                 HandoffConfig.DEFAULT_ANSWER_TIMEOUT, 65_536, Compression.NONE);

@@ -1,5 +1,7 @@
 package io.openwit.follower.handoff.otlp;
 
+import static java.util.Objects.requireNonNull;
+
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -68,6 +70,11 @@ abstract class InFlightOtlpBatch {
     /// The rows to send. Called once, directly after [#sealed].
     abstract BitSet wanted(DecodedBatchRows rows);
 
+    /// The rows as the backend gets them. Called after [#wanted].
+    DecodedBatchRows outgoing(DecodedBatchRows rows) {
+        return rows;
+    }
+
     /// A request with these rows is about to leave.
     abstract void sending(BitSet rows);
 
@@ -82,18 +89,21 @@ abstract class InFlightOtlpBatch {
     /// The rows cannot be opened or written as OTLP. The sender forgets the batch.
     abstract void unreadable(String why);
 
-    /// The rows that were in no request yet. The caller clears those that it puts into one.
+    /// Takes the rows of [#sealed], just opened. The first call chooses those to send.
     ///
-    /// @param rows of this batch, just opened
-    BitSet unsent(DecodedBatchRows rows) {
-        BitSet known = unsent;
-        if (known == null) {
-            known = wanted(rows);
-            unsent = known;
-            openRows = known.cardinality();
+    /// @return the rows as the backend gets them
+    DecodedBatchRows opened(DecodedBatchRows rows) {
+        if (unsent == null) {
+            unsent = wanted(rows);
+            openRows = unsent.cardinality();
             finishIfDone();
         }
-        return known;
+        return outgoing(rows);
+    }
+
+    /// The rows of an opened batch that were in no request yet. The caller clears those that it puts into one.
+    BitSet unsent() {
+        return requireNonNull(unsent);
     }
 
     void taken(BitSet rows) {

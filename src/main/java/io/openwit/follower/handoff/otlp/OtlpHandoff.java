@@ -13,6 +13,7 @@ import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffProtocol;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.SelectedRows;
+import io.openwit.follower.handoff.select.SampledSpans;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.io.IOException;
@@ -290,6 +291,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         private @Nullable BitSet unique;
 
         private boolean isChosen;
+        private SampledSpans sampled = SampledSpans.NONE;
 
         WalBatch(OtlpDelivery delivery) {
             super(delivery.id, delivery.origin, delivery.tenant, delivery.signal);
@@ -322,7 +324,13 @@ public final class OtlpHandoff implements HandoffProtocol {
                 recipient.countLeftOut(delivery.signal, leftOut);
             }
             progress.removeTaken(delivery, wanted);
+            sampled = recipient.selection().sampledAmong(rows, wanted);
             return wanted;
+        }
+
+        @Override
+        DecodedBatchRows outgoing(DecodedBatchRows rows) {
+            return sampled.withThresholds(rows);
         }
 
         @Override

@@ -88,7 +88,7 @@ final class OtlpRequestFiller implements AutoCloseable {
         if (rows == null) {
             return true;
         }
-        BitSet unsent = inFlightBatch.unsent(rows);
+        BitSet unsent = inFlightBatch.unsent();
         int end = unsent.isEmpty() ? 0 : append(inFlightBatch, rows, unsent, maxBytes);
         int bytes = writer.request().remaining();
         boolean isOversize = end > 0 && bytes > maxBytes;
@@ -118,7 +118,7 @@ final class OtlpRequestFiller implements AutoCloseable {
             return null;
         }
         try {
-            DecodedBatchRows rows = writer.open(inFlightBatch.signal, sealed);
+            DecodedBatchRows rows = inFlightBatch.opened(writer.open(inFlightBatch.signal, sealed));
             opened = new Opened(inFlightBatch, rows);
             return rows;
         } catch (MalformedBatchException e) {

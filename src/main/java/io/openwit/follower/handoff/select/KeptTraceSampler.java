@@ -6,6 +6,7 @@ import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.condition.Condition;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
@@ -55,5 +56,16 @@ public record KeptTraceSampler(
     public IntPredicate isMetIn(DecodedBatchRows rows) {
         DecodedColumn traces = rows.column("trace_id");
         return others.isMetIn(rows).or(row -> isKept.test(idOf(traces, row)));
+    }
+
+    /// A kept trace stands for no other, even if the share would have had it too.
+    @Override
+    public SampledSpans sampledAmong(DecodedBatchRows spans, BitSet wanted) {
+        DecodedColumn traces = spans.column("trace_id");
+        BitSet notKept = new BitSet();
+        for (int row = wanted.nextSetBit(0); row >= 0; row = wanted.nextSetBit(row + 1)) {
+            notKept.set(row, !isKept.test(idOf(traces, row)));
+        }
+        return others.sampledAmong(spans, notKept);
     }
 }

@@ -76,6 +76,15 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, Lis
         return leftOut;
     }
 
+    /// The spans that must leave with a new threshold. Call this directly after [#narrow], with its result.
+    public SampledSpans sampledAmong(DecodedBatchRows rows, BitSet wanted) {
+        if (rows.signal() != Signal.TRACES) {
+            return SampledSpans.NONE;
+        }
+        return conditions.stream().map(condition -> condition.sampledAmong(rows, wanted))
+                .filter(sampled -> !sampled.isEmpty()).findAny().orElse(SampledSpans.NONE);
+    }
+
     /// The key that leaves out a batch which the output does not [#takes].
     public String keyAgainst(Signal signal) {
         return signals.contains(signal) ? "tenants" : "signals";

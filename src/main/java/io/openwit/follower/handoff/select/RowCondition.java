@@ -36,4 +36,11 @@ public sealed interface RowCondition
             }
         }
     }
+
+    /// The spans that have met the condition only by chance.
+    ///
+    /// @param wanted as [#narrow] has left it
+    default SampledSpans sampledAmong(DecodedBatchRows spans, BitSet wanted) {
+        return SampledSpans.NONE;
+    }
 }

@@ -1,4 +1,4 @@
-/// Decides which batches and rows an output gets.
+/// Decides which batches and rows an output gets, and the threshold with which a sampled span leaves.
 @NullMarked
 package io.openwit.follower.handoff.select;
 

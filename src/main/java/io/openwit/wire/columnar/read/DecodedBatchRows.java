@@ -73,6 +73,12 @@ public final class DecodedBatchRows {
         return columns;
     }
 
+    /// The same rows with another column in place of the one with its name.
+    public DecodedBatchRows with(DecodedColumn other) {
+        return new DecodedBatchRows(
+                signal, rows, columns.stream().map(own -> own.name().equals(other.name()) ? other : own).toList());
+    }
+
     /// @throws IllegalArgumentException there is no column with this name
     public DecodedColumn column(String name) {
         Integer position = positions.get(name);

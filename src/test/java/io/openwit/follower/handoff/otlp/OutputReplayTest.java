@@ -4,6 +4,8 @@ import static io.openwit.follower.handoff.otlp.SteppedOutput.TAKEN;
 import static io.openwit.follower.handoff.otlp.SteppedOutput.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -14,6 +16,8 @@ import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputGap;
 import io.openwit.pipeline.Ended;
 import io.openwit.wal.WalPosition;
+import io.openwit.wire.otlp.OtlpRequests;
+import io.openwit.wire.otlp.Reading;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,6 +74,23 @@ class OutputReplayTest {
         assertThat(ended.out()).contains("rows: 2 taken");
         assertThat(ended.errors()).doesNotContain("warning", "not yet delivered", "not delivered");
         assertThat(contents()).isEqualTo(before);
+    }
+
+    @Test
+    void aSampledSpanGetsItsThresholdOnceAndKeepsItsOwnIfAllTracesAreSent() throws Exception {
+        Span span = OtlpRequests.span().setTraceId(ByteString.fromHex("ff".repeat(16)))
+                .setTraceState("ot=rv:90000000000000;th:8").build();
+        output.start().wal.append(new Reading(Signal.TRACES).read(OtlpRequests.traces(span)).seal());
+        copy();
+        String otlp = entry;
+
+        entry = otlp + ", select: {sample: 0.25}";
+        replay(0);
+        entry = otlp + ", select: {sample: 0.25, keep_traces: {spans: 'status_code = 2'}}";
+        replay(0);
+
+        assertThat(backend.taken().stream().flatMap(request -> request.spans().stream()).map(Span::getTraceState))
+                .containsExactly("ot=rv:90000000000000;th:e", "ot=rv:90000000000000;th:8");
     }
 
     @Test

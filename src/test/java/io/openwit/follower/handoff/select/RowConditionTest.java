@@ -11,5 +11,6 @@ class RowConditionTest {
         assertThat(
                 List.of(new MinSeverityCondition(13), new ServiceNameCondition(List.of("a*")), new TraceSampler(0.1)))
                 .hasToString("[MinSeverity[number=13], ServiceNames[patterns=[a*]], TraceSample[share=0.1]]");
+        assertThat(new TraceSampler(0.1, TraceSampler.By.HASH)).hasToString("TraceSample[share=0.1, by=hash]");
     }
 }
