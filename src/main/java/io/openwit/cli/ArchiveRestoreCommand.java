@@ -247,7 +247,7 @@ final class ArchiveRestoreCommand extends Subcommand {
         if (request.gapsOnly()) {
             return "sending the batches of " + recordedGaps + " gaps" + to;
         }
-        String duplicates = output.isOtlp()
+        String duplicates = output.storesDuplicates()
                 ? ", which stores again what it already has"
                 : ", which drops a batch whose id it knows"
                         + (request.allRows() ? ", even if it has only the selected rows of it" : "");

@@ -190,17 +190,19 @@ final class WalReplayCommand extends WalCommand.Reading {
         String name = output.name();
         requireAmong(recipients.outputs(), output);
         OutputDirectory files = recipients.directory(name);
+        Optional<OutputProgressFile> progress = switch (output.backend()) {
+            case OutputConfig.Backend.Otlp _ -> Optional.of(new OutputProgressFile(disk, files.progress()));
+            case OutputConfig.Backend.Flight _ -> Optional.empty();
+        };
         if (!recipients.hasPosition(name)) {
             warn("the output's position is missing or damaged, so it gets all that the WAL has");
-        } else if (output.isOtlp() && !disk.exists(files.path())) {
+        } else if (progress.isPresent() && !disk.exists(files.path())) {
             warn(files.path() + " is missing, so rows that the backend has taken may be sent"
                     + " again");
         }
         warnOfRepeats(output);
         WalReplay replay = WalReplay.toOutput(
-                wal, recipients.position(name),
-                output.isOtlp() ? Optional.of(new OutputProgressFile(disk, files.progress())) : Optional.empty(),
-                OutputResendOptions.target(output, output.selection()));
+                wal, recipients.position(name), progress, OutputResendOptions.target(output, output.selection()));
         boolean isComplete = fromDirectory(replay, Optional.of(output), Map.of());
         long gaps = recipients.gapsOf(name);
         if (gaps > 0) {
@@ -281,7 +283,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     }
 
     private void warnOfRepeats(OutputConfig output) {
-        if (output.isOtlp()) {
+        if (output.storesDuplicates()) {
             say("sending to output " + output.name() + " (" + output.address()
                     + "), which stores the rows again if the replay is repeated or the node starts again");
         }

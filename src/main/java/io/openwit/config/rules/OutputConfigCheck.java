@@ -149,7 +149,7 @@ final class OutputConfigCheck {
     }
 
     private void token() {
-        ConfigKey<Optional<Path>> key = OutputConfigFactory.access(entry).tokenFile();
+        ConfigKey<Optional<Path>> key = entry.kind().access().tokenFile();
         entry.get(key).ifPresent(file -> collect(() -> WatchedConfigFiles.read(file), why -> wrong(key, ": " + why))
                 .filter(content -> !OutputHeaderValidator
                         .isValue(OutputHeaderValidator.tokenIn(new String(content, UTF_8))))
@@ -158,12 +158,11 @@ final class OutputConfigCheck {
     }
 
     private void tls() {
-        TlsConfigKeys keys = OutputConfigFactory.access(entry).tls();
+        TlsConfigKeys keys = entry.kind().access().tls();
         List<ConfigKey<Optional<Path>>> files = List.of(keys.certificate(), keys.key(), keys.authorities());
         if (!OutputConfigFactory.usesTls(entry)) {
             files.stream().filter(key -> entry.get(key).isPresent()).findFirst().ifPresent(key -> wrong(key,
-                    " is set, but the endpoint uses no TLS: begin it with "
-                            + (OutputConfigFactory.isOtlp(entry) ? "https://" : "grpc+tls://")));
+                    " is set, but the endpoint uses no TLS: begin it with " + entry.kind().schemeWithTls()));
             return;
         }
         if (!entry.get(keys.enabled()).orElse(true)) {

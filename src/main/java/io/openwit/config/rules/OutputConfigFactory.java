@@ -52,7 +52,6 @@ import io.openwit.follower.output.OtlpOutputEndpoint;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputConfig.Backend;
 import io.openwit.follower.output.OutputConfigEntry;
-import io.openwit.follower.output.OutputEntryKeys.Access;
 import io.openwit.follower.output.OutputHeadersReader;
 import io.openwit.follower.output.OutputSettings;
 import io.openwit.wire.condition.Condition;
@@ -84,9 +83,13 @@ public final class OutputConfigFactory {
     ///
     /// @throws IllegalArgumentException its file with headers cannot be used; the message names the key
     public static OutputConfig of(OutputConfigEntry entry) {
+        Backend backend = switch (entry.kind()) {
+            case OTLP -> new Backend.Otlp(otlp(entry));
+            case FLIGHT -> new Backend.Flight(flight(entry));
+        };
         return new OutputConfig(
                 entry.name(),
-                isOtlp(entry) ? new Backend.Otlp(otlp(entry)) : new Backend.Flight(flight(entry)),
+                backend,
                 tlsFiles(entry),
                 selection(entry),
                 entry.get(ON_LAG),
@@ -122,23 +125,16 @@ public final class OutputConfigFactory {
         return config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() ? config.get(OutputSettings.OUTPUTS) : List.of();
     }
 
-    static boolean isOtlp(OutputConfigEntry entry) {
-        return entry.get(OTLP_ENDPOINT).isPresent();
-    }
-
-    static Access access(OutputConfigEntry entry) {
-        return isOtlp(entry) ? OTLP_ACCESS : FLIGHT_ACCESS;
-    }
-
     /// Whether the endpoint or the key `tls` asks for TLS.
     static boolean usesTls(OutputConfigEntry entry) {
-        return entry.get(access(entry).tls().enabled()).orElse(false)
-                || entry.get(OTLP_ENDPOINT).filter(address -> address.scheme().namesTls()).isPresent()
-                || entry.get(FLIGHT_ENDPOINT).filter(FlightEndpoint::tls).isPresent();
+        return entry.get(entry.kind().access().tls().enabled()).orElse(false) || switch (entry.kind()) {
+            case OTLP -> entry.get(OTLP_ENDPOINT).orElseThrow().scheme().namesTls();
+            case FLIGHT -> entry.get(FLIGHT_ENDPOINT).orElseThrow().tls();
+        };
     }
 
     static TlsFiles tlsFiles(OutputConfigEntry entry) {
-        return access(entry).tls().files(entry);
+        return entry.kind().access().tls().files(entry);
     }
 
     static Protocol protocol(OutputConfigEntry entry, OtlpOutputEndpoint address) {

@@ -58,7 +58,7 @@ final class OutputConfigWarnings {
                 warnings.add(entry.where(ON_LAG)
                         + "on_lag is gap, and archive.enabled is false: skipped rows are lost for this output");
             }
-            ConfigKey<?> certificate = OutputConfigFactory.access(entry).tls().certificate();
+            ConfigKey<?> certificate = entry.kind().access().tls().certificate();
             TlsFiles files = OutputConfigFactory.tlsFiles(entry);
             Stream.concat(files.ending(now).stream(), files.unfitForClients().stream())
                     .forEach(words -> warnings.add(entry.about(certificate) + ": " + words));

@@ -30,12 +30,16 @@ final class OutputMemoryEstimate {
     }
 
     private static long sendingBytes(OutputConfigEntry entry) {
-        if (!OutputConfigFactory.isOtlp(entry)) {
-            return WORK_BYTES + entry.get(OutputEntryKeys.FLIGHT_MAX_IN_FLIGHT);
-        }
+        return WORK_BYTES + switch (entry.kind()) {
+            case OTLP -> otlpRequestBytes(entry);
+            case FLIGHT -> entry.get(OutputEntryKeys.FLIGHT_MAX_IN_FLIGHT);
+        };
+    }
+
+    private static long otlpRequestBytes(OutputConfigEntry entry) {
         long request = entry.get(OutputEntryKeys.OTLP_MAX_REQUEST);
         // A request exists twice while it is compressed, and one may be in flight whatever its size.
         long largerRequest = 2 * Math.max(0, request - OtlpBackendConfig.DEFAULT_MAX_REQUEST_BYTES);
-        return WORK_BYTES + largerRequest + Math.max(request, entry.get(OutputEntryKeys.OTLP_MAX_IN_FLIGHT));
+        return largerRequest + Math.max(request, entry.get(OutputEntryKeys.OTLP_MAX_IN_FLIGHT));
     }
 }

@@ -61,9 +61,12 @@ public record OutputConfig(
         return address() + " " + keyOf(selection, "") + " ";
     }
 
-    /// Whether the backend knows no batch ids, and so stores duplicates.
-    public boolean isOtlp() {
-        return backend instanceof Backend.Otlp;
+    /// Whether the backend knows no batch ids, and so stores again what it already has.
+    public boolean storesDuplicates() {
+        return switch (backend) {
+            case Backend.Otlp _ -> true;
+            case Backend.Flight _ -> false;
+        };
     }
 
     /// A short key for the answers of a restore or a replay. It changes with the address, the selected rows and `work`.
@@ -76,9 +79,11 @@ public record OutputConfig(
 
     /// Empty for the usual paths, so that the keys of earlier releases stay valid.
     private String paths() {
-        return backend instanceof Backend.Otlp(OtlpBackendConfig endpoint) && !endpoint.paths().isEmpty()
-                ? sorted(endpoint.paths().entrySet())
-                : "";
+        return switch (backend) {
+            case Backend.Otlp(OtlpBackendConfig endpoint) ->
+                endpoint.paths().isEmpty() ? "" : sorted(endpoint.paths().entrySet());
+            case Backend.Flight _ -> "";
+        };
     }
 
     private static String sorted(Set<?> values) {

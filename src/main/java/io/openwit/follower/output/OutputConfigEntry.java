@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import io.openwit.base.keys.Config.Setting;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ConfigValues;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The values of the [OutputEntryKeys] in one entry of `outputs`, with the place where each one was set. It has a name
@@ -20,6 +21,10 @@ public final class OutputConfigEntry extends ConfigValues {
 
     public String name() {
         return get(OutputEntryKeys.NAME);
+    }
+
+    public OutputBackendKind kind() {
+        return Stream.of(OutputBackendKind.values()).filter(kind -> kind.isNamedIn(this)).findAny().orElseThrow();
     }
 
     /// The beginning of a message about a key: the place where it was set, or else that of the entry.
