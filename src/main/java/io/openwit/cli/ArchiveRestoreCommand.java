@@ -294,17 +294,16 @@ final class ArchiveRestoreCommand extends Subcommand {
     }
 
     /// The token of the configuration goes only to a server that the configuration names, and with TLS if it says so.
-    private HandoffConfig config() throws CommandException, ConfigException {
+    HandoffConfig config() throws CommandException, ConfigException {
         List<LocalNodeConfig.Storage> known = outputOptions.configuration.storage();
         if (endpoint == null && known.size() == 1) {
             return flight.to(known.getFirst().address().endpoint(), 1, Optional.of(known.getFirst()));
         }
-        // A bucket needs a configuration in any case, which may be that of a node without storage.
-        if (endpoint == null && outputOptions.configuration.isGiven() && !archiveOptions.isBucket()) {
-            throw CommandException.usage(known.isEmpty()
-                    ? "the configuration names no storage: give --endpoint or --output"
-                    : "the node has several storage nodes: run the command for each, with --endpoint " + known.stream()
-                            .map(each -> each.address().toString()).collect(Collectors.joining(" or ")));
+        // A bucket needs a configuration in any case, which may be that of another node.
+        if (endpoint == null && known.size() > 1 && !archiveOptions.isBucket()) {
+            throw CommandException.usage("the node has several storage nodes: run the command for each, with"
+                    + " --endpoint "
+                    + known.stream().map(each -> each.address().toString()).collect(Collectors.joining(" or ")));
         }
         String text = Objects.requireNonNullElse(endpoint, USUAL_ENDPOINT);
         FlightEndpoint given = checked(() -> FlightEndpoint.parse(text.substring(text.indexOf('=') + 1)));

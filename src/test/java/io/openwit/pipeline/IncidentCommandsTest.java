@@ -177,8 +177,6 @@ class IncidentCommandsTest {
                 "grpc://" + node.server("flight"));
 
         assertThat(plain.out() + plain.errors()).contains("UNAUTHENTICATED");
-        assertThat(openwit(2, "archive", "restore", data, "--set", "handoff.enabled=false").errors())
-                .contains("names no storage");
     }
 
     @Test
