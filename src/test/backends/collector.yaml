@@ -4,6 +4,10 @@ dist:
   output_path: ./source
 receivers:
   - gomod: go.opentelemetry.io/collector/receiver/otlpreceiver v0.161.0
+processors:
+  - gomod: github.com/open-telemetry/opentelemetry-collector-contrib/processor/probabilisticsamplerprocessor v0.161.0
+connectors:
+  - gomod: github.com/open-telemetry/opentelemetry-collector-contrib/connector/spanmetricsconnector v0.161.0
 exporters:
   - gomod: go.opentelemetry.io/collector/exporter/otlphttpexporter v0.161.0
 providers:
