@@ -14,6 +14,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.cluster.StartEpochFinder;
 import io.openwit.config.rules.ConfiguredOutputs;
+import io.openwit.config.rules.DeriveConfigFactory;
 import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.config.rules.ResendConnectionOptions;
 import io.openwit.config.rules.StorageEndpointConfigReader;
@@ -26,7 +27,6 @@ import io.openwit.follower.copy.WalCopyService;
 import io.openwit.follower.deadletter.RecipientDeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.follower.derive.DeriveService;
-import io.openwit.follower.derive.DeriveSettings;
 import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.loss.LossWatchService;
 import io.openwit.follower.metastore.ArchiveTables;
@@ -147,8 +147,10 @@ final class FollowerWiring {
         List<FollowerService> all = new ArrayList<>();
         copy.ifPresent(all::add);
         storage.ifPresent(all::add);
-        DeriveService derive = new DeriveService(wiring, disk, node, config.wal().segmentBytes());
-        outputs.alsoRun(() -> derive.follow(DeriveSettings.read(present.get())));
+        DeriveConfigFactory ofDerive = new DeriveConfigFactory(Runtime.getRuntime().maxMemory());
+        DeriveService derive =
+                new DeriveService(wiring, disk, node, config.wal().segmentBytes(), ofDerive.wanted(wiring.config()));
+        outputs.alsoRun(() -> derive.follow(ofDerive.wanted(present.get())));
         all.addAll(List.of(outputs, deadLetters, archive, derive, losses));
         Supplier<List<ReportedFollowerPosition>> positions =
                 () -> all.stream().flatMap(each -> each.positions().stream()).toList();

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.primitives.Longs;
 import io.opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceRequest;
+import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.metrics.v1.AggregationTemporality;
@@ -39,7 +40,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -120,6 +123,47 @@ class PrometheusTest {
                     .isBetween(20.0, 150.0);
             assertThat(output.rows("refused")).isZero();
         }
+    }
+
+    @Test
+    void theDerivedCountsOfTwoTenantsWithOneServiceStayApart() throws Exception {
+        Map<String, Object> derive = Map.of("interval", "1s", "max_series", 50, "spans", Map.of("by", List.of("user")));
+        try (BackendProcess prometheus = prometheus();
+                WatchedOutput output = startNode(output().with("derive", derive))) {
+            prometheus.start();
+            output.accept("traces", spans("noise", 0, 100, n -> "u" + n), "X-OpenWit-Tenant", "acme");
+            for (int round = 0; round < 3; round++) {
+                output.accept("traces", spans("shop", 1_000 * round, 2, _ -> "ann"));
+                output.accept("traces", spans("shop", 1_000 * round, 200, n -> n == 0 ? null : ""), "X-OpenWit-Tenant",
+                        "acme");
+                Thread.sleep(1_100);
+            }
+
+            String calls = "traces_span_metrics_calls_total";
+            await().atMost(Duration.ofMinutes(1)).until(() -> value("sum(" + calls + ")") == 706);
+            assertThat(value(calls + "{service_name='shop', job='shop', instance='n1', openwit_tenant=''}"))
+                    .isEqualTo(6);
+            assertThat(value(calls + "{service_name='shop', openwit_tenant='acme'}")).isEqualTo(600);
+            assertThat(value("count(" + calls + "{service_name='shop'})")).isEqualTo(2);
+            assertThat(value("sum(" + calls + "{service_name='noise'})")).isEqualTo(100);
+            assertThat(value("sum(traces_span_metrics_duration_milliseconds_count{openwit_tenant='acme'})"))
+                    .isEqualTo(700);
+            assertThat(value("sum(resets(" + calls + "[1h]))")).isZero();
+            assertThat(output.rows("refused")).isZero();
+        }
+    }
+
+    /// @param users gives null for a span without the attribute
+    private static byte[] spans(String service, int first, int rows, IntFunction<@Nullable String> users)
+            throws IOException {
+        var request = ExportTraceServiceRequest.parseFrom(Otlp.traces(service, first, rows)).toBuilder();
+        for (int row = 0; row < rows; row++) {
+            var span = request.getResourceSpansBuilder(0).getScopeSpansBuilder(0).getSpansBuilder(row).setName("pay");
+            if (users.apply(row) != null) {
+                span.addAttributesBuilder().setKey("user").getValueBuilder().setStringValue(users.apply(row));
+            }
+        }
+        return request.build().toByteArray();
     }
 
     @Test

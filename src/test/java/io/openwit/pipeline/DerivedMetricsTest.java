@@ -44,7 +44,7 @@ class DerivedMetricsTest {
 
     @Test
     @Tag(Effort.WIDE)
-    void theLastPointEqualsTheStoredSpansThroughKillsAndRetries() throws Exception {
+    void theLastPointEqualsTheStoredSpansThroughKillsAndRetriesAndTheHeapLimitsAChange() throws Exception {
         Random random = new Random(Effort.SEED);
         List<String> options = List.of("--config", file("derive: {interval: 1s, spans: {}}\n").toString());
         try (NodeProcess node =
@@ -67,6 +67,13 @@ class DerivedMetricsTest {
             assertThat(ask(node, "select count(distinct start_time) as n" + CALLS).asInt()).isOne();
             assertThat(ask(node, "select min(rise) as n from (select value_int - lag(value_int) over (order by time)"
                     + " as rise" + CALLS + ")").asInt(-1)).isNotNegative();
+
+            file("derive: {interval: 1s, spans: {}, max_series: 200000}\nnormalisation.drop: [user]\n");
+            await().atMost(LIMIT).until(() -> node.admin("/health/ready").contains("derive.max_series needs 402MiB"));
+            // The stricter rules end the series all the same.
+            await().atMost(LIMIT).until(() -> node.admin("/metrics").contains("openwit_derived_series 0.0"));
+            file("derive: {interval: 1s, spans: {}, max_series: 25000}\nnormalisation.drop: [user]\n");
+            await().atMost(LIMIT).until(() -> !node.admin("/health/ready").contains("config-file"));
         }
     }
 

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /// The format of small text files:
 ///
@@ -28,7 +29,12 @@ public final class ChecksummedTextFormat {
 
     /// @param lines without line breaks
     public static ByteBuffer encode(String kind, List<String> lines) {
-        return ByteBuffer.wrap(seal(firstLine(kind, 2), lines));
+        return encode(kind, 2, lines);
+    }
+
+    /// As [#encode(String, List)], for a kind of file whose lines have changed since version 2.
+    public static ByteBuffer encode(String kind, int version, List<String> lines) {
+        return ByteBuffer.wrap(seal(firstLine(kind, version), lines));
     }
 
     /// As [#encode], for a format with another first line.
@@ -71,14 +77,21 @@ public final class ChecksummedTextFormat {
     /// As [#read], for the content of a file or an object.
     public static <T> T decode(byte[] bytes, String file, String kind, Function<List<String>, T> parser)
             throws IOException {
+        return decode(bytes, file, kind, 2, parser);
+    }
+
+    /// @param latest the parser reads the lines of this version and of all earlier ones
+    public static <T> T decode(byte[] bytes, String file, String kind, int latest, Function<List<String>, T> parser)
+            throws IOException {
         String text = new String(bytes, UTF_8);
         if (!text.startsWith(firstLine(kind, 1))) {
             int end = bytes.length - LAST_LINE_BYTES;
             if (end < 0 || !Arrays.equals(bytes, end, bytes.length, lastLine(bytes, end), 0, LAST_LINE_BYTES)) {
                 throw new DamagedFileException(file + " is damaged: it does not end with its checksum");
             }
-            if (!text.startsWith(firstLine(kind, 2))) {
-                throw new IOException(file + " does not begin with '" + firstLine(kind, 2).strip() + "'");
+            if (IntStream.rangeClosed(2, latest).mapToObj(version -> firstLine(kind, version))
+                    .noneMatch(text::startsWith)) {
+                throw new IOException(file + " does not begin with '" + firstLine(kind, latest).strip() + "'");
             }
             text = new String(bytes, 0, end, UTF_8);
         }

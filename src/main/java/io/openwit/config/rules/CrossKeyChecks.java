@@ -56,6 +56,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import io.openwit.follower.derive.DeriveConfigWarnings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -204,6 +205,7 @@ public final class CrossKeyChecks {
         LakeConfigCheck.warning(config).ifPresent(warnings::add);
         warnings.addAll(RowRulesReader.warnings(config));
         warnings.addAll(RetentionConfigCheck.warnings(config));
+        warnings.addAll(DeriveConfigWarnings.of(config));
         warnings.addAll(OutputConfigWarnings.of(config, now));
         if (config.get(DEPLOYMENT_ROLE) == ProcessRole.GATEWAY
                 && !config.get(INGEST_NODES).isEmpty()

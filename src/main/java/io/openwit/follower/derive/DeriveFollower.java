@@ -1,13 +1,11 @@
 package io.openwit.follower.derive;
 
 import io.openwit.base.disk.DamagedFileException;
-import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Outcome;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.Wakeup;
@@ -21,13 +19,12 @@ import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiPredicate;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
 
@@ -38,7 +35,8 @@ import java.util.stream.Collectors;
 /// ```
 ///
 /// A start continues from the saved counts. Points never run ahead of those, so no counter falls after a crash. Points
-/// are cumulative, so the next ones make up for any that the WAL has not accepted.
+/// are cumulative, so the next ones make up for any that the WAL has not accepted. A series ends only after the WAL has
+/// accepted its last count.
 ///
 /// One thread steps this class. Its lock guards the series, for the methods that other threads call.
 final class DeriveFollower implements Stepper {
@@ -46,6 +44,16 @@ final class DeriveFollower implements Stepper {
 
     /// A series without a row for so long ends.
     static final Duration MAX_IDLE = Duration.ofHours(1);
+
+    /// For so long after the rules have become stricter, [#MAX_IDLE_AFTER_TIGHTENING] applies. Requests in flight, and
+    /// gateways that get the rules later, still bring values in clear.
+    private static final Duration TIGHTENING = Duration.ofMinutes(10);
+
+    private static final Duration MAX_IDLE_AFTER_TIGHTENING = Duration.ofMinutes(1);
+
+    /// The view `increases` takes the first value of a series for an increase if the series has started within this
+    /// time.
+    private static final Duration YOUNG = Duration.ofMinutes(65);
 
     private static final Duration RETRY = Duration.ofSeconds(1);
 
@@ -59,20 +67,33 @@ final class DeriveFollower implements Stepper {
     private static final long MAX_AHEAD_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final FollowerCursor cursor;
-    private final Surroundings around;
+    private final Supplier<WalPosition> walEnd;
+    private final Context context;
     private final SeriesTable table;
     private final SeriesCounter counter;
-    private final DerivedPointWriter points;
+    private final DerivedPointSender sender;
     private final SealedBatchDecoder decoder = new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES);
-    private final AtomicInteger unanswered = new AtomicInteger();
-    private final Wakeup drain = new Wakeup();
+    private final Wakeup wakeup = new Wakeup();
     private DeriveConfig config;
+    private HidingRules rules;
+    private SeriesFile.Tightening tightening = SeriesFile.Tightening.NEVER;
+
+    /// The settings that apply as soon as the WAL has accepted the last points of the series that they end.
+    private Optional<DeriveConfig> pending = Optional.empty();
+
+    private boolean areLastPointsRefused;
 
     /// The counts include all rows before this position.
     private long position;
 
     private long savedPosition;
     private boolean hasUnsavedSeries;
+
+    /// Whether the file says of a series that its point of 0 must be sent again, although the WAL has it.
+    private boolean hasUnsavedFirstPoints;
+
+    /// Whether the saved counts must become points before any row is counted.
+    private boolean sendsFirst;
 
     /// The latest time that a point or a start has got.
     private long pointsNanos;
@@ -86,43 +107,31 @@ final class DeriveFollower implements Stepper {
     private long pausedUntilNanos;
     private boolean hasFailed;
 
-    /// Grows whenever a count does.
-    private volatile long version;
-
-    /// The last points that the WAL has accepted completely.
-    private volatile Appended appended = new Appended(0, 0);
-
-    private volatile boolean isFlushing;
-
-    private record Appended(long version, long nanos) {}
-
-    /// Takes points into the WAL. It answers each batch once, on any thread.
-    interface Target {
-        /// @param isLast whether a draining node must take the batch
-        void submit(Batch batch, boolean isLast, Consumer<Outcome> answer);
-    }
+    private boolean isFlushing;
 
     /// @param maxUnsavedBytes the counts are saved early when the cursor holds so much of the WAL
-    record Surroundings(
-            NodeId node, FingerprintKey key, SeriesFile file, Target target, long maxUnsavedBytes, Clocks clocks,
-            Telemetry telemetry) {}
+    record Context(
+            NodeId node, FingerprintKey key, SeriesFile file, DerivedPointSender.Target target, long maxUnsavedBytes,
+            Clocks clocks, Telemetry telemetry) {}
 
-    /// @param walEnd the durable end of the WAL
-    DeriveFollower(DeriveConfig config, FollowerCursor cursor, WalPosition walEnd, Surroundings around)
+    /// @param walEnd gives the durable end of the WAL
+    DeriveFollower(
+            DeriveConfig config, HidingRules rules, FollowerCursor cursor, Supplier<WalPosition> walEnd,
+            Context context)
             throws IOException {
         this.config = config;
+        this.rules = rules;
         this.cursor = cursor;
-        this.around = around;
-        table = new SeriesTable(config.maxSeries());
-        counter = new SeriesCounter(table, () -> startNanos = startNanos == 0 ? tick() : startNanos);
-        points = new DerivedPointWriter(around.node, around.key);
+        this.walEnd = walEnd;
+        this.context = context;
+        table = new SeriesTable(config.maxSeries(), () -> startNanos = startNanos == 0 ? tick() : startNanos);
+        counter = new SeriesCounter(table);
+        sender = new DerivedPointSender(
+                new DerivedPointWriter(context.node, context.key), context.target, context.telemetry.metrics(),
+                wakeup::wake);
         position = cursor.durable().bytes();
         try {
-            around.file.read(config.metrics(), table, cursor.nowNanos()).ifPresent(head -> {
-                pointsNanos = head.pointsNanos();
-                // A position behind the end belongs to a WAL that is lost. The counts go on with the new one.
-                position = head.position() > walEnd.bytes() ? position : Math.max(position, head.position());
-            });
+            context.file.read(config.metrics(), table, cursor.nowNanos()).ifPresent(this::resume);
         } catch (DamagedFileException e) {
             LOG.warning("derived series begin again at 0: " + e.getMessage());
         }
@@ -130,39 +139,67 @@ final class DeriveFollower implements Stepper {
         cursor.advance(new WalPosition(position));
         savedPosition = position;
         hasUnsavedSeries = true;
-        version = table.size();
-        pausedUntilNanos = around.clocks.monotonicNanos();
+        pausedUntilNanos = context.clocks.monotonicNanos();
         dueNanos = pausedUntilNanos;
+    }
+
+    private void resume(SeriesFile.Head head) {
+        long end = walEnd.get().bytes();
+        pointsNanos = head.pointsNanos();
+        // A position behind the end belongs to a WAL that is lost. The counts go on with the new one.
+        position = head.position() > end ? position : Math.max(position, head.position());
+        tightening = new SeriesFile.Tightening(Math.min(head.tightening().position(), end), head.tightening().nanos());
+        if (head.rules().filter(rules::hidesMoreThan).isPresent()) {
+            tighten();
+        }
+        // A series cannot give way to another while its last point is in doubt.
+        sendsFirst = table.isCrowded() || head.rules().isEmpty();
+        if (head.rules().isEmpty()) {
+            // The points of version 2 of the file lack attributes, so a reader takes the next ones for other series.
+            table.members().map(SeriesTable.Member::series)
+                    .filter(series -> cursor.nowNanos() - series.startNanos <= YOUNG.toNanos())
+                    .forEach(series -> series.startNanos = Series.UNKNOWN_START);
+        }
     }
 
     @Override
     public synchronized boolean step() {
-        long now = around.clocks.monotonicNanos();
+        long now = context.clocks.monotonicNanos();
         boolean isPaused = now - pausedUntilNanos < 0;
         if (hasFailed && isPaused) {
             return false;
         }
         try {
+            if (sendsFirst) {
+                append(_ -> true, false);
+                sendsFirst = false;
+                pausedUntilNanos = now + RETRY.toNanos();
+                return true;
+            }
+            boolean isSending = proceed();
+            if (isSending && (pending.isPresent() || table.isCrowded())) {
+                return false; // the answers decide which series may end
+            }
             boolean hasRead = countNext();
-            boolean isLast = isFlushing && !hasRead && appended.version != version;
+            boolean isLast = isFlushing && !hasRead;
             boolean isDue = now - dueNanos >= (hasRead ? MAX_CATCHING_UP_NANOS : 0);
-            if (!isPaused && unanswered.get() == 0 && (isLast || isDue)) {
+            if (!isPaused && !isSending && (isLast || isDue)) {
                 isFlushing = false;
-                append(isLast);
+                append(_ -> true, isLast);
                 dueNanos = now + config.interval().toNanos();
                 pausedUntilNanos = now + RETRY.toNanos();
-            } else if (hasFailed || position - savedPosition >= around.maxUnsavedBytes) {
+            } else if (hasFailed || position - savedPosition >= context.maxUnsavedBytes) {
                 save();
             }
             if (hasFailed) {
                 hasFailed = false;
-                around.telemetry.alarms().clear(Alarm.DERIVE_FAILING);
+                context.telemetry.alarms().clear(Alarm.DERIVE_FAILING);
             }
             return hasRead;
         } catch (IOException e) {
             hasFailed = true;
             pausedUntilNanos = now + RETRY.toNanos();
-            around.telemetry.alarms().raise(Alarm.DERIVE_FAILING, "derived metrics stand still: " + FailureText.of(e));
+            context.telemetry.alarms().raise(Alarm.DERIVE_FAILING, "derived metrics stand still: " + FailureText.of(e));
             return false;
         }
     }
@@ -176,8 +213,8 @@ final class DeriveFollower implements Stepper {
     /// then stay in the processor's cache.
     @Override
     public void awaitWork(long maxNanos) {
-        long untilDue = Math.max(dueNanos - around.clocks.monotonicNanos(), POLL_NANOS);
-        drain.await(Math.min(maxNanos, hasFailed ? RETRY.toNanos() : untilDue));
+        long untilDue = Math.max(dueNanos - context.clocks.monotonicNanos(), POLL_NANOS);
+        wakeup.await(Math.min(maxNanos, hasFailed ? RETRY.toNanos() : untilDue));
     }
 
     /// @return whether there was a batch
@@ -213,11 +250,11 @@ final class DeriveFollower implements Stepper {
             return;
         }
         BitSet wanted = frame.keep();
+        long rowNanos = frame.end().bytes() <= tightening.position() ? Series.EXPIRED : cursor.nowNanos();
         for (DerivedMetric metric : config.metrics()) {
             if (metric.signal() == rows.signal()
-                    && counter.count(new SeriesTable.Group(tenant, metric), rows, wanted, cursor.nowNanos())) {
+                    && counter.count(new SeriesTable.Group(tenant, metric), rows, wanted, rowNanos)) {
                 hasUnsavedSeries = true;
-                version = version + 1;
             }
         }
     }
@@ -232,79 +269,141 @@ final class DeriveFollower implements Stepper {
     /// Makes the counts durable, and lets the WAL recycle their rows.
     synchronized void save() throws IOException {
         if (hasUnsavedSeries) {
-            around.file.write(new SeriesFile.Head(position, pointsNanos), table, cursor.nowNanos());
+            context.file.write(
+                    new SeriesFile.Head(position, pointsNanos, tightening, Optional.of(rules)), table,
+                    cursor.nowNanos());
             hasUnsavedSeries = false;
+            hasUnsavedFirstPoints = false;
         }
         cursor.commit();
         savedPosition = position;
     }
 
-    private void append(boolean isLast) throws IOException {
-        Appended next = new Appended(version, tick());
+    /// Makes points of some series. The sender must not be busy.
+    private void append(Predicate<SeriesTable.Member> isWanted, boolean isLast) throws IOException {
+        long nanos = tick();
         startNanos = 0;
-        // A series ends only after the WAL has accepted its last count.
-        long idleBefore = Math.min(next.nanos - MAX_IDLE.toNanos(), appended.nanos);
-        around.telemetry.alarms().set(Alarm.DERIVE_OVERFLOW, "", table.takeOverflow());
-        end((_, series) -> series.lastRowNanos < idleBefore);
-        List<Batch> batches = new ArrayList<>();
-        table.groups().forEach((group, all) -> batches.addAll(points.write(group, all, next.nanos)));
-        submit(batches, isLast, next);
-    }
-
-    private void submit(List<Batch> batches, boolean isLast, Appended next) {
-        AtomicInteger missing = new AtomicInteger(batches.size());
-        appended = batches.isEmpty() ? next : appended;
-        unanswered.addAndGet(batches.size());
-        for (Batch batch : batches) {
-            int rows = batch.header().rows();
-            around.target.submit(batch, isLast, outcome -> {
-                boolean isAccepted = outcome instanceof Outcome.Accepted;
-                around.telemetry.metrics().derivedPoints.labelValues(isAccepted ? "accepted" : "skipped").inc(rows);
-                if (isAccepted && missing.decrementAndGet() == 0) {
-                    appended = next;
-                }
-                unanswered.decrementAndGet();
-            });
+        context.telemetry.alarms().set(Alarm.DERIVE_OVERFLOW, "", table.describeOverflow(nanos));
+        endIdle();
+        List<SeriesTable.Member> members = table.members().filter(isWanted).toList();
+        for (SeriesTable.Member member : members) {
+            hasUnsavedSeries |= !member.series().isSettled();
+            member.series().publish(nanos);
         }
+        save();
+        sender.begin(members, nanos, isLast);
+        proceed();
     }
 
-    /// Removes series, and saves the others.
-    private void end(BiPredicate<SeriesTable.Group, Series> ends) throws IOException {
+    /// Sends the points that wait, and acts on the answers.
+    ///
+    /// @return whether any points still lack an answer
+    private boolean proceed() throws IOException {
+        sender.proceed(series -> {
+            hasUnsavedSeries |= series.isInDoubt();
+            hasUnsavedFirstPoints |= series.state == Series.State.FIRST_SENT;
+            series.state = Series.State.ACCEPTED;
+        });
+        if (sender.isBusy()) {
+            return true;
+        }
+        if (pending.isPresent()) {
+            DeriveConfig next = pending.get();
+            pending = Optional.empty();
+            areLastPointsRefused = table.members().anyMatch(member -> needsLastPoint(member, next));
+            if (!areLastPointsRefused) {
+                apply(next);
+            }
+        }
+        if (hasUnsavedFirstPoints) {
+            save();
+        }
+        return false;
+    }
+
+    private void endIdle() {
+        long now = cursor.nowNanos();
+        Duration maxIdle = now - tightening.nanos() < TIGHTENING.toNanos() ? MAX_IDLE_AFTER_TIGHTENING : MAX_IDLE;
+        end(member -> member.series().lastRowNanos < now - maxIdle.toNanos() && member.series().isSettled());
+    }
+
+    private void end(Predicate<SeriesTable.Member> ends) {
         hasUnsavedSeries |= table.end(ends);
-        around.telemetry.metrics().derivedSeries.set(table.size());
+        context.telemetry.metrics().derivedSeries.set(table.size());
+    }
+
+    /// Follows the rules for rows. If they hide more, each series ends unless it counts a row that arrives later.
+    synchronized void follow(HidingRules next) throws IOException {
+        if (next.hidesMoreThan(rules)) {
+            tighten();
+            dueNanos = context.clocks.monotonicNanos();
+            wakeup.wake();
+        }
+        hasUnsavedSeries |= !next.equals(rules);
+        rules = next;
         save();
     }
 
-    /// Follows new settings. The series of an entry that has changed end with a last point.
-    synchronized void change(DeriveConfig next) throws IOException {
-        if (!next.metrics().containsAll(config.metrics())) {
-            append(false);
-            end((group, _) -> !next.metrics().contains(group.metric()));
-        }
-        config = next;
-        table.limit(next.maxSeries());
-        dueNanos = Math.min(dueNanos, around.clocks.monotonicNanos() + next.interval().toNanos());
+    private void tighten() {
+        tightening = new SeriesFile.Tightening(walEnd.get().bytes(), cursor.nowNanos());
+        table.members().forEach(member -> member.series().lastRowNanos = Series.EXPIRED);
+        endIdle();
     }
 
-    /// Hurries the last points of a drain. Thread-safe.
+    /// Follows new settings. The series of an entry that has changed end with a last point.
+    ///
+    /// @return false if these points have no answer yet; call again until it is true
+    /// @throws IOException the WAL has refused them, or the counts cannot be saved; the next call tries again
+    synchronized boolean change(DeriveConfig next) throws IOException {
+        pending = pending.filter(next::equals);
+        boolean isSending = proceed();
+        if (table.members().noneMatch(member -> needsLastPoint(member, next))) {
+            apply(next);
+            return true;
+        }
+        if (!isSending) {
+            pending = Optional.of(next);
+            append(member -> needsLastPoint(member, next), true);
+        }
+        if (areLastPointsRefused) {
+            throw new IOException("the WAL does not accept their last points");
+        }
+        return config.equals(next);
+    }
+
+    private static boolean needsLastPoint(SeriesTable.Member member, DeriveConfig next) {
+        return !member.series().isSettled() && !next.metrics().contains(member.group().metric());
+    }
+
+    private void apply(DeriveConfig next) throws IOException {
+        pending = Optional.empty();
+        areLastPointsRefused = false;
+        config = next;
+        table.limit(next.maxSeries());
+        dueNanos = Math.min(dueNanos, context.clocks.monotonicNanos() + next.interval().toNanos());
+        end(member -> !next.metrics().contains(member.group().metric()));
+        save();
+    }
+
+    /// Hurries the last points of a drain.
     ///
     /// @return whether the WAL has the present counts
-    boolean flush() {
-        boolean isDone = appended.version == version;
-        isFlushing = !isDone;
-        if (!isDone) {
-            drain.wake();
+    synchronized boolean flush() {
+        isFlushing = table.members().anyMatch(member -> !member.series().isSettled());
+        if (isFlushing) {
+            wakeup.wake();
         }
-        return isDone;
+        return !isFlushing;
     }
 
     synchronized int seriesOf(TenantId tenant) {
-        return table.groups().entrySet().stream().filter(group -> group.getKey().tenant().equals(tenant))
-                .mapToInt(group -> group.getValue().size()).sum();
+        return (int) table.members().filter(member -> member.group().tenant().equals(tenant)).count();
     }
 
     /// The tenant must be paused, so that the series count none of its later rows.
     synchronized void erase(TenantId tenant) throws IOException {
-        end((group, _) -> group.tenant().equals(tenant));
+        sender.cancel(tenant);
+        end(member -> member.group().tenant().equals(tenant));
+        save();
     }
 }

@@ -20,12 +20,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.logging.Logger;
 
 /// The [DeriveFollower] of this node, with its thread. Both exist only while `derive` has an entry.
 public final class DeriveService implements FollowerService {
     /// The name of the cursor, and of the directory with the counts.
     public static final String NAME = "derive";
 
+    private static final Logger LOG = Logger.getLogger(DeriveService.class.getName());
+    private static final String CANNOT_CHANGE = "derived metrics cannot change: ";
     private static final FollowerDescription PART =
             new FollowerDescription(NAME, NAME, "Counting", null, true, List.of(Alarm.DERIVE_FAILING), "");
 
@@ -34,35 +37,50 @@ public final class DeriveService implements FollowerService {
     private final IngestNode node;
     private final Path directory;
     private final long segmentBytes;
-    private DeriveConfig config;
+
+    /// The settings that are in force or refused; empty while a change is unfinished.
+    private Optional<Wanted> followed;
+
+    /// The most heap that any settings in force have needed. The start has planned the heap for its own.
+    private long grantedHeapBytes;
+
     private boolean hasTakenOver;
     private volatile Optional<Running> running = Optional.empty();
 
     private record Running(FollowerCursor cursor, DeriveFollower follower, StepperThreads.Group threads) {}
 
+    /// What the configuration says about the derived metrics.
+    ///
+    /// @param warnings are logged when a change takes effect
+    /// @param freeHeapBytes the part of the heap that requests and outputs leave
+    public record Wanted(DeriveConfig config, HidingRules rules, List<String> warnings, long freeHeapBytes) {}
+
     /// Opens the cursor. Nothing is counted before [#takeOver].
-    public DeriveService(Wiring wiring, Disk disk, IngestNode node, long segmentBytes) throws IOException {
+    public DeriveService(Wiring wiring, Disk disk, IngestNode node, long segmentBytes, Wanted wanted)
+            throws IOException {
         this.wiring = wiring;
         this.disk = disk;
         this.node = node;
         this.segmentBytes = segmentBytes;
         directory = wiring.directory().resolve(NAME);
-        config = DeriveSettings.read(wiring.config());
-        if (config.isOn()) {
-            open(config);
+        followed = Optional.of(wanted);
+        grantedHeapBytes = wanted.config.heapBytes();
+        if (wanted.config.isOn()) {
+            open(wanted);
         } else {
             remove();
         }
     }
 
     /// A new cursor begins at the end of the WAL.
-    private void open(DeriveConfig with) throws IOException {
+    private void open(Wanted with) throws IOException {
         Wal wal = node.wal();
         wal.followers().begin(NAME, wal.durable());
         FollowerCursor cursor = wal.follower(NAME, true);
-        DeriveFollower follower = new DeriveFollower(with, cursor, wal.durable(), new DeriveFollower.Surroundings(
+        DeriveFollower.Context context = new DeriveFollower.Context(
                 node.node(), node.fingerprintKey(), new SeriesFile(disk, directory.resolve("series.txt")),
-                node::submit, segmentBytes, wiring.clocks(), wiring.telemetry()));
+                node::submit, segmentBytes, wiring.clocks(), wiring.telemetry());
+        DeriveFollower follower = new DeriveFollower(with.config, with.rules, cursor, wal::durable, context);
         running = Optional.of(new Running(cursor, follower, wiring.threads()));
     }
 
@@ -81,25 +99,39 @@ public final class DeriveService implements FollowerService {
 
     /// Follows the configuration. Call it on the thread that changes the outputs, because only one thread may open and
     /// close cursors. If it fails, an alarm says why, and the next call tries again.
-    public synchronized void follow(DeriveConfig next) {
-        if (!hasTakenOver || next.equals(config) || node.wal().followers().isRecyclingPaused()) {
+    public synchronized void follow(Wanted next) {
+        if (!hasTakenOver || followed.equals(Optional.of(next))) {
             return;
         }
+        followed = Optional.empty();
         Alarms alarms = wiring.telemetry().alarms();
         try {
-            change(next);
-            config = next;
-            alarms.clear(Alarm.CONFIG_FILE, NAME);
+            if (running.isPresent()) {
+                running.get().follower.follow(next.rules);
+            }
+            long needed = next.config.heapBytes();
+            if (needed > Math.max(grantedHeapBytes, next.freeHeapBytes)) {
+                alarms.raise(Alarm.CONFIG_FILE, NAME, CANNOT_CHANGE + "derive.max_series needs " + (needed >> 20)
+                        + "MiB, but the heap has " + (Math.max(grantedHeapBytes, next.freeHeapBytes) >> 20)
+                        + "MiB for it: restart the node to get a larger heap");
+                followed = Optional.of(next);
+            } else if (!node.wal().followers().isRecyclingPaused() && change(next)) {
+                next.warnings.forEach(LOG::warning);
+                grantedHeapBytes = Math.max(grantedHeapBytes, needed);
+                followed = Optional.of(next);
+                alarms.clear(Alarm.CONFIG_FILE, NAME);
+            }
         } catch (IOException e) {
-            alarms.raise(Alarm.CONFIG_FILE, NAME, "derived metrics cannot change: " + FailureText.of(e));
+            alarms.raise(Alarm.CONFIG_FILE, NAME, CANNOT_CHANGE + FailureText.of(e));
         }
     }
 
-    private void change(DeriveConfig next) throws IOException {
-        if (running.isPresent()) {
-            running.get().follower.change(next);
+    /// @return false if the change waits for the WAL
+    private boolean change(Wanted next) throws IOException {
+        if (running.isPresent() && !running.get().follower.change(next.config)) {
+            return false;
         }
-        if (!next.isOn()) {
+        if (!next.config.isOn()) {
             if (!stop()) {
                 throw new IOException("their thread does not end");
             }
@@ -116,6 +148,7 @@ public final class DeriveService implements FollowerService {
             }
             takeOver();
         }
+        return true;
     }
 
     @Override

@@ -31,8 +31,9 @@ import java.util.stream.Stream;
 public final class DeriveSettings {
     public static final ConfigKeySection SECTION = new ConfigKeySection();
 
+    static final int MAX_BY = 16;
+
     private static final int MAX_COUNTS = 64;
-    private static final int MAX_BY = 16;
     private static final int MAX_BOUNDS = 32;
 
     private static final ConfigValueType<List<String>> BY = list(ConfigValueType
@@ -49,14 +50,16 @@ public final class DeriveSettings {
             "time between two points of a derived series; read again when the file changes");
     public static final ConfigKey<Integer> MAX_SERIES = SECTION.key(
             "derive.max_series", integer(1, 200_000), 20_000,
-            "derived series of all tenants; further rows count in a series with otel.metric.overflow=true; read again"
-                    + " when the file changes");
+            "derived series, which tenants and services share fairly; further rows count in series with"
+                    + " otel.metric.overflow=true; read again when the file changes");
     public static final ConfigKey<Optional<DerivedMetric>> SPANS = SECTION.key(
             "derive.spans",
-            optional(new ConfigValueType<>("{by, buckets_ms}", DeriveSettings::spans, DerivedMetric::written, false)),
+            optional(new ConfigValueType<>(
+                    "{by, buckets_ms, adjusted}", DeriveSettings::spans, DerivedMetric::written, false)),
             Optional.empty(),
-            "makes " + DerivedMetric.CALLS + " and " + DerivedMetric.DURATION + " of all spans; {} turns it on, and"
-                    + " {by: [http.route]} adds attributes; read again when the file changes");
+            "makes " + DerivedMetric.CALLS + " and " + DerivedMetric.DURATION + " of all spans; {} turns it on,"
+                    + " {by: [http.route]} adds attributes or columns, and {adjusted: true} weighs sampled spans; read"
+                    + " again when the file changes");
     public static final ConfigKey<List<DerivedMetric>> COUNTS = SECTION.key(
             "derive.counts",
             new ConfigValueType<>("a list of {name, signal, where, by}", DeriveSettings::counts,
@@ -76,13 +79,15 @@ public final class DeriveSettings {
     }
 
     private static DerivedMetric spans(YamlValue value, YamlStructureReader form) {
-        Map<String, Field> fields = form.fields(value, "derive.spans", List.of("by", "buckets_ms"));
+        Map<String, Field> fields = form.fields(value, "derive.spans", List.of("by", "buckets_ms", "adjusted"));
         List<Double> bounds =
                 form.value(fields, "buckets_ms", list(decimal(0, 1e9))).orElse(DerivedMetric.USUAL_BOUNDS_MILLIS);
         if (bounds.size() > MAX_BOUNDS || !bounds.equals(bounds.stream().sorted().distinct().toList())) {
             form.wrong(value.line(), "buckets_ms must be at most " + MAX_BOUNDS + " rising numbers");
         }
-        return checked(DerivedMetric.ofSpans(form.value(fields, "by", BY).orElse(List.of()), bounds), value, form);
+        List<String> by = form.value(fields, "by", BY).orElse(List.of());
+        boolean isAdjusted = form.value(fields, "adjusted", ConfigValueType.BOOLEAN).orElse(false);
+        return checked(DerivedMetric.ofSpans(by, bounds, isAdjusted), value, form);
     }
 
     private static List<DerivedMetric> counts(YamlValue value, YamlStructureReader form) {
@@ -112,7 +117,7 @@ public final class DeriveSettings {
         List<String> by = form.value(fields, "by", BY).orElse(List.of());
         Optional<Condition> where =
                 signal.flatMap(known -> form.made(fields, "where", text -> Condition.parse(known, text)));
-        return name.flatMap(own -> signal.map(known -> new DerivedMetric(own, known, where, by, Optional.empty())));
+        return name.flatMap(own -> signal.map(known -> DerivedMetric.ofCount(own, known, where, by)));
     }
 
     private static DerivedMetric checked(DerivedMetric metric, YamlValue entry, YamlStructureReader form) {

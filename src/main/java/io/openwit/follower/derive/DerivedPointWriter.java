@@ -6,6 +6,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.SingleBatchProvider;
@@ -28,10 +29,9 @@ import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowContentLimits;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /// Turns series into batches of points. It writes OTLP, which the usual decoder reads. Not thread-safe.
 final class DerivedPointWriter {
@@ -39,7 +39,11 @@ final class DerivedPointWriter {
     private static final int MAX_BATCH_BYTES = 128 << 10;
 
     private static final int CUMULATIVE = 2;
-    private static final String OVERFLOW = "otel.metric.overflow";
+
+    /// In this order, the series of one batch, and those of one metric and service within it, are adjacent.
+    private static final Comparator<SeriesTable.Member> ORDER =
+            Comparator.<SeriesTable.Member, TenantId>comparing(member -> member.group().tenant())
+                    .thenComparing(member -> member.group().metric().name()).thenComparing(SeriesTable.Member::key);
 
     private final NodeId node;
     private final OtlpReader reader;
@@ -50,7 +54,12 @@ final class DerivedPointWriter {
     /// The counts of a series at one time.
     ///
     /// @param values of the series' key
-    private record Point(List<Optional<String>> values, Series series, long nanos) {}
+    private record Point(SeriesTable.Member member, List<Optional<String>> values, Series.Counts counts, long nanos) {
+        boolean hasResourceOf(Point other) {
+            return member.group().metric().name().equals(other.member.group().metric().name())
+                    && values.getFirst().equals(other.values.getFirst());
+        }
+    }
 
     DerivedPointWriter(NodeId node, FingerprintKey key) {
         this.node = node;
@@ -58,47 +67,51 @@ final class DerivedPointWriter {
         reader.checkTimes(false);
     }
 
-    /// Makes a point of each series of a group.
-    ///
-    /// @return batches that own their bytes
-    List<Batch> write(SeriesTable.Group group, Map<SeriesKey, Series> all, long nanos) {
-        List<Batch> batches = new ArrayList<>();
-        List<Point> points = new ArrayList<>();
+    /// Divides series among batches. A batch takes kilobytes however few its points are, so the metrics of a tenant
+    /// share one.
+    static List<List<SeriesTable.Member>> divide(List<SeriesTable.Member> members) {
+        List<List<SeriesTable.Member>> batches = new ArrayList<>();
         int bytes = 0;
-        int bytesOfPoint = group.metric().keys().stream().mapToInt(String::length).sum()
-                + 2 * Long.BYTES * group.metric().buckets();
-        for (Map.Entry<SeriesKey, Series> each : new TreeMap<>(all).entrySet()) {
-            if (bytes >= MAX_BATCH_BYTES) {
-                batches.add(batch(group, points));
-                points.clear();
+        for (SeriesTable.Member member : members.stream().sorted(ORDER).toList()) {
+            if (batches.isEmpty() || bytes >= MAX_BATCH_BYTES
+                    || !batches.getLast().getLast().group().tenant().equals(member.group().tenant())) {
+                batches.add(new ArrayList<>());
                 bytes = 0;
             }
-            Series series = each.getValue();
-            List<Optional<String>> values = each.getKey().values();
-            if (series.isNew) {
-                series.isNew = false;
-                points.add(new Point(
-                        values, new Series(series.startNanos, new long[series.counts.length]), series.startNanos));
-            }
-            points.add(new Point(values, series, nanos));
-            bytes += bytesOfPoint + each.getKey().length();
+            batches.getLast().add(member);
+            DerivedMetric metric = member.group().metric();
+            bytes += member.key().length() + metric.keys().stream().mapToInt(String::length).sum()
+                    + 2 * Long.BYTES * metric.buckets();
         }
-        batches.add(batch(group, points));
         return batches;
     }
 
-    private Batch batch(SeriesTable.Group group, List<Point> points) {
+    /// Makes a point of the published counts of each series.
+    ///
+    /// @param members one element of [#divide]
+    /// @return a batch that owns its bytes
+    Batch write(List<SeriesTable.Member> members, long nanos) {
+        List<Point> points = new ArrayList<>();
+        for (SeriesTable.Member member : members) {
+            Series series = member.series();
+            List<Optional<String>> values = member.key().values();
+            if (series.state == Series.State.FIRST_SENT) {
+                points.add(new Point(
+                        member, values, new Series.Counts(series.published.buckets.length), series.startNanos));
+            }
+            points.add(new Point(member, values, series.published, nanos));
+        }
         try {
             out.clear();
             for (int from = 0, end = 0; from < points.size(); from = end) {
-                while (end < points.size() && service(points.get(end)).equals(service(points.get(from)))) {
+                while (end < points.size() && points.get(end).hasResourceOf(points.get(from))) {
                     end++;
                 }
-                resource(group.metric(), points.subList(from, end));
+                resource(points.get(from).member.group().metric(), points.subList(from, end));
             }
-            columns.reset(group.tenant());
+            columns.reset(members.getFirst().group().tenant());
             columns.beginPart();
-            reader.read(Signal.METRICS, out.array(), 0, out.length(), points.getLast().nanos,
+            reader.read(Signal.METRICS, out.array(), 0, out.length(), nanos,
                     new SingleBatchProvider(columns), new RequestRowOutcomes());
             columns.endPart();
         } catch (MalformedRequestException e) {
@@ -108,15 +121,11 @@ final class DerivedPointWriter {
         return new Batch(lent.header().copy(), ByteBuffer.allocate(lent.rows().remaining()).put(lent.rows()).flip());
     }
 
-    private static Optional<String> service(Point point) {
-        return point.values.isEmpty() ? Optional.empty() : point.values.getFirst();
-    }
-
     /// @param points of one service
     private void resource(DerivedMetric metric, List<Point> points) throws MalformedRequestException {
         int entry = out.openMessage(RequestTag.RESOURCE_ENTRIES);
         int resource = out.openMessage(EntryTag.ENVELOPE);
-        attribute(ResourceTag.ATTRIBUTES, "service.name", service(points.getFirst()));
+        attribute(ResourceTag.ATTRIBUTES, DerivedMetric.SERVICE, points.getFirst().values.getFirst());
         attribute(ResourceTag.ATTRIBUTES, "service.instance.id", Optional.of(node.toString()));
         out.closeMessage(resource);
         int content = out.openMessage(EntryTag.CONTENT);
@@ -137,9 +146,9 @@ final class DerivedPointWriter {
         int data = out.openMessage(MetricTag.SUM);
         for (Point point : points) {
             int message = out.openMessage(DataTag.DATA_POINTS);
-            out.putFixed64Field(NumberTag.START_TIME_UNIX_NANO, point.series.startNanos);
+            out.putFixed64Field(NumberTag.START_TIME_UNIX_NANO, point.member.series().startNanos);
             out.putFixed64Field(NumberTag.TIME_UNIX_NANO, point.nanos);
-            out.putFixed64Field(NumberTag.AS_INT, point.series.count());
+            out.putFixed64Field(NumberTag.AS_INT, point.counts.total());
             attributes(NumberTag.ATTRIBUTES, metric, point);
             out.closeMessage(message);
         }
@@ -157,11 +166,11 @@ final class DerivedPointWriter {
         long[] bounds = metric.boundsMillis().orElseThrow().stream().mapToLong(Double::doubleToLongBits).toArray();
         for (Point point : points) {
             int message = out.openMessage(DataTag.DATA_POINTS);
-            out.putFixed64Field(HistogramTag.START_TIME_UNIX_NANO, point.series.startNanos);
+            out.putFixed64Field(HistogramTag.START_TIME_UNIX_NANO, point.member.series().startNanos);
             out.putFixed64Field(HistogramTag.TIME_UNIX_NANO, point.nanos);
-            out.putFixed64Field(HistogramTag.COUNT, point.series.count());
-            out.putFixed64Field(HistogramTag.SUM, Double.doubleToLongBits(point.series.sumMillis));
-            packed(HistogramTag.PACKED_BUCKET_COUNTS, point.series.counts);
+            out.putFixed64Field(HistogramTag.COUNT, point.counts.total());
+            out.putFixed64Field(HistogramTag.SUM, Double.doubleToLongBits(point.counts.sumMillis));
+            packed(HistogramTag.PACKED_BUCKET_COUNTS, point.counts.buckets);
             packed(HistogramTag.PACKED_EXPLICIT_BOUNDS, bounds);
             attributes(HistogramTag.ATTRIBUTES, metric, point);
             out.closeMessage(message);
@@ -179,17 +188,25 @@ final class DerivedPointWriter {
     }
 
     private void attributes(int tag, DerivedMetric metric, Point point) throws MalformedRequestException {
-        if (point.values.isEmpty()) {
+        boolean isOverflow = point.member.key().isOverflow();
+        if (isOverflow) {
             int entry = out.openMessage(tag);
-            text(KeyValueTag.KEY, OVERFLOW);
+            text(KeyValueTag.KEY, DerivedMetric.OVERFLOW);
             int value = out.openMessage(KeyValueTag.VALUE);
             out.putVarintField(ValueTag.BOOL_VALUE, 1);
             out.closeMessage(value);
             out.closeMessage(entry);
         }
-        List<String> keys = metric.keys();
+        List<String> keys = isOverflow ? List.of(DerivedMetric.OVERFLOW, DerivedMetric.STATUS) : metric.keys();
+        if (metric.isOfSpans() && !keys.contains(DerivedMetric.SERVICE)) {
+            attribute(tag, DerivedMetric.SERVICE, point.values.getFirst());
+        }
         for (int i = 1; i < point.values.size(); i++) {
             attribute(tag, keys.get(i - 1), point.values.get(i));
+        }
+        TenantId tenant = point.member.group().tenant();
+        if (!tenant.equals(TenantId.DEFAULT)) {
+            attribute(tag, DerivedMetric.TENANT, Optional.of(tenant.value()));
         }
     }
 

@@ -4,23 +4,81 @@ import java.util.Arrays;
 
 /// The counts of one series since its start. Times are nanoseconds since 1970.
 final class Series {
-    final long startNanos;
+    /// As [#lastRowNanos], it ends the series as soon as the series [#isSettled].
+    static final long EXPIRED = 0;
 
-    /// The rows in each bucket.
-    final long[] counts;
+    /// As [#startNanos], it lets the series start with its next point. That tells a reader that the value of this
+    /// point is no increase. Source: OpenTelemetry specification, "Cumulative streams: handling unknown start time".
+    static final long UNKNOWN_START = 0;
 
-    double sumMillis;
+    /// The counts of the latest point.
+    final Counts published;
+
+    /// The rows since the latest point.
+    final Counts fresh;
+
+    long startNanos;
     long lastRowNanos;
+    State state = State.NEW;
 
-    /// Whether the series has had no point. It then begins with a point of 0, because a rate needs two points.
-    boolean isNew;
+    /// How far the points of a series have got. The file has these names.
+    enum State {
+        /// The series has had no point.
+        NEW,
 
-    Series(long startNanos, long[] counts) {
-        this.startNanos = startNanos;
-        this.counts = counts;
+        /// The WAL has accepted none of its points. Each comes with a first point of 0, because a rate needs two.
+        FIRST_SENT,
+
+        /// The WAL may lack the published counts.
+        SENT,
+
+        /// The WAL has the published counts.
+        ACCEPTED
     }
 
-    long count() {
-        return Arrays.stream(counts).sum();
+    /// The rows in each bucket, and the sum of their durations.
+    static final class Counts {
+        final long[] buckets;
+        double sumMillis;
+
+        Counts(int buckets) {
+            this.buckets = new long[buckets];
+        }
+
+        long total() {
+            return Arrays.stream(buckets).sum();
+        }
+
+        void moveTo(Counts other) {
+            Arrays.setAll(other.buckets, bucket -> other.buckets[bucket] + buckets[bucket]);
+            other.sumMillis += sumMillis;
+            Arrays.fill(buckets, 0);
+            sumMillis = 0;
+        }
+    }
+
+    Series(long startNanos, int buckets) {
+        this.startNanos = startNanos;
+        published = new Counts(buckets);
+        fresh = new Counts(buckets);
+    }
+
+    /// Whether the WAL has all counts.
+    boolean isSettled() {
+        return state == State.ACCEPTED && fresh.total() == 0;
+    }
+
+    /// Whether the WAL may lack the published counts.
+    boolean isInDoubt() {
+        return state == State.FIRST_SENT || state == State.SENT;
+    }
+
+    /// Takes the fresh rows into the point of this time.
+    void publish(long nanos) {
+        startNanos = startNanos == UNKNOWN_START ? nanos : startNanos;
+        if (!isSettled()) {
+            state = state == State.NEW || state == State.FIRST_SENT ? State.FIRST_SENT : State.SENT;
+            fresh.moveTo(published);
+        }
     }
 }

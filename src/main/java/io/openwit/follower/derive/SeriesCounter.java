@@ -2,21 +2,27 @@ package io.openwit.follower.derive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.hash.Hashing;
 import com.google.common.primitives.Doubles;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.MapKeyFinder;
 import io.openwit.wire.condition.Condition;
+import io.openwit.wire.condition.Operand;
+import io.openwit.wire.encoding.SamplingThreshold;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.IntToDoubleFunction;
-import java.util.function.LongSupplier;
+import java.util.function.IntToLongFunction;
 import java.util.stream.Stream;
 
 /// Counts the rows of a batch in their series. Not thread-safe.
@@ -27,8 +33,10 @@ final class SeriesCounter {
     private static final byte[] OWN_SCOPE = DerivedMetric.SCOPE.getBytes(UTF_8);
     private static final double NANOS_PER_MILLI = 1e6;
 
+    /// A span stands for at most so many, so that a false threshold cannot make a counter wrap around.
+    private static final double MAX_WEIGHT = 1e9;
+
     private final SeriesTable table;
-    private final LongSupplier startNanos;
     private final SeriesKey key = new SeriesKey();
 
     /// Adds one value of a row to [#key].
@@ -36,10 +44,8 @@ final class SeriesCounter {
         void add(int row);
     }
 
-    /// @param startNanos gives the start time of a new series
-    SeriesCounter(SeriesTable table, LongSupplier startNanos) {
+    SeriesCounter(SeriesTable table) {
         this.table = table;
-        this.startNanos = startNanos;
     }
 
     private static List<byte[]> names(String prefix, String... names) {
@@ -51,16 +57,30 @@ final class SeriesCounter {
         return Stream.of(List.of("service_name", "scope_name"),
                 metric.isOfSpans() ? List.of("name", "kind", "status_code", "start_time", "end_time")
                         : List.<String>of(),
-                metric.by().isEmpty() ? List.<String>of() : List.of("attributes", "resource"),
+                metric.isAdjusted() ? List.of("trace_state", "trace_id", "span_id") : List.<String>of(),
+                metric.groupingKeys().stream().flatMap(SeriesCounter::columnsOf).toList(),
                 metric.where().map(Condition::columns).orElse(Set.of())).flatMap(Collection::stream);
     }
 
+    private static Stream<String> columnsOf(GroupingKey by) {
+        return switch (by) {
+            case GroupingKey.Attribute _ -> Stream.of("attributes", "resource");
+            case GroupingKey.Implied _ -> Stream.empty();
+            case GroupingKey.Column(String name, _) when name.equals(Operand.Column.DURATION) ->
+                Stream.of("start_time", "end_time");
+            case GroupingKey.Column(String name, _) when name.equals("value") -> Stream.of(name, "value_int");
+            case GroupingKey.Column(String name, _) -> Stream.of(name);
+        };
+    }
+
     /// @param wanted the rows that are no duplicates
+    /// @param rowNanos becomes the time of the last row of each series that counts one
     /// @return whether any row has met the metric's condition
-    boolean count(SeriesTable.Group group, DecodedBatchRows rows, BitSet wanted, long nowNanos) {
+    boolean count(SeriesTable.Group group, DecodedBatchRows rows, BitSet wanted, long rowNanos) {
         IntPredicate counts = condition(group.metric(), rows);
         KeyPart[] parts = keyParts(group.metric(), rows);
         IntToDoubleFunction millis = group.metric().isOfSpans() ? durations(rows) : _ -> 0;
+        IntToLongFunction weights = group.metric().isAdjusted() ? weights(rows) : _ -> 1;
         double[] bounds = Doubles.toArray(group.metric().boundsMillis().orElse(List.of()));
         Map<SeriesKey, Series> known = table.of(group);
         boolean hasCounted = false;
@@ -75,25 +95,46 @@ final class SeriesCounter {
             }
             Series series = key.length() > SeriesKey.MAX_BYTES ? null : known.get(key);
             if (series == null) {
-                series = table.admit(group, key, startNanos);
+                series = table.admit(group, key);
                 known = known.isEmpty() ? table.of(group) : known;
             }
             if (series != null) {
-                add(series, millis.applyAsDouble(row), bounds);
-                series.lastRowNanos = nowNanos;
+                add(series.fresh, millis.applyAsDouble(row), weights.applyAsLong(row), bounds);
+                series.lastRowNanos = rowNanos;
             }
         }
         return hasCounted;
     }
 
     /// A bucket includes its upper bound.
-    private static void add(Series series, double millis, double[] bounds) {
+    private static void add(Series.Counts counts, double millis, long weight, double[] bounds) {
         int bucket = 0;
         for (double bound : bounds) {
             bucket += bound < millis ? 1 : 0;
         }
-        series.counts[bucket]++;
-        series.sumMillis += millis;
+        counts.buckets[bucket] += weight;
+        counts.sumMillis += millis * weight;
+    }
+
+    /// The connector `spanmetrics` rounds a weight up or down at random, so that its mean is right. Here the ids of the
+    /// span decide, so that a replay counts the same.
+    private static IntToLongFunction weights(DecodedBatchRows rows) {
+        DecodedColumn states = rows.column("trace_state");
+        DecodedColumn traces = rows.column("trace_id");
+        DecodedColumn spans = rows.column("span_id");
+        return row -> {
+            if (states.isNull(row) || states.length(row) == 0) {
+                return 1;
+            }
+            long threshold =
+                    SamplingThreshold.of(states.bytes(), states.from(row), states.from(row) + states.length(row));
+            double random = new SplittableRandom(31 * hash(traces, row) + hash(spans, row)).nextDouble();
+            return (long) (Math.min(SamplingThreshold.adjustedCount(threshold), MAX_WEIGHT) + random);
+        };
+    }
+
+    private static long hash(DecodedColumn ids, int row) {
+        return Hashing.farmHashFingerprint64().hashBytes(ids.bytes(), ids.from(row), ids.length(row)).asLong();
     }
 
     private static IntPredicate condition(DerivedMetric metric, DecodedBatchRows rows) {
@@ -120,7 +161,13 @@ final class SeriesCounter {
             parts.add(named(rows.column("kind"), KINDS));
             parts.add(named(rows.column("status_code"), STATUS_CODES));
         }
-        metric.by().forEach(name -> parts.add(attribute(rows, name)));
+        for (GroupingKey by : metric.groupingKeys()) {
+            parts.add(switch (by) {
+                case GroupingKey.Attribute(String name) -> attribute(rows, name);
+                case GroupingKey.Column column -> column(rows, column);
+                case GroupingKey.Implied _ -> _ -> key.addMissing();
+            });
+        }
         return parts.toArray(KeyPart[]::new);
     }
 
@@ -136,12 +183,40 @@ final class SeriesCounter {
         };
     }
 
+    /// The value that the SQL view shows, as a text. An id is in hexadecimal digits.
+    private KeyPart column(DecodedBatchRows rows, GroupingKey.Column by) {
+        if (by.name().equals(Operand.Column.DURATION)) {
+            DecodedColumn starts = rows.column("start_time");
+            DecodedColumn ends = rows.column("end_time");
+            return printed(row -> starts.isNull(row) || ends.isNull(row),
+                    row -> (ends.number(row) - starts.number(row)) / NANOS_PER_MILLI);
+        }
+        DecodedColumn values = rows.column(by.name());
+        if (by.name().equals("value")) {
+            DecodedColumn integers = rows.column("value_int");
+            return printed(row -> values.isNull(row) && integers.isNull(row),
+                    row -> integers.isNull(row) ? Double.longBitsToDouble(values.number(row)) : integers.number(row));
+        }
+        return switch (by.type()) {
+            case TEXT -> text(values);
+            case INTEGER -> printed(values::isNull, values::number);
+            case DOUBLE -> printed(values::isNull, row -> Double.longBitsToDouble(values.number(row)));
+            case BOOLEAN -> printed(values::isNull, values::bool);
+            case ID -> printed(values::isNull, row -> HexFormat.of()
+                    .formatHex(values.bytes(), values.from(row), values.from(row) + values.length(row)));
+        };
+    }
+
+    private KeyPart printed(IntPredicate isNull, IntFunction<Object> value) {
+        return row -> key.add((isNull.test(row) ? "" : value.apply(row).toString()).getBytes(UTF_8));
+    }
+
     private KeyPart attribute(DecodedBatchRows rows, String name) {
         MapKeyFinder ofRow = new MapKeyFinder(rows.column("attributes"), name);
         MapKeyFinder ofResource = new MapKeyFinder(rows.column("resource"), name);
         return row -> {
             int at = ofRow.find(row);
-            if (at == MapKeyFinder.ABSENT) {
+            if (at == MapKeyFinder.ABSENT || ofRow.values().isNull(at) || ofRow.values().length(at) == 0) {
                 key.add(ofResource.values(), ofResource.find(row));
             } else {
                 key.add(ofRow.values(), at);

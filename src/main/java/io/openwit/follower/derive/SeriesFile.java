@@ -10,38 +10,55 @@ import io.openwit.base.model.TenantId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /// The saved counts, and the position of the WAL before which they include all rows.
 ///
 /// ```
-/// openwit derived-series 2
-/// 4194304 1790000000000000000          the position, and the time of the latest points
+/// openwit derived-series 3
+/// 4194304 1790000000000000000 0 0 1f2e,3d4c 5b6a     the fields of [Head]
 /// group acme e2J5OiBbXX0=              the tenant, and the metric as it is written, in base64
-/// AARzaG9w 1789999000000000000 0 7.5 3 0 1     a series: key, start, nanoseconds without a row, sum, buckets
+/// AARzaG9w 1789999000000000000 0 7.5 3 0 1 SENT 2.5 1 0 0     a series
 /// crc32c 0a1b2c3d
 /// ```
+///
+/// A series has its key, its start, the nanoseconds without a row, the published sum and buckets, its state, and the
+/// fresh sum and buckets if it has fresh rows. In version 2, the first line ends after the time, and a series before
+/// its state.
 record SeriesFile(Disk disk, Path path) {
     private static final String KIND = "derived-series";
+    private static final int VERSION = 3;
     private static final String GROUP = "group";
     private static final long MAX_BYTES = 512 << 20;
 
     /// The first line.
-    record Head(long position, long pointsNanos) {}
+    ///
+    /// @param pointsNanos the time of the latest points
+    /// @param rules empty in version 2
+    record Head(long position, long pointsNanos, Tightening tightening, Optional<HidingRules> rules) {}
+
+    /// The position of the WAL and the time at which the rules have last become stricter.
+    record Tightening(long position, long nanos) {
+        static final Tightening NEVER = new Tightening(0, 0);
+    }
 
     /// The file is durable when this returns.
     void write(Head head, SeriesTable table, long nowNanos) throws IOException {
-        List<String> lines = new ArrayList<>(List.of(head.position + " " + head.pointsNanos));
-        table.groups().forEach((group, all) -> {
+        HidingRules rules = head.rules.orElseThrow();
+        List<String> lines = new ArrayList<>(List.of(
+                head.position + " " + head.pointsNanos + " " + head.tightening.position + " " + head.tightening.nanos
+                        + " " + String.join(",", rules.hidden()) + " " + String.join(",", rules.excepted())));
+        table.groups().forEach(group -> {
             lines.add(GROUP + " " + group.tenant().value() + " " + nameOf(group.metric()));
-            all.forEach((key, series) -> lines.add(line(key, series, nowNanos)));
+            table.of(group).forEach((key, series) -> lines.add(line(key, series, nowNanos)));
         });
         disk.createDirectories(requireNonNull(path.getParent()));
-        disk.replace(path, ChecksummedTextFormat.encode(KIND, lines));
+        disk.replace(path, ChecksummedTextFormat.encode(KIND, VERSION, lines));
     }
 
     private static String nameOf(DerivedMetric metric) {
@@ -51,12 +68,20 @@ record SeriesFile(Disk disk, Path path) {
     private static String line(SeriesKey key, Series series, long nowNanos) {
         StringBuilder line = new StringBuilder(Base64.getEncoder().encodeToString(key.toBytes()))
                 .append(' ').append(series.startNanos)
-                .append(' ').append(Math.max(0, nowNanos - series.lastRowNanos))
-                .append(' ').append(series.sumMillis);
-        for (long count : series.counts) {
-            line.append(' ').append(count);
+                .append(' ').append(Math.max(0, nowNanos - series.lastRowNanos));
+        append(series.published, line);
+        line.append(' ').append(series.state);
+        if (series.fresh.total() > 0) {
+            append(series.fresh, line);
         }
         return line.toString();
+    }
+
+    private static void append(Series.Counts counts, StringBuilder line) {
+        line.append(' ').append(counts.sumMillis);
+        for (long count : counts.buckets) {
+            line.append(' ').append(count);
+        }
     }
 
     /// Adds the saved series of these metrics to an empty table. A series does not age while the node is down.
@@ -67,8 +92,8 @@ record SeriesFile(Disk disk, Path path) {
         if (!disk.exists(path)) {
             return Optional.empty();
         }
-        List<String> lines =
-                ChecksummedTextFormat.decode(disk.readUpTo(path, MAX_BYTES), path.toString(), KIND, all -> all);
+        List<String> lines = ChecksummedTextFormat
+                .decode(disk.readUpTo(path, MAX_BYTES), path.toString(), KIND, VERSION, all -> all);
         Map<String, DerivedMetric> byName = Maps.uniqueIndex(metrics, SeriesFile::nameOf);
         Optional<SeriesTable.Group> group = Optional.empty();
         for (String line : lines.subList(1, lines.size())) {
@@ -77,18 +102,43 @@ record SeriesFile(Disk disk, Path path) {
                 group = Optional.ofNullable(byName.get(words[2]))
                         .map(metric -> new SeriesTable.Group(new TenantId(words[1]), metric));
             } else if (group.isPresent()) {
-                table.put(group.get(), new SeriesKey(Base64.getDecoder().decode(words[0])), series(words, nowNanos));
+                SeriesKey key = SeriesKey.saved(Base64.getDecoder().decode(words[0]));
+                // Version 2 has series with an empty value, which collide at a backend with those that lack the value.
+                if (!key.values().contains(Optional.of(""))) {
+                    table.put(new SeriesTable.Member(
+                            group.get(), key, series(words, group.get().metric().buckets(), nowNanos)));
+                }
             }
         }
-        String[] head = lines.getFirst().split(" ", -1);
-        return Optional.of(new Head(Long.parseLong(head[0]), Long.parseLong(head[1])));
+        return Optional.of(head(lines.getFirst().split(" ", -1)));
     }
 
-    private static Series series(String[] words, long nowNanos) {
-        Series series =
-                new Series(Long.parseLong(words[1]), Stream.of(words).skip(4).mapToLong(Long::parseLong).toArray());
+    private static Head head(String[] words) {
+        boolean isVersion2 = words.length == 2;
+        return new Head(
+                Long.parseLong(words[0]), Long.parseLong(words[1]),
+                isVersion2 ? Tightening.NEVER : new Tightening(Long.parseLong(words[2]), Long.parseLong(words[3])),
+                isVersion2 ? Optional.empty() : Optional.of(new HidingRules(set(words[4]), set(words[5]))));
+    }
+
+    private static Set<String> set(String word) {
+        return word.isEmpty() ? Set.of() : Set.of(word.split(",", -1));
+    }
+
+    private static Series series(String[] words, int buckets, long nowNanos) {
+        Series series = new Series(Long.parseLong(words[1]), buckets);
         series.lastRowNanos = nowNanos - Long.parseLong(words[2]);
-        series.sumMillis = Double.parseDouble(words[3]);
+        int state = 4 + buckets;
+        read(words, 3, series.published);
+        series.state = state < words.length ? Series.State.valueOf(words[state]) : Series.State.SENT;
+        if (state + 1 < words.length) {
+            read(words, state + 1, series.fresh);
+        }
         return series;
+    }
+
+    private static void read(String[] words, int first, Series.Counts counts) {
+        counts.sumMillis = Double.parseDouble(words[first]);
+        Arrays.setAll(counts.buckets, bucket -> Long.parseLong(words[first + 1 + bucket]));
     }
 }

@@ -2,6 +2,7 @@ package io.openwit.follower.derive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.primitives.Chars;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -12,7 +13,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// The values that name a series: the service, and then those of [DerivedMetric#keys]. Each has two bytes for its
-/// length before it.
+/// length before it. An empty value counts as missing, as it does in Prometheus. The key of an overflow series has the
+/// service, a mark, and for spans the status.
 ///
 /// A key is filled anew for each row, so that a row needs no object. A [SeriesTable] keeps a [#copy], which never
 /// changes.
@@ -20,11 +22,14 @@ final class SeriesKey implements Comparable<SeriesKey> {
     /// A row with longer values counts as overflow.
     static final int MAX_BYTES = 2 << 10;
 
-    /// The key without values, of the series for rows beyond the limits.
-    static final SeriesKey OVERFLOW = new SeriesKey(new byte[0]);
+    private static final int MAX_VALUES = 1 + DerivedMetric.KEYS_OF_SPANS.size() + DeriveSettings.MAX_BY;
+    private static final int PLACE_OF_STATUS = 1 + DerivedMetric.KEYS_OF_SPANS.indexOf(DerivedMetric.STATUS);
 
     /// The length of a missing value.
     private static final char MISSING = Character.MAX_VALUE;
+
+    /// The length of the mark of an overflow series.
+    private static final char OVERFLOW = MISSING - 1;
 
     private final byte[] bytes;
 
@@ -33,12 +38,17 @@ final class SeriesKey implements Comparable<SeriesKey> {
 
     /// Creates a key to be filled.
     SeriesKey() {
-        bytes = new byte[MAX_BYTES];
+        bytes = new byte[MAX_VALUES * (Character.BYTES + MAX_BYTES)];
     }
 
-    SeriesKey(byte[] bytes) {
+    private SeriesKey(byte[] bytes) {
         this.bytes = bytes;
         length = bytes.length;
+    }
+
+    /// @param bytes from [#toBytes]; empty for the overflow series of a tenant in version 2 of the file
+    static SeriesKey saved(byte[] bytes) {
+        return bytes.length > 0 ? new SeriesKey(bytes) : new SeriesKey(bytes).overflow(false, false);
     }
 
     void clear() {
@@ -48,21 +58,24 @@ final class SeriesKey implements Comparable<SeriesKey> {
     /// @param at negative if the value is missing
     void add(DecodedColumn texts, int at) {
         if (at < 0 || texts.isNull(at)) {
-            add(bytes, 0, 0, MISSING);
+            addMissing();
         } else {
-            add(texts.bytes(), texts.from(at), texts.length(at), texts.length(at));
+            add(texts.bytes(), texts.from(at), texts.length(at));
         }
     }
 
     void add(byte[] text) {
-        add(text, 0, text.length, text.length);
+        add(text, 0, text.length);
     }
 
-    private void add(byte[] text, int from, int count, int head) {
-        if (count > MAX_BYTES - Character.BYTES - length) {
-            length = MAX_BYTES + 1;
-            return;
-        }
+    void addMissing() {
+        add(bytes, 0, 0);
+    }
+
+    /// A value that is cut leaves the key too long for a series.
+    private void add(byte[] text, int from, int whole) {
+        int count = Math.min(whole, MAX_BYTES);
+        int head = count == 0 ? MISSING : count;
         bytes[length] = (byte) (head >> Byte.SIZE);
         bytes[length + 1] = (byte) head;
         System.arraycopy(text, from, bytes, length + Character.BYTES, count);
@@ -81,15 +94,46 @@ final class SeriesKey implements Comparable<SeriesKey> {
         return Arrays.copyOf(bytes, length);
     }
 
+    /// A key with the service alone.
+    SeriesKey service() {
+        return new SeriesKey(Arrays.copyOf(bytes, endOf(0)));
+    }
+
+    /// The key of the overflow series for the rows of this key.
+    SeriesKey overflow(boolean hasService, boolean hasStatus) {
+        int service = hasService ? endOf(0) : Character.BYTES;
+        int status = 0;
+        for (int place = 0; hasStatus && place < PLACE_OF_STATUS; place++) {
+            status = endOf(status);
+        }
+        int statusBytes = hasStatus ? endOf(status) - status : 0;
+        ByteBuffer key = ByteBuffer.allocate(service + Character.BYTES + statusBytes);
+        (hasService ? key.put(bytes, 0, service) : key.putChar(MISSING)).putChar(OVERFLOW);
+        return new SeriesKey(key.put(bytes, status, statusBytes).array());
+    }
+
+    boolean isOverflow() {
+        return endOf(0) < length && headAt(endOf(0)) == OVERFLOW;
+    }
+
+    /// The mark of an overflow series is a missing value.
     List<Optional<String>> values() {
         List<Optional<String>> values = new ArrayList<>();
-        for (ByteBuffer rest = ByteBuffer.wrap(bytes, 0, length); rest.hasRemaining();) {
-            char head = rest.getChar();
-            int count = head == MISSING ? 0 : head;
-            values.add(Optional.of(new String(bytes, rest.position(), count, UTF_8)).filter(_ -> head != MISSING));
-            rest.position(rest.position() + count);
+        for (int at = 0; at < length; at = endOf(at)) {
+            values.add(headAt(at) >= OVERFLOW
+                    ? Optional.empty()
+                    : Optional.of(new String(bytes, at + Character.BYTES, headAt(at), UTF_8)));
         }
         return values;
+    }
+
+    private int headAt(int at) {
+        return Chars.fromBytes(bytes[at], bytes[at + 1]);
+    }
+
+    /// The end of the value that begins at this offset.
+    private int endOf(int at) {
+        return at + Character.BYTES + (headAt(at) >= OVERFLOW ? 0 : headAt(at));
     }
 
     /// The keys of one service are adjacent in this order. It also keeps a map fast whose keys share a hash.

@@ -1,139 +1,173 @@
 package io.openwit.follower.derive;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.openwit.base.model.TenantId;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
-import java.util.stream.IntStream;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// All series of a node, within `derive.max_series`. Not thread-safe.
 ///
-/// Beyond the limit, rows count in the series [SeriesKey#OVERFLOW] of their tenant and metric. Clients may invent
-/// tenants, so those series have a limit too: [#MAX_OVERFLOW_SERIES].
+/// At the limit, a new series takes the place of another if [SeriesShare] says so. Otherwise its rows count in an
+/// overflow series, which keeps only their service and status. So do the rows of the displaced series that were in none
+/// of its points, so each row counts once.
 final class SeriesTable {
     /// The keys together may take so many bytes for each series of the limit.
     static final int KEY_BYTES = 256;
 
+    /// Clients may invent tenants and services, so the overflow series have a limit too. Further rows are not counted.
     static final int MAX_OVERFLOW_SERIES = 10_000;
 
+    /// The overflow series that may name a service. A tenant gets one while it has fewer than are left.
+    private static final int MAX_OVERFLOW_SERIES_OF_SERVICES = MAX_OVERFLOW_SERIES / 2;
+
+    /// An overflow series names no longer service, so that its key stays within [#KEY_BYTES].
+    private static final int MAX_OVERFLOW_SERVICE_BYTES = 200;
+
     private final Map<Group, Map<SeriesKey, Series>> groups = new LinkedHashMap<>();
+    private final SeriesShare shares = new SeriesShare(0);
+    private final Multiset<TenantId> overflowSeries = HashMultiset.create();
+    private final LongSupplier startNanos;
+    private final DeriveOverflowAlarm alarm = new DeriveOverflowAlarm();
     private int maxSeries;
-    private int size;
-    private int overflowSize;
-    private long keyBytes;
-
-    /// Since the last [#takeOverflow]: the rows that have got no series of their own, and those without any.
-    private long overflowRows;
-
-    private long uncountedRows;
 
     /// The series of one metric for one tenant.
     record Group(TenantId tenant, DerivedMetric metric) {}
 
-    SeriesTable(int maxSeries) {
+    record Member(Group group, SeriesKey key, Series series) {}
+
+    /// @param startNanos gives the start time of a new series
+    SeriesTable(int maxSeries, LongSupplier startNanos) {
         this.maxSeries = maxSeries;
+        this.startNanos = startNanos;
     }
 
-    /// The series that exist stay, also beyond a lower limit.
+    /// The series that exist stay beyond a lower limit, until others need their room.
     void limit(int series) {
         maxSeries = series;
     }
 
+    int maxSeries() {
+        return maxSeries;
+    }
+
     int size() {
-        return size + overflowSize;
+        return shares.series() + overflowSeries.size();
+    }
+
+    /// Whether the series take more than half of a limit, so that one of them may soon have to give way.
+    boolean isCrowded() {
+        return shares.series() > maxSeries / 2 || shares.keyBytes() > maxKeyBytes() / 2;
+    }
+
+    boolean hasRoomFor(int keyBytes) {
+        return shares.series() < maxSeries && shares.keyBytes() + keyBytes <= maxKeyBytes();
     }
 
     /// For reading. No group is empty.
-    Map<Group, Map<SeriesKey, Series>> groups() {
-        return Collections.unmodifiableMap(groups);
+    Set<Group> groups() {
+        return groups.keySet();
     }
 
-    /// The present series of a group, for reading.
+    Stream<Member> members() {
+        return groups.entrySet().stream().flatMap(group -> group.getValue().entrySet().stream()
+                .map(each -> new Member(group.getKey(), each.getKey(), each.getValue())));
+    }
+
+    /// The present series of a group, oldest first, for reading.
     Map<SeriesKey, Series> of(Group group) {
         return groups.getOrDefault(group, Map.of());
     }
 
-    /// The series for a row whose key has none.
+    /// The series for a row whose key has none. Other series may end for it.
     ///
     /// @param key borrowed
     /// @return null if the row cannot be counted
     @Nullable
-    Series admit(Group group, SeriesKey key, LongSupplier startNanos) {
-        boolean fits = size < maxSeries && key.length() <= SeriesKey.MAX_BYTES
-                && keyBytes + key.length() <= Math.max((long) maxSeries * KEY_BYTES, SeriesKey.MAX_BYTES);
-        Series series = fits ? null : of(group).get(SeriesKey.OVERFLOW);
-        if (series == null && (fits || overflowSize < MAX_OVERFLOW_SERIES)) {
-            series = new Series(startNanos.getAsLong(), new long[group.metric.buckets()]);
-            series.isNew = true;
-            put(group, fits ? key.copy() : SeriesKey.OVERFLOW, series);
+    Series admit(Group group, SeriesKey key) {
+        boolean isAdmitted = key.length() <= SeriesKey.MAX_BYTES;
+        while (isAdmitted && !hasRoomFor(key.length())) {
+            alarm.lackedRoom(key.length());
+            isAdmitted = shares.findVictim(group, key).filter(this::displace).isPresent();
         }
-        overflowRows += fits ? 0 : 1;
-        uncountedRows += series == null ? 1 : 0;
-        return series;
+        if (isAdmitted) {
+            return begin(group, key.copy());
+        }
+        Series overflow = overflowOf(group, key);
+        alarm.overflowed(key.length() > SeriesKey.MAX_BYTES, overflow == null);
+        return overflow;
     }
 
     /// Adds a series whose key has none, whatever the limits.
-    void put(Group group, SeriesKey key, Series series) {
-        groups.computeIfAbsent(group, _ -> new HashMap<>()).put(key, series);
-        account(key, 1);
+    void put(Member member) {
+        groups.computeIfAbsent(member.group, _ -> LinkedHashMap.newLinkedHashMap(1)).put(member.key, member.series);
+        if (member.key.isOverflow()) {
+            overflowSeries.add(member.group.tenant);
+        } else {
+            shares.account(member, 1);
+        }
     }
 
     /// @return whether any series has ended
-    boolean end(BiPredicate<Group, Series> ends) {
+    boolean end(Predicate<Member> ends) {
         int before = size();
-        groups.forEach((group, all) -> all.entrySet().removeIf(each -> {
-            boolean hasEnded = ends.test(group, each.getValue());
-            account(each.getKey(), hasEnded ? -1 : 0);
-            return hasEnded;
-        }));
-        groups.values().removeIf(Map::isEmpty);
+        members().filter(ends).toList().forEach(this::remove);
         return size() < before;
     }
 
-    private void account(SeriesKey key, int added) {
-        size += key.length() == 0 ? 0 : added;
-        overflowSize += key.length() == 0 ? added : 0;
-        keyBytes += (long) added * key.length();
+    /// Says why rows count as overflow; empty if none do.
+    Optional<String> describeOverflow(long nowNanos) {
+        return alarm.detail(this, nowNanos);
     }
 
-    /// Describes the overflow since the last call; empty if there was none.
-    Optional<String> takeOverflow() {
-        Optional<String> text = Optional.empty();
-        if (overflowRows > 0) {
-            String cause = size < maxSeries
-                    ? "the values of their attributes are too long"
-                    : "the node has derive.max_series (" + maxSeries + ") series";
-            text = Optional.of(overflowRows + " rows count only as overflow, because " + cause + widestAttribute()
-                    + (uncountedRows == 0
-                            ? ""
-                            : "; " + uncountedRows + " of them are not counted at all, because too many tenants send"));
-        }
-        overflowRows = 0;
-        uncountedRows = 0;
-        return text;
+    private long maxKeyBytes() {
+        return Math.max((long) maxSeries * KEY_BYTES, SeriesKey.MAX_BYTES);
     }
 
-    /// Names the attribute with the most values in the largest group. An alarm is public, so it names no value.
-    private String widestAttribute() {
-        Group largest = Collections.max(groups.keySet(), Comparator.comparingInt(group -> of(group).size()));
-        List<String> keys = Stream.concat(Stream.of("service.name"), largest.metric.keys().stream()).toList();
-        List<Set<Optional<String>>> values = keys.stream().<Set<Optional<String>>>map(_ -> new HashSet<>()).toList();
-        for (SeriesKey key : of(largest).keySet()) {
-            List<Optional<String>> own = key.values();
-            IntStream.range(0, own.size()).forEach(place -> values.get(place).add(own.get(place)));
+    /// @return false if the series must stay, because some of its rows would then count nowhere
+    private boolean displace(Member victim) {
+        Series overflow = victim.series.isInDoubt() ? null : overflowOf(victim.group, victim.key);
+        if (overflow == null) {
+            return false;
         }
-        int widest = values.indexOf(Collections.max(values, Comparator.comparingInt(Set::size)));
-        return "; " + keys.get(widest) + " of " + largest.metric.name() + " has the most values: "
-                + values.get(widest).size();
+        victim.series.fresh.moveTo(overflow.fresh);
+        overflow.lastRowNanos = Math.max(overflow.lastRowNanos, victim.series.lastRowNanos);
+        remove(victim);
+        return true;
+    }
+
+    private @Nullable Series overflowOf(Group group, SeriesKey key) {
+        SeriesKey overflow = key.overflow(true, group.metric.isOfSpans());
+        if (!of(group).containsKey(overflow) && (key.service().length() > Character.BYTES + MAX_OVERFLOW_SERVICE_BYTES
+                || overflowSeries.count(group.tenant) >= MAX_OVERFLOW_SERIES_OF_SERVICES - overflowSeries.size())) {
+            overflow = key.overflow(false, group.metric.isOfSpans());
+        }
+        Series series = of(group).get(overflow);
+        return series == null && overflowSeries.size() < MAX_OVERFLOW_SERIES ? begin(group, overflow) : series;
+    }
+
+    private Series begin(Group group, SeriesKey key) {
+        Series series = new Series(startNanos.getAsLong(), group.metric.buckets());
+        put(new Member(group, key, series));
+        return series;
+    }
+
+    private void remove(Member member) {
+        Map<SeriesKey, Series> all = of(member.group);
+        all.remove(member.key);
+        if (all.isEmpty()) {
+            groups.remove(member.group);
+        }
+        if (member.key.isOverflow()) {
+            overflowSeries.remove(member.group.tenant);
+        } else {
+            shares.account(member, -1);
+        }
     }
 }

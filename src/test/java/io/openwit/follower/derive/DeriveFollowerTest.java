@@ -2,24 +2,33 @@ package io.openwit.follower.derive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.summingLong;
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
 import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
+import io.opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceRequest;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.rules.CrossKeyChecks;
+import io.openwit.config.rules.DeriveConfigFactory;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
@@ -34,14 +43,18 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -66,12 +79,19 @@ class DeriveFollowerTest {
     /// The points that the WAL has accepted, in order.
     private final List<Map<String, @Nullable Object>> points = new ArrayList<>();
 
+    /// The WAL drops a point that it has.
+    private final Set<Map<String, @Nullable Object>> known = new HashSet<>();
+
     private SimulatedDisk disk = new SimulatedDisk(1);
     private FollowedWal wal;
     private DeriveConfig config;
     private DeriveFollower follower;
     private boolean isWalFull;
     private long spans;
+    private int batches;
+    private Consumer<Runnable> answers = Runnable::run;
+    private TenantId tenant = ACME;
+    private HidingRules rules = new HidingRules(Set.of(), Set.of());
 
     @BeforeEach
     void open() throws IOException {
@@ -83,9 +103,18 @@ class DeriveFollowerTest {
         wal.close();
     }
 
+    private Config file(String derive, String others) throws Exception {
+        Path file = Files.writeString(directory.resolve("openwit.yaml"), "derive:\n" + derive.indent(2) + others);
+        return CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), _ -> null);
+    }
+
     private DeriveConfig config(String derive) throws Exception {
-        Path file = Files.writeString(directory.resolve("openwit.yaml"), "derive:\n" + derive.indent(2));
-        return DeriveSettings.read(CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), _ -> null));
+        return DeriveSettings.read(file(derive, ""));
+    }
+
+    private void follow(String normalisation) throws Exception {
+        rules = new DeriveConfigFactory(0).wanted(file("spans: {}", "normalisation: " + normalisation)).rules();
+        follower.follow(rules);
     }
 
     private void start(String derive) throws Exception {
@@ -96,7 +125,7 @@ class DeriveFollowerTest {
     /// Nothing is saved before, so this is a start after a crash.
     private void startAgain() throws IOException {
         FollowerCursor cursor = wal.follower(DeriveService.NAME, true);
-        follower = new DeriveFollower(config, cursor, wal.wal().durable(), new DeriveFollower.Surroundings(
+        follower = new DeriveFollower(config, rules, cursor, wal.wal()::durable, new DeriveFollower.Context(
                 FollowedWal.NODE, Reading.KEY, new SeriesFile(disk, FILE), this::take, 16 << 10, clocks, telemetry));
     }
 
@@ -106,12 +135,13 @@ class DeriveFollowerTest {
             return;
         }
         try {
-            points.addAll(OpenedRows.of(Signal.METRICS, batch.rows().duplicate()));
+            OpenedRows.of(Signal.METRICS, batch.rows().duplicate()).stream().filter(known::add).forEach(points::add);
+            batches++;
             wal.append(batch);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        answer.accept(new Outcome.Accepted(batch.header().rows(), 0, 0, ""));
+        answers.accept(() -> answer.accept(new Outcome.Accepted(batch.header().rows(), 0, 0, "")));
     }
 
     private Span.Builder span(String name, long millis) {
@@ -127,7 +157,20 @@ class DeriveFollowerTest {
         ResourceSpans.Builder resource = request.addResourceSpansBuilder();
         resource.getResourceBuilder().addAttributes(text("service.name", service)).addAttributes(text("zone", "west"));
         all.forEach(resource.addScopeSpansBuilder()::addSpans);
-        wal.append(new Reading(Signal.TRACES).read(request.build()).seal());
+        Reading reading = new Reading(Signal.TRACES);
+        reading.columns.reset(tenant);
+        wal.append(reading.read(request.build()).seal());
+    }
+
+    /// Every tenth span is an error.
+    private void append(String service, int count, IntFunction<String> names) throws Exception {
+        List<Span.Builder> all = IntStream.range(0, count).mapToObj(n -> span(names.apply(n), 1)).toList();
+        IntStream.range(0, count / 10).forEach(n -> all.get(10 * n).getStatusBuilder().setCodeValue(2));
+        append(service, all);
+    }
+
+    private void appendUser(String user) throws Exception {
+        append("shop", List.of(span("a", 1).addAttributes(text("user", user))));
     }
 
     private static KeyValue text(String key, String value) {
@@ -154,6 +197,20 @@ class DeriveFollowerTest {
         return nextPoints().stream().filter(point -> point.get("type").equals("sum")).toList();
     }
 
+    private static String attribute(Map<String, @Nullable Object> point, String key) {
+        return String.valueOf(((Map<?, ?>) point.get("attributes")).get(key));
+    }
+
+    /// The sum of the last values of all series that there have been, by these attributes.
+    private Map<String, Long> totals(String... keys) {
+        return points.stream().filter(point -> point.get("type").equals("sum"))
+                .collect(toMap(point -> List.of(point.get("name"), point.get("attributes"), point.get("start_time")),
+                        point -> point, (_, later) -> later))
+                .values().stream().collect(groupingBy(
+                        point -> String.join(" ", List.of(keys).stream().map(key -> attribute(point, key)).toList()),
+                        summingLong(point -> (Long) point.get("value_int"))));
+    }
+
     @Test
     void spansBecomeTheTwoMetricsOfTheConnector() throws Exception {
         start("spans: {by: [http.route, zone], buckets_ms: [10, 100]}");
@@ -168,7 +225,8 @@ class DeriveFollowerTest {
                 .allSatisfy(point -> assertThat(point).containsEntry("tenant", "acme").containsEntry("temporality", 2)
                         .containsEntry("resource", Map.of("service.name", "shop", "service.instance.id", "n1"))
                         .containsEntry("attributes", Map.of("span.name", "GET", "span.kind", "SPAN_KIND_SERVER",
-                                "status.code", "STATUS_CODE_ERROR", "http.route", "/é", "zone", "west")))
+                                "status.code", "STATUS_CODE_ERROR", "http.route", "/é", "zone", "west",
+                                "service.name", "shop", "openwit.tenant", "acme")))
                 .extracting("name", "unit", "value_int", "count", "sum", "bucket_counts", "explicit_bounds")
                 .containsExactly(
                         tuple("traces.span.metrics.calls", null, 4L, null, null, null, null),
@@ -188,6 +246,7 @@ class DeriveFollowerTest {
 
     @Test
     void aCountHasTheRowsOfItsConditionButNoDerivedPoints() throws Exception {
+        tenant = TenantId.DEFAULT;
         start("""
                 counts:
                 - {name: slow, signal: traces, where: duration_ms > 100, by: [missing]}
@@ -198,7 +257,7 @@ class DeriveFollowerTest {
         nextPoints();
 
         assertThat(nextPoints()).extracting("name", "attributes", "value_int")
-                .containsExactly(tuple("slow", Map.of(), 2L), tuple("points", Map.of(), 3L));
+                .containsExactly(tuple("points", Map.of("openwit.tenant", "acme"), 3L), tuple("slow", Map.of(), 2L));
     }
 
     @Test
@@ -277,14 +336,340 @@ class DeriveFollowerTest {
         append("shop",
                 IntStream.range(0, 10).mapToObj(n -> span("a", 1).addAttributes(text("user", "u" + n))).toList());
 
-        assertThat(nextSums()).hasSize(4).first().satisfies(point -> assertThat(point)
-                .containsEntry("attributes", Map.of("otel.metric.overflow", "true")).containsEntry("value_int", 8L));
-        assertThat(telemetry.alarms().standing().get("derive-overflow"))
-                .contains("8 rows", "user of traces.span.metrics.calls has the most values: 3");
+        assertThat(nextSums()).hasSize(4).first().satisfies(point -> assertThat(point).containsEntry("value_int", 8L)
+                .containsEntry("attributes", Map.of("otel.metric.overflow", "true", "service.name", "shop",
+                        "status.code", "STATUS_CODE_UNSET", "openwit.tenant", "acme")));
+        String alarm = telemetry.alarms().standing().get("derive-overflow");
+        assertThat(alarm).contains("8 rows", "user of traces.span.metrics.calls has the most values: 3", "acme/shop 8");
+        assertThat(Alarms.withoutTenants(alarm)).doesNotContain("acme", "shop");
 
         startAgain();
         assertThat(nextSums()).extracting("value_int").containsExactly(8L, 1L, 1L, 1L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20, 1", "5, 1000"})
+    void theAlarmStaysWhileALimitIsReached(int names, int length) throws Exception {
+        start("max_series: 10\nspans: {}");
+        append("shop", names, n -> n + "x".repeat(length));
+        nextPoints();
+        nextPoints();
+        assertThat(telemetry.alarms().standing()).containsOnlyKeys("derive-overflow");
+
+        telemetry.alarms().clear(Alarm.DERIVE_OVERFLOW);
+        startAgain();
+        clocks.advanceMillis(DeriveFollower.MAX_IDLE.toMillis() / 2);
+        nextPoints();
+        assertThat(telemetry.alarms().standing()).containsOnlyKeys("derive-overflow");
+
+        follower.change(config("max_series: 100\nspans: {}"));
+        nextPoints();
         assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void theAlarmAboutLongValuesOutlastsThePausesBetweenThem() throws Exception {
+        start("spans: {}");
+        append("a (b)\n", 1, _ -> "x".repeat(3_000));
+        nextPoints();
+        nextPoints();
+        String alarm = telemetry.alarms().standing().get("derive-overflow");
+        assertThat(alarm).contains("too long", "acme/a ?b??");
+        assertThat(Alarms.withoutTenants(alarm)).doesNotContain("b?");
+
+        clocks.advanceMillis(Duration.ofMinutes(10).toMillis());
+        nextPoints();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # tenant of the noise, its services, the length of its names, whether its series have had points
+            acme, 1, 1, false
+            acme, 1, 1, true
+            acme, 1, 1000, true
+            acme, 5, 1000, false
+            other, 1, 1, true
+            other, 150, 1, false
+            other, 150, 1000, true
+            """)
+    void aServiceGetsItsShareAfterOthersHaveTakenAllSeries(String noisy, int services, int length, boolean hasPoints)
+            throws Exception {
+        start("max_series: 100\nspans: {}");
+        catchUp();
+        tenant = new TenantId(noisy);
+        int each = services > 100 ? 10 : 200;
+        for (int round = 0; round < 2; round++) {
+            for (int service = 0; service < services; service++) {
+                append("noise" + service, each, n -> n + "x".repeat(length));
+            }
+            if (hasPoints && round == 0) {
+                nextPoints();
+                startAgain();
+            }
+        }
+        tenant = ACME;
+        append("shop", 50, n -> "pay" + n % 2);
+        nextPoints();
+
+        assertThat(totals("service.name", "span.name", "status.code")).containsAllEntriesOf(Map.of(
+                "shop pay0 STATUS_CODE_ERROR", 5L, "shop pay0 STATUS_CODE_UNSET", 20L,
+                "shop pay1 STATUS_CODE_UNSET", 25L));
+        assertThat(totals("service.name", "status.code")).as("the overflow keeps both")
+                .containsEntry("noise0 STATUS_CODE_ERROR", each / 5L)
+                .containsEntry("noise" + (services - 1) + " STATUS_CODE_UNSET", each * 9 / 5L);
+        assertThat(nextSums()).filteredOn(point -> !attribute(point, "otel.metric.overflow").equals("true"))
+                .hasSizeLessThanOrEqualTo(100);
+        assertThat(telemetry.alarms().standing().get("derive-overflow")).contains(noisy + "/noise")
+                .doesNotContain("shop");
+    }
+
+    @Test
+    void seriesThatGiveWayLoseNoRowThroughCrashesAndAFullWal() throws Exception {
+        Random random = new Random(Effort.SEED);
+        Map<String, Long> model = new HashMap<>();
+        start("max_series: 12\nspans: {}");
+        for (int turn = Effort.of(1_000, 20_000); turn > 0; turn--) {
+            switch (random.nextInt(20)) {
+                case 0 -> {
+                    disk = disk.afterPowerCut(_ -> random.nextBoolean());
+                    clocks.advanceMillis(10);
+                    startAgain();
+                }
+                case 1 -> isWalFull = random.nextInt(3) == 0;
+                case 2, 3, 4 -> clocks.advanceMillis(random.nextInt(random.nextInt(10) == 0 ? 9_000_000 : 20_000));
+                case 5, 6, 7, 8 -> {
+                    tenant = new TenantId("t" + random.nextInt(3));
+                    String service = "s" + random.nextInt(3);
+                    append(service, 20, _ -> "x".repeat(1 + 100 * random.nextInt(8)));
+                    model.merge(tenant + " " + service, 20L, Long::sum);
+                }
+                default -> follower.step();
+            }
+        }
+        isWalFull = false;
+        nextPoints();
+
+        assertThat(totals("openwit.tenant", "service.name")).as("seed %d", Effort.SEED).isEqualTo(model);
+    }
+
+    @Test
+    void aColumnInByMeansThatColumn() throws Exception {
+        tenant = TenantId.DEFAULT;
+        start("""
+                spans: {by: [service_name, status_code, service.name, "attributes['kind']"]}
+                counts:
+                - {name: logs, signal: logs, by: [severity_text, severity, tenant, trace_id]}
+                - {name: spans, signal: traces, by: [duration_ms, span_id]}
+                - {name: points, signal: metrics, by: [type, value, monotonic]}
+                """);
+        var logs = ExportLogsServiceRequest.newBuilder();
+        logs.addResourceLogsBuilder().addScopeLogsBuilder().addLogRecords(LogRecord.newBuilder().setSeverityText("WARN")
+                .setSeverityNumberValue(13).addAttributes(text("severity", "attribute")));
+        wal.append(new Reading(Signal.LOGS).read(logs.build()).seal());
+        append("shop", List.of(span("a", 2).addAttributes(text("kind", "toy"))));
+        var metrics = ExportMetricsServiceRequest.newBuilder();
+        metrics.addResourceMetricsBuilder().addScopeMetricsBuilder().addMetricsBuilder().setName("m").getSumBuilder()
+                .setIsMonotonic(true).addDataPointsBuilder().setTimeUnixNano(Reading.ARRIVAL).setAsInt(7);
+        wal.append(new Reading(Signal.METRICS).read(metrics.build()).seal());
+
+        assertThat(nextSums()).extracting("attributes").containsExactlyInAnyOrder(
+                Map.of("severity_text", "WARN", "severity", "13", "tenant", "acme", "openwit.tenant", "acme"),
+                Map.of("service.name", "shop", "span.name", "a", "span.kind", "SPAN_KIND_UNSPECIFIED", "status.code",
+                        "STATUS_CODE_UNSET", "kind", "toy"),
+                Map.of("duration_ms", "2.0", "span_id", "0000000000000001"),
+                Map.of("type", "sum", "value", "7.0", "monotonic", "true", "openwit.tenant", "acme"));
+    }
+
+    @Test
+    void anEmptyValueCountsAsMissing() throws Exception {
+        start("spans: {by: [user, zone]}");
+        append("", List.of(span("", 1).addAttributes(text("user", "")).addAttributes(text("zone", "")), span("", 1)));
+
+        assertThat(nextSums()).extracting("attributes", "value_int").containsExactly(tuple(Map.of("zone", "west",
+                "span.kind", "SPAN_KIND_UNSPECIFIED", "status.code", "STATUS_CODE_UNSET", "openwit.tenant", "acme"),
+                2L));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            spans: {by: [instance]}                                     | Prometheus sets the label instance
+            spans: {by: [le]}                                           | Prometheus sets the label le
+            counts: [{name: a, signal: logs, by: [job]}]                | Prometheus sets the label job
+            counts: [{name: a, signal: logs, by: [a.b, a_b]}]           | a.b and a_b are one label
+            spans: {by: [span_name]}                                    | span.name and span_name are one label
+            counts: [{name: a.b, signal: logs}, {name: a_b_total, signal: logs}] | a.b and a_b_total are one metric
+            counts: [{name: a, signal: logs, by: [time]}]               | cannot use the column time
+            spans: {by: [service.name, service_name, status_code, name]} |
+            """)
+    void namesThatMisleadGetAWarning(String entry, @Nullable String warning) throws Exception {
+        assertThat(CrossKeyChecks.warnings(file(entry, ""), Instant.EPOCH)).filteredOn(line -> line.contains("derive."))
+                .hasSize(warning == null ? 0 : 1).allSatisfy(line -> assertThat(line).contains(".yaml:2: ", warning));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 2000, 2000", "true, 20000, 2667"})
+    void adjustedSpansCountAsManyAsTheyStandFor(boolean isAdjusted, long tenth, long threeQuarters) throws Exception {
+        start("spans: {adjusted: " + isAdjusted + "}");
+        for (String state : List.of("a=b,ot=th:e666", "ot=th:4", "ot=th:x", "")) {
+            append("shop", IntStream.range(0, 2_000).mapToObj(_ -> span(state, 3).setTraceState(state)).toList());
+        }
+        List<Map<String, @Nullable Object>> all = nextPoints();
+
+        Map<String, Long> calls = totals("span.name");
+        assertThat(calls).containsEntry("ot=th:x", 2_000L).containsEntry("null", 2_000L);
+        assertThat(calls.get("a=b,ot=th:e666")).isCloseTo(tenth, withinPercentage(0.1));
+        assertThat(calls.get("ot=th:4")).isCloseTo(threeQuarters, withinPercentage(2));
+        assertThat(all).filteredOn("type", "histogram").hasSize(4).allSatisfy(point -> {
+            long count = calls.get(attribute(point, "span.name"));
+            assertThat(point).containsEntry("count", count).containsEntry("sum", 3.0 * count);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {}                                       | {hash: [user]}                           | true
+            {hash: [user]}                           | {drop: [user]}                           | true
+            {drop: [user]}                           | {drop: [user], nested: true}             | true
+            {drop: [id]}                             | {drop: [id], rename: {user: uid}}        | true
+            {}                                       | {redact: {find: [email]}}                | true
+            {}                                       | {redact: {patterns: {name: ann}}}        | true
+            {redact: {find: [email], except: [user]}} | {redact: {find: [email]}}               | true
+            {redact: {find: [email]}}                | {redact: {find: [email], except: [user]}} | false
+            {hash: [a, b], drop: [c]}                | {hash: [b, c]}                           | false
+            {redact: {find: [email], except: [user]}} | {}                                      | false
+            {}                                       | {rename: {a: b}}                         | false
+            """)
+    void seriesEndWhenTheRulesHideMore(String before, String after, boolean ends) throws Exception {
+        start("spans: {by: [user]}");
+        follow(before);
+        appendUser("ann");
+        nextPoints();
+
+        follow(after);
+        assertThat(new String(disk.content(FILE), UTF_8).lines().anyMatch(line -> line.startsWith("group")))
+                .isEqualTo(!ends);
+        startAgain();
+
+        assertThat(nextSums()).hasSize(ends ? 0 : 1);
+    }
+
+    @Test
+    void rowsFromBeforeARestartWithStricterRulesGetOnePoint() throws Exception {
+        start("spans: {by: [user]}");
+        appendUser("ann");
+        nextPoints();
+        appendUser("bob");
+
+        rules = new DeriveConfigFactory(0).wanted(file("spans: {}", "normalisation.hash: [user]")).rules();
+        startAgain();
+        follower.save();
+        startAgain();
+        appendUser("hashed");
+        points.clear();
+        nextPoints();
+
+        assertThat(totals("user")).isEqualTo(Map.of("bob", 1L, "hashed", 1L));
+        assertThat(nextSums()).extracting(point -> attribute(point, "user")).containsExactly("hashed");
+    }
+
+    @Test
+    void aValueFromAGatewayThatGetsTheRulesLateEndsWithinMinutes() throws Exception {
+        start("spans: {by: [user]}");
+        follow("{hash: [user]}");
+        clocks.advanceMillis(60_000);
+        appendUser("ann");
+        assertThat(nextSums()).hasSize(1);
+
+        clocks.advanceMillis(60_000);
+        assertThat(nextSums()).isEmpty();
+    }
+
+    @Test
+    void theFirstAndTheLastPointWaitForAFullWal() throws Exception {
+        start("counts: [{name: old, signal: traces}]");
+        isWalFull = true;
+        append("shop", 3, _ -> "a");
+        nextPoints();
+        startAgain();
+        DeriveConfig next = config("counts: [{name: new, signal: traces}]");
+        assertThatThrownBy(() -> follower.change(next)).hasMessageContaining("last points");
+        append("shop", 1, _ -> "a");
+        catchUp();
+
+        isWalFull = false;
+        follower.change(next);
+        append("shop", 2, _ -> "a");
+        nextPoints();
+
+        assertThat(points).extracting("name", "value_int").startsWith(tuple("old", 0L), tuple("old", 4L))
+                .endsWith(tuple("new", 0L), tuple("new", 2L));
+        assertThat(nextSums()).extracting("name").containsExactly("new");
+    }
+
+    @Test
+    void aChangeWaitsForTheAnswerToItsLastPoints() throws Exception {
+        start("counts: [{name: old, signal: traces}]");
+        catchUp();
+        append("shop", 3, _ -> "a");
+        catchUp();
+        List<Runnable> held = new ArrayList<>();
+        answers = held::add;
+        DeriveConfig next = config("counts: [{name: new, signal: traces}]");
+
+        assertThat(follower.change(next)).isFalse();
+        append("shop", 2, _ -> "a");
+        catchUp();
+        assertThat(follower.change(next)).isFalse();
+        held.forEach(Runnable::run);
+        answers = Runnable::run;
+        nextPoints();
+
+        assertThat(follower.change(next)).isTrue();
+        assertThat(points).extracting("name", "value_int")
+                .containsExactly(tuple("old", 0L), tuple("old", 3L), tuple("new", 0L), tuple("new", 2L));
+    }
+
+    @Test
+    void theCountsOfATenantShareABatchAndFewBatchesWaitInTheWal() throws Exception {
+        start("counts: " + IntStream.range(0, 3).mapToObj(n -> "{name: c" + n + ", signal: traces}").toList());
+        catchUp();
+        for (int n = 0; n < 130; n++) {
+            tenant = new TenantId("t" + n);
+            append("shop", 1, _ -> "a");
+        }
+        List<Runnable> held = new ArrayList<>();
+        answers = held::add;
+        nextPoints();
+        assertThat(batches).isEqualTo(128);
+
+        follower.erase(new TenantId("t99"));
+        List.copyOf(held).forEach(Runnable::run);
+        catchUp();
+
+        assertThat(batches).isEqualTo(129);
+        assertThat(totals("openwit.tenant")).hasSize(129).doesNotContainKey("t99").containsEntry("t98", 3L);
+    }
+
+    /// Release 0.5.0 has written this file, for 200 spans.
+    @ParameterizedTest
+    @CsvSource({"1, false", "120, true"})
+    void theCountersOfTheFormerFormatGoOn(int minutesOld, boolean keepsStart) throws Exception {
+        long started = 1_798_597_809_976_854_110L;
+        disk.createDirectories(FILE.getParent());
+        disk.replace(FILE,
+                ByteBuffer.wrap(Files.readAllBytes(Path.of("src/test/resources/golden/derived-series.v2.txt"))));
+        clocks.advanceMillis((started - Reading.ARRIVAL) / 1_000_000 + minutesOld * 60_000L);
+        tenant = TenantId.DEFAULT;
+        start("spans: {}");
+        append("web", List.of(span("work", 3).setKindValue(2)));
+        nextPoints();
+
+        assertThat(totals("service.name")).isEqualTo(Map.of("db", 100L, "web", 101L));
+        // The points have a new attribute, so a reader must not take their first value for an increase.
+        assertThat(points).filteredOn("service_name", "web").first().satisfies(point -> assertThat(point)
+                .containsEntry("value_int", 100L)
+                .containsEntry("start_time", keepsStart ? started : point.get("time")));
     }
 
     @Test
@@ -343,7 +728,7 @@ class DeriveFollowerTest {
         startAgain();
         append("shop", List.of(span("a", 1), span("a", 1)));
 
-        assertThat(nextSums()).extracting("name", "value_int").containsExactly(tuple("same", 3L), tuple("changed", 2L));
+        assertThat(nextSums()).extracting("name", "value_int").containsExactly(tuple("changed", 2L), tuple("same", 3L));
     }
 
     @Test
@@ -383,7 +768,7 @@ class DeriveFollowerTest {
             spans: {by: [span.name]}                                | by repeats a key
             spans: {buckets_ms: [5, 1]}                             | rising numbers
             spans: {dimensions: [a]}                                | unknown key dimensions
-            spans: true                                             | must be {by, buckets_ms}
+            spans: true                                             | must be {by, buckets_ms
             counts: [{signal: logs}]                                | a count needs name
             counts: [{name: a}]                                     | a count needs signal
             counts: [{name: a b, signal: logs}]                     | name must be a letter

@@ -1,0 +1,39 @@
+package io.openwit.follower.derive;
+
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.ScalarType;
+import io.openwit.wire.condition.ConditionColumns;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// What an element of `by` means.
+sealed interface GroupingKey {
+    /// Names an attribute, also one that has the name of a column.
+    Pattern ATTRIBUTE = Pattern.compile("attributes\\['([^']+)']");
+
+    /// The columns that the points of spans have as `service.name` and `status.code`. Prometheus would join the values
+    /// of both spellings in one label.
+    Set<String> IMPLIED_BY_SPANS = Set.of("service_name", "status_code");
+
+    /// The key of the points' attribute.
+    String name();
+
+    /// A column of the signal's view.
+    record Column(String name, ScalarType type) implements GroupingKey {}
+
+    /// An attribute of the row, or else of its resource.
+    record Attribute(String name) implements GroupingKey {}
+
+    /// A column that the points have anyway. It adds no attribute.
+    record Implied(String name) implements GroupingKey {}
+
+    static GroupingKey of(String written, Signal signal, boolean isOfSpans) {
+        Matcher attribute = ATTRIBUTE.matcher(written);
+        ScalarType type = ConditionColumns.of(signal).get(written);
+        if (type == null) {
+            return new Attribute(attribute.matches() ? attribute.group(1) : written);
+        }
+        return isOfSpans && IMPLIED_BY_SPANS.contains(written) ? new Implied(written) : new Column(written, type);
+    }
+}
