@@ -33,10 +33,22 @@ from traces where start_time > now() - interval '1 hour' and parent_span_id is n
 order by duration_ms desc limit 20`,
   ],
   [
+    'Routes',
+    `select service_name, coalesce(attributes['http.route'], attributes['http.target']) as route,
+       sum(increase) as requests, requests / 900 as per_second,
+       sum(if(coalesce(attributes['http.response.status_code'], attributes['http.status_code']) >= 500,
+              increase, 0)) as errors,
+       sum(sum_increase) / nullif(requests, 0) as mean,
+       histogram_quantile(0.95, bucket_increases, explicit_bounds) as p95, unit
+from increases
+where name in ('http.server.request.duration', 'http.server.duration') and time > now() - interval '15 minutes'
+group by service_name, route, unit order by requests desc nulls last limit 100`,
+  ],
+  [
     'Busiest counters',
-    `select name, service_name, attributes, sum(increase) / sum(seconds) as per_second
+    `select name, service_name, attributes, sum(increase) / 900 as per_second
 from increases where type in ('sum', 'gauge') and time > now() - interval '15 minutes'
-group by name, service_name, attributes, resource, scope_name order by per_second desc nulls last limit 20`,
+group by all order by per_second desc nulls last limit 20`,
   ],
   [
     'Newest logs',

@@ -67,11 +67,34 @@ create macro openwit_quantile(q, counts, bounds) as invoke(
         list_transform(openwit_counts, lambda openwit_count, openwit_i: list_sum(openwit_counts[1:openwit_i]))),
     q, counts, bounds);
 
--- An aggregate. BUCKET_SUMS stands for a sum of each of BUCKETS buckets, which takes no memory for a row.
-create macro histogram_quantile(q, counts, bounds) as openwit_quantile(
-    case when q between 0 and 1 then q::double else error('histogram_quantile takes a share from 0 to 1') end,
-    case when max(len(counts)) > BUCKETS then error('histogram_quantile takes at most BUCKETS buckets')
-        else [BUCKET_SUMS][1:max(len(counts))] end,
-    case when min(hash(bounds)) filter (len(counts) > 0) <> max(hash(bounds)) filter (len(counts) > 0)
+-- An aggregate. BUCKET_SUMS stands for a sum of each of BUCKETS buckets, which takes no memory for a row. The buckets
+-- of exponential histograms differ from row to row, so a list keeps them until the group is complete.
+create macro histogram_quantile(q, counts, bounds) as case
+    when q is null or q not between 0 and 1 then error('histogram_quantile takes a share from 0 to 1')
+    when bool_or(len(counts) > 0 and counts[1] is null)
+        then error('the buckets of a point are unknown, because its series has changed its bounds or has several'
+            || ' writers: leave it out with bucket_increases[1] is not null')
+    when sum(list_sum(counts)) filter (openwit_is_exponential(counts, bounds)) > 0 then case
+        when bool_or(list_sum(counts) > 0) filter (openwit_is_explicit(counts, bounds))
+            then error('the group has explicit and exponential histograms: group them by type')
+        else openwit_exponential_quantile(q::double,
+            list(case when openwit_is_exponential(counts, bounds) then openwit_packed(counts, bounds) end)
+                filter (openwit_is_exponential(counts, bounds)),
+            sum(list_sum(counts)) filter (openwit_is_exponential(counts, bounds))::double,
+            max(case when openwit_is_exponential(counts, bounds)
+                then greatest(openwit_width(bounds[1], bounds[2]), openwit_width(bounds[-2], bounds[-1])) end),
+            -- The threshold is the first bound that is not negative.
+            max(case when openwit_is_exponential(counts, bounds)
+                then list_filter(bounds, lambda openwit_bound: openwit_bound >= 0)[1] end)) end
+    when max(len(counts)) filter (openwit_is_explicit(counts, bounds)) > BUCKETS
+        then error('histogram_quantile takes at most BUCKETS buckets')
+    when min(hash(bounds)) filter (openwit_is_explicit(counts, bounds))
+            <> max(hash(bounds)) filter (openwit_is_explicit(counts, bounds))
         then error('the histograms have different bounds: group them by explicit_bounds')
-        else any_value(bounds) filter (len(counts) > 0) end);
+    else openwit_quantile(q::double,
+        [BUCKET_SUMS][1:max(len(counts)) filter (openwit_is_explicit(counts, bounds))],
+        any_value(bounds) filter (openwit_is_explicit(counts, bounds))) end;
+
+-- The bounds of a row of `metrics`, whose `bucket_counts` lack the buckets of an exponential histogram.
+create macro openwit_explicit_bounds(bounds, zero_count) as case when zero_count is null then bounds else error(
+    'an exponential histogram has no bucket_counts: use bucket_increases and explicit_bounds of increases') end;

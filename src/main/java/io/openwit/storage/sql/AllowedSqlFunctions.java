@@ -13,17 +13,19 @@ import java.util.stream.IntStream;
 /// create a huge value from a small argument, or that take hours for two long strings.
 /// Functions that a later version of the engine adds are rejected until they are added to the list.
 final class AllowedSqlFunctions {
-    /// The most buckets of a histogram in `histogram_quantile`.
+    /// The most buckets of an explicit histogram in `histogram_quantile`.
     private static final int BUCKETS = 64;
 
-    /// The statements that add OpenWit's own functions to an engine.
-    static final String MACROS = ClasspathText.read("/sql/macros.sql")
+    private static final String CALLABLE_MACROS = ClasspathText.read("/sql/macros.sql")
             .replace("BUCKET_SUMS", IntStream.rangeClosed(1, BUCKETS).mapToObj(i -> "sum(counts[" + i + "]::double)")
                     .collect(Collectors.joining(", ")))
             .replace("BUCKETS", Integer.toString(BUCKETS));
 
+    /// The statements that add OpenWit's own functions to an engine.
+    static final String MACROS = ClasspathText.read("/sql/histograms.sql") + CALLABLE_MACROS;
+
     private static final Set<String> OWN = Pattern.compile("create macro (\\w+)")
-            .matcher(MACROS)
+            .matcher(CALLABLE_MACROS)
             .results()
             .map(macro -> macro.group(1))
             .collect(Collectors.toUnmodifiableSet());
@@ -61,7 +63,7 @@ final class AllowedSqlFunctions {
                     "json_group_array", "json_group_object", "json_group_structure", "wavg", "weighted_avg" ->
                 2;
             case "openwit_id" -> 3;
-            case "histogram_quantile" -> BUCKETS + 5;
+            case "histogram_quantile" -> 2 * BUCKETS;
             case "format_type", "format_pg_type", "map_to_pg_oid" -> 19;
             default -> 1;
         };

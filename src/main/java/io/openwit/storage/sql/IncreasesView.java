@@ -37,7 +37,9 @@ final class IncreasesView {
             new Member("resource", new MapOf(Plain.TEXT)),
             new Member("scope", new MapOf(Plain.TEXT)),
             new Member("scope_name", Plain.TEXT),
-            new Member("scope_version", Plain.TEXT)), true);
+            new Member("scope_version", Plain.TEXT),
+            new Member("sum_increase", Plain.NUMBER),
+            new Member("has_several_writers", Plain.UNKNOWN)), true);
 
     private IncreasesView() {}
 

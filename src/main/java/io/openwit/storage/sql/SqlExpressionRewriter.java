@@ -123,7 +123,22 @@ final class SqlExpressionRewriter {
             }
         }
         visit(new ArrayList<>(node.with("arguments", null).values()), scope);
+        if (name.equals("histogram_quantile") && arguments.size() == 3) {
+            refuseExponentialPoints(arguments.get(1), arguments.get(2), scope);
+        }
         return calls.rewrite(node, name, arguments);
+    }
+
+    /// Makes `histogram_quantile` of `bucket_counts` fail at an exponential histogram, which it would pass over.
+    private void refuseExponentialPoints(Node counts, Node bounds, SqlNameScope scope) {
+        List<String> path = new ArrayList<>(counts.texts("column_names"));
+        if (!path.isEmpty() && folded(path.removeLast()).equals("bucket_counts")) {
+            path.add("zero_count");
+            Node zeroCount = SqlTreeEditor.column("").with("column_names", path);
+            if (scope.find(path).orElse(Plain.UNKNOWN) == Plain.NUMBER) {
+                edits.replace(bounds, old -> SqlTreeEditor.call("openwit_explicit_bounds", old, zeroCount));
+            }
+        }
     }
 
     /// Rewrites the body of a lambda, and records its type as that of the lambda.

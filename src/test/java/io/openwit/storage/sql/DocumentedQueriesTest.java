@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -46,17 +47,25 @@ class DocumentedQueriesTest {
     static Path directory;
 
     private static RunningStorage storage;
+    private static Instant storedAt;
 
     @BeforeAll
     static void store() throws Exception {
         storage = RunningStorage.start(RunningStorage.eager(directory));
+        storedAt = Instant.ofEpochSecond(0, RunningStorage.CLOCKS.wallNanos());
         StoredIncident.store(storage);
         StoredIncident.storeLogs(storage, 100, List.of(Instant.parse("2026-07-01T22:30:00Z")));
         WrittenPoints points = new WrittenPoints(RunningStorage.CLOCKS.wallNanos() - 6 * WrittenPoints.MINUTE);
         WrittenPoints.put(storage, "pay",
                 points.sum("requests", CUMULATIVE, true, "a/1=9000 1=30 a/2=9120 2=60 a/3=120 3=90"),
                 points.sum("traces.span.metrics.calls", CUMULATIVE, true, "a/0:1=5 b/0:1=7 a/0:2=6 a/3:4=2"),
-                points.histogram("http.server.request.duration", List.of(0.1, 1.0), "1=90,9,0 2=90,59,0 3=0,50,0"));
+                points.histogram("http.server.request.duration", List.of(0.1, 1.0), "1=90,9,0 2=90,59,0 3=0,50,0",
+                        "http.route=/pay", "http.response.status_code=503"),
+                // The old conventions, which Python's instrumentations follow by default.
+                points.histogram("http.server.duration", List.of(5.0, 10.0), "1=0,0,0 2=30,30,0",
+                        "http.target=/old", "http.status_code=200"),
+                points.histogram("http.server.duration", List.of(5.0, 10.0), "1=0,0,0 2=0,30,0",
+                        "http.target=/old", "http.status_code=500"));
     }
 
     @AfterAll
@@ -92,13 +101,25 @@ class DocumentedQueriesTest {
     @MethodSource("queries")
     void eachQueryHasItsValues(String sql) throws Exception {
         String oneLine = sql.strip().replaceAll("\\s+", " ") + ";";
-        String rows = new ObjectMapper().readTree(storage.json(sql)).valueStream().map(DocumentedQueriesTest::text)
+        // A rate depends on the oldest point in its range, which would leave it during a slow test.
+        String asked = sql.contains("/ 900") ? sql.replace("now()", "timestamp '" + storedAt + "'") : sql;
+        String rows = new ObjectMapper().readTree(storage.json(asked)).valueStream().map(DocumentedQueriesTest::text)
                 .distinct().sorted().collect(joining(" "));
 
         List<String> expected = ANSWERS.lines().map(line -> line.split(" +=> ?", 2))
                 .filter(parts -> parts.length == 2 && oneLine.contains(parts[0])).map(parts -> parts[1]).toList();
 
         assertThat(expected).as(oneLine).containsExactly(rows);
+    }
+
+    /// Source: parseDataplaneLogsFrame in public/app/features/logs/logsFrame.ts of Grafana.
+    @Test
+    void thePanelOfLogsHasTheFieldsThatGrafanaReads() throws IOException {
+        JsonNode panels = new ObjectMapper().readTree(Path.of("packaging/grafana/rows.json").toFile()).get("panels");
+        JsonNode logs = panels.valueStream().filter(panel -> panel.get("type").asText().equals("logs")).toList()
+                .getFirst().get("targets");
+
+        assertThat(logs.findValuesAsText("text")).contains("timestamp", "body", "severity");
     }
 
     /// Times and ids change from run to run, and so do the last digits of doubles.

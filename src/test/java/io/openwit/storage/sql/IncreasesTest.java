@@ -8,7 +8,10 @@ import static io.openwit.storage.sql.WrittenPoints.put;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.metrics.v1.Sum;
@@ -21,7 +24,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -63,6 +68,26 @@ class IncreasesTest {
                 POINTS.sum("routes", CUMULATIVE, true, "a/1=1000 1=1 a/2=1060 2=7 b/2=50"),
                 POINTS.histogram("latency", List.of(10.0, 100.0), "1=5,5,0 2=5,15,0 3=0,0,1 4=10,0,1"),
                 POINTS.histogram("latency_wide", List.of(10.0, 1000.0), "1=0,0,0 2=0,4,0"));
+        put(storage, "merged",
+                POINTS.sum("dropped", CUMULATIVE, true, "0:1=10 0:1=1000 0:2=20 0:2=1010"),
+                POINTS.sum("dropped_close", CUMULATIVE, true, "0:1=0 0:1=0 0:2=10 0:2=12 0:3=20 0:3=24"),
+                POINTS.gauge("masked_total", "1=5000 2=10 3=5010 4=20 5=5020 6=30 7=5030 8=40"),
+                POINTS.gauge("idle_total", "1=0 2=77 3=0 4=77 5=0 6=77 7=0 8=77"),
+                POINTS.gauge("three_total", "1=10 2=20 3=30 4=11 5=21 6=31 7=12 8=22 9=32 10=13 11=23 12=33"),
+                POINTS.gauge("crashes_total", "1=1 2=2 3=3 4=1 5=2 6=3 7=1 8=2 9=3 10=1 11=2 12=3 13=1"),
+                POINTS.sum("deltas", DELTA, true, "0:1=10 0:1=3"));
+        put(storage, "odd",
+                POINTS.histogram("writers", List.of(1.0), "1=1,0 1=9,9 2=2,0 2=9,10"),
+                POINTS.histogram("rebound", List.of(1.0), "1=1,0"),
+                POINTS.histogram("rebound", List.of(2.0), "2=1,9 3=2,9"),
+                POINTS.histogram("no_buckets", List.of(), "1=1 2=5"),
+                POINTS.histogram("mixed", List.of(1.0), "1=0,0 2=100,0 3=100,0"),
+                POINTS.exponential("mixed", "1=0,0,0,0 2=0,0,0,9,100 3=0,0,0,9,102"),
+                POINTS.exponential("rescaled", "1=1,0,0,1,1,2,3 2=0,0,0,0,1,9,0,4"),
+                POINTS.exponential("zeros_first", "1=0,0,5,0 2=20,0,6,1048576,1"),
+                POINTS.exponential("hidden_reset", "1=0,0,0,0,5,0 2=0,0,0,0,1,8"),
+                POINTS.exponential("widened", "1=0,1,1,0,2,3 2=0,2,7,0,0,4"),
+                POINTS.exponential("extreme", "1=-10,0,0,0 2=-10,0,0,-2,1,1,1"));
     }
 
     @AfterAll
@@ -88,6 +113,7 @@ class IncreasesTest {
             jobs          | ''
             routes        | -/- -/- 6/60 60/60 -/-
             latency       | -/- 10/60 1/60 10/60
+            deltas        | 3/60 10/60
             """)
     void eachPointHasItsIncreaseAndItsSeconds(String name, String rows) throws Exception {
         assertThat(
@@ -104,10 +130,21 @@ class IncreasesTest {
                     with metrics as (select 1) select sum(increase) from increases where name = 'falls' | 16
                     with increases as (select 7) from increases | 7
                     select histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'latency' | 14.5
-                    select name, histogram_quantile(0.25, bucket_increases, explicit_bounds) from increases where type = 'histogram' group by all order by 1 | latency/5.25 latency_wide/257.5
+                    select name, histogram_quantile(0.25, bucket_increases, explicit_bounds) from increases where name like 'latency%' group by all order by 1 | latency/5.25 latency_wide/257.5
                     select histogram_quantile(0.99, bucket_counts, explicit_bounds) from metrics where name = 'latency' and time = '2026-07-01 00:03' | 100
                     select histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'falls' | -
                     select histogram_quantile(0.5, [0, 0], [1]), histogram_quantile(0.5, [2, 0], [-1]) > -2 | -/true
+                    select sum_increase from increases where name = 'latency' order by time | - 100 10 100
+                    select name, sum(increase) from increases where service_name = 'merged' and not has_several_writers group by all order by 1 | crashes_total/12 deltas/13
+                    select count(increase), count(seconds), count(sum_increase) from increases where name in ('dropped', 'dropped_close', 'masked_total', 'idle_total', 'three_total', 'writers') | 0/0/0
+                    select bucket_increases, explicit_bounds from increases where name = 'rescaled' order by time | -/- [0,0,4,4]/[0,0,1,2,2,4,8,16]
+                    select name, bucket_increases from increases where name in ('zeros_first', 'hidden_reset', 'widened') and increase > 0 order by 1 | hidden_reset/[0,1,8] widened/[4,1] zeros_first/[1,1]
+                    select histogram_quantile(0.4, bucket_increases, explicit_bounds) from increases where name = 'widened' | 1
+                    select isfinite(histogram_quantile(1, bucket_increases, explicit_bounds)) from increases where name = 'extreme' | true
+                    select type, round(histogram_quantile(0.99, bucket_increases, explicit_bounds), 2) from increases where name = 'mixed' group by all order by 1 | exponential_histogram/1016.93 histogram/0.99
+                    select histogram_quantile(1, bucket_increases, explicit_bounds) from increases where name = 'mixed' and time > '2026-07-01 00:02' having histogram_quantile(1, bucket_increases, explicit_bounds) > 0 | 1024
+                    select histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'rebound' and bucket_increases[1] is not null | 1
+                    select histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'no_buckets' | -
                     """)
     void aQueryHasTheseValues(String sql, String rows) throws Exception {
         assertThat(cells(storage, sql)).isEqualTo(rows);
@@ -117,11 +154,40 @@ class IncreasesTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`',
             textBlock = """
                     histogram_quantile(99, [1, 1], [1])                                            | a share from 0 to 1
-                    histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases      | group them by explicit_bounds
+                    histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name like 'latency%' | group them by explicit_bounds
                     histogram_quantile(0.5, c, [1]) from (select list(1) as c from range(65))      | at most 64 buckets
+                    histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'mixed' | group them by type
+                    histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'rebound' | has changed its bounds
+                    histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'writers' | several writers
+                    histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name in ('latency', 'no_buckets') | different bounds
+                    histogram_quantile(0.5, m.bucket_counts, explicit_bounds) from metrics m where name = 'mixed' | has no bucket_counts
                     """)
     void aQuantileThatWouldBeWrongIsRefused(String sql, String message) {
         assertThatThrownBy(() -> storage.json("select " + sql)).hasMessageContaining(message);
+    }
+
+    @Test
+    void quantilesOfExponentialHistogramsAreThoseOfTheirObservations() throws Exception {
+        Random random = new Random(Effort.SEED);
+        List<ObservedHistograms> groups = new ArrayList<>();
+        for (int i = 0; i < Effort.of(40, 1_000); i++) {
+            groups.add(new ObservedHistograms("drawn" + (1_000 + i), MIDNIGHT, random));
+        }
+        put(storage, "drawn", groups.stream().flatMap(group -> group.metrics.stream()).toArray(Metric[]::new));
+        List<Double> shares = List.of(0.0, 0.03, 0.25, 0.5, 0.99, 1.0);
+
+        JsonNode rows = new ObjectMapper().readTree(storage.json("""
+                select histogram_quantile(share, bucket_increases, explicit_bounds) as value
+                from increases, unnest(%s::double[]) as shares(share)
+                where service_name = 'drawn' and time > '2026-07-01 00:02' group by name, share order by name, share
+                """.formatted(shares)));
+
+        assertThat(rows).hasSize(groups.size() * shares.size());
+        for (int i = 0; i < rows.size(); i++) {
+            double expected = groups.get(i / shares.size()).quantile(shares.get(i % shares.size()));
+            assertThat(rows.get(i).get("value").asDouble(Double.NaN)).as("seed %d, row %d", Effort.SEED, i)
+                    .isCloseTo(expected, within(Math.abs(expected) * 1e-9 + 1e-15));
+        }
     }
 
     @Test

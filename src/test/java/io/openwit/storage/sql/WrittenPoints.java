@@ -4,6 +4,9 @@ import static java.util.stream.Collectors.joining;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceRequest;
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.metrics.v1.ExponentialHistogram;
 import io.opentelemetry.proto.metrics.v1.Gauge;
 import io.opentelemetry.proto.metrics.v1.Histogram;
 import io.opentelemetry.proto.metrics.v1.HistogramDataPoint;
@@ -54,16 +57,40 @@ record WrittenPoints(long zeroNanos) {
         return Metric.newBuilder().setName(name).setGauge(Gauge.newBuilder().addAllDataPoints(numbers(points))).build();
     }
 
-    Metric histogram(String name, List<Double> bounds, String points) {
+    /// Each observation adds the first bound to the sum.
+    ///
+    /// @param attributes each is `KEY=VALUE`
+    Metric histogram(String name, List<Double> bounds, String points, String... attributes) {
         Histogram.Builder all = Histogram.newBuilder().setAggregationTemporalityValue(CUMULATIVE);
         for (String point : points.split(" ", -1)) {
             String[] parts = point.split("[=,]", -1);
             List<Long> counts = Stream.of(parts).skip(1).map(Long::valueOf).toList();
+            long count = counts.stream().mapToLong(Long::longValue).sum();
             all.addDataPoints(HistogramDataPoint.newBuilder().setTimeUnixNano(time(parts[0]))
-                    .addAllExplicitBounds(bounds).addAllBucketCounts(counts)
-                    .setCount(counts.stream().mapToLong(Long::longValue).sum()));
+                    .addAllExplicitBounds(bounds).addAllBucketCounts(bounds.isEmpty() ? List.of() : counts)
+                    .addAllAttributes(Stream.of(attributes).map(WrittenPoints::attribute).toList())
+                    .setCount(count).setSum(bounds.isEmpty() ? count : count * bounds.getFirst()));
         }
         return Metric.newBuilder().setName(name).setHistogram(all).build();
+    }
+
+    /// @param points each is `TIME=SCALE,THRESHOLD,ZEROS,OFFSET,COUNT,…`, with positive buckets
+    Metric exponential(String name, String points) {
+        ExponentialHistogram.Builder all = ExponentialHistogram.newBuilder().setAggregationTemporalityValue(CUMULATIVE);
+        for (String point : points.split(" ", -1)) {
+            List<Long> parts = Stream.of(point.split("[=,]", -1)).map(Long::valueOf).toList();
+            List<Long> counts = parts.subList(5, parts.size());
+            all.addDataPointsBuilder().setTimeUnixNano(time(parts.getFirst().toString()))
+                    .setScale(parts.get(1).intValue()).setZeroThreshold(parts.get(2)).setZeroCount(parts.get(3))
+                    .setCount(parts.get(3) + counts.stream().mapToLong(Long::longValue).sum())
+                    .getPositiveBuilder().setOffset(parts.get(4).intValue()).addAllBucketCounts(counts);
+        }
+        return Metric.newBuilder().setName(name).setExponentialHistogram(all).build();
+    }
+
+    private static KeyValue attribute(String pair) {
+        String[] parts = pair.split("=", 2);
+        return KeyValue.newBuilder().setKey(parts[0]).setValue(AnyValue.newBuilder().setStringValue(parts[1])).build();
     }
 
     static void put(RunningStorage into, String service, Metric... metrics) throws Exception {
