@@ -4,7 +4,8 @@
 -- Two nodes may start at the same time.
 select pg_advisory_xact_lock(hashtext('openwit_kept_traces'));
 
--- Times that are numbers are nanoseconds since 1970. The class KeptTraceStore describes the columns.
+-- Times that are numbers are nanoseconds since 1970 by the clock of Postgres. The class KeptTraceStore describes the
+-- columns.
 create table if not exists openwit_kept_trace_nodes (
     output       text        not null,
     node         text        not null,
@@ -26,3 +27,15 @@ create table if not exists openwit_kept_traces (
     doubt      text   not null,
     primary key (output, node, number)
 );
+
+-- The columns that version 0.5.0 lacks. Its nodes go on writing rows with the defaults.
+alter table openwit_kept_trace_nodes
+    add column if not exists conditions   text   not null default '',
+    add column if not exists resume_nanos bigint not null default 9223372036854775807,
+    add column if not exists ahead_nanos  bigint not null default 0;
+
+alter table openwit_kept_traces
+    add column if not exists conditions text not null default '',
+    add column if not exists tenant     text not null default '';
+
+create index if not exists openwit_kept_traces_by_node on openwit_kept_traces (node, number);

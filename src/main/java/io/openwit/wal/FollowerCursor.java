@@ -28,6 +28,7 @@ public final class FollowerCursor {
     private volatile long advanced;
     private volatile boolean givesWay;
     private volatile long plannedDelayNanos;
+    private volatile long heldSinceNanos;
 
     /// Is told of damage that [#next] passes over, each time it does.
     public interface LossListener {
@@ -203,6 +204,16 @@ public final class FollowerCursor {
     /// Says that this follower handles each batch so long after its arrival on purpose.
     public void plansDelay(Duration delay) {
         plannedDelayNanos = delay.toNanos();
+    }
+
+    /// Says when the oldest batch arrived that a follower with a planned delay has not handled.
+    public void holdsSince(long arrivalNanos) {
+        heldSinceNanos = arrivalNanos;
+    }
+
+    /// Whether the planned delay explains the whole backlog. Thread-safe.
+    boolean isOnlyWaiting() {
+        return plannedDelayNanos > 0 && nowNanos() - heldSinceNanos <= plannedDelayNanos;
     }
 
     /// Thread-safe.

@@ -345,7 +345,8 @@ public final class Wal implements AutoCloseable {
     public Optional<String> whyRowsBefore(long number) throws IOException {
         for (Segment segment : segments.youngestFirst()) {
             if (segment.number() < number && segments.disk().exists(segment.path())) {
-                List<String> behind = capacity.needingRowsBefore(segment.end());
+                List<String> behind = capacity.needingRowsBefore(segment.end()).stream().map(FollowerCursor::name)
+                        .toList();
                 return Optional.of("the segments up to " + segment.path().getFileName() + (behind.isEmpty()
                         ? " are being deleted"
                         : " have rows that wait for " + String.join(", ", behind)));

@@ -2,7 +2,6 @@ package io.openwit.wal;
 
 import io.openwit.base.disk.WalFreeSpaceCache;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 public final class WalCapacity {
     /// The volume counts as unused while it has room for this many segments besides its reserve.
     private static final int AMPLE_SEGMENTS = 4;
+
+    private static final String ONLY_WAITING = " (it is up to date, but the rows of select.keep_traces.wait do not fit:"
+            + " give the WAL more room, or shorten the wait)";
 
     private final Segments segments;
     private final SpareSegments spares;
@@ -134,7 +136,8 @@ public final class WalCapacity {
     /// The followers whose backlog takes at least half of all that is needed, in words; empty without such a backlog.
     public Optional<String> holders() {
         long needed = neededBytes();
-        List<String> names = needingRowsBefore(segments.durable() - needed / 2);
+        List<String> names = needingRowsBefore(segments.durable() - needed / 2).stream()
+                .map(follower -> follower.name() + (follower.isOnlyWaiting() ? ONLY_WAITING : "")).toList();
         return Optional.of(String.join(" and ", names))
                 .filter(all -> !all.isEmpty() && needed >= segments.config().segmentBytes() / 2);
     }
@@ -167,14 +170,9 @@ public final class WalCapacity {
     }
 
     /// The names of the followers that keep the segments before a position.
-    List<String> needingRowsBefore(long position) {
-        List<String> names = new ArrayList<>();
-        for (FollowerCursor follower : segments.followers()) {
-            if (follower.needsRows() && follower.passed() < position) {
-                names.add(follower.name());
-            }
-        }
-        return names;
+    List<FollowerCursor> needingRowsBefore(long position) {
+        return segments.followers().stream().filter(follower -> follower.needsRows() && follower.passed() < position)
+                .toList();
     }
 
     /// Called by the housekeeper once a second.

@@ -24,13 +24,15 @@ final class AlarmsPage implements Page {
     @Override
     public String text() {
         return new PageText("Alarms", "Alarm.java")
-                .paragraph("""
-                        `GET :9600/health/ready` lists the active alarms, each with what is wrong, where, and why.
-                        The log has one line when an alarm is raised, and one when it is cleared.
-                        The metric `openwit_alarm{alarm="…"}` is 1 while an alarm is active.
-                        The severity decides which [alert](../monitoring.md#alerts) reports it; none reports `info`.
-                        `DATA_DIR` is the value of `node.data_dir`.
-                        """)
+                .paragraph(
+                        """
+                                `GET :9600/health/ready` lists the active alarms, each with what is wrong, where, and why.
+                                The log has one line when an alarm is raised, and one when it is cleared.
+                                An alarm that keeps coming back stays until its cause has been gone for a minute.
+                                The metric `openwit_alarm{alarm="…"}` is 1 while an alarm is active.
+                                The severity decides which [alert](../monitoring.md#alerts) reports it; none reports `info`.
+                                `DATA_DIR` is the value of `node.data_dir`.
+                                """)
                 .table(
                         List.of("alarm", "severity", "what it means", "what to do"),
                         Stream.of(Alarm.values())

@@ -288,9 +288,15 @@ public enum Alarm {
                     + " until they are counted.",
             "Free room on the disk, or repair it."),
     OUTPUT_KEEPS_ALL("output-keeps-all", WARNING,
-            "An output with `select.keep_traces` cannot tell which traces are kept, and so sends all of them.",
-            "The alarm names the cause: repair Postgres or the node, or narrow the conditions. The alarm ends by"
-                    + " itself, about 10 minutes after its cause."),
+            "An output with `select.keep_traces` cannot tell which traces are kept, and so sends all of them, or all of"
+                    + " one tenant.",
+            "The alarm names the cause: repair Postgres, the node or its clock, or narrow the conditions. The alarm"
+                    + " ends by itself, about 10 minutes after its cause."),
+    OUTPUT_WAIT_TOO_SHORT("output-wait-too-short", WARNING,
+            "Kept traces have spans that last longer than `select.keep_traces.wait`, so an output may have left out"
+                    + " their first spans.",
+            "Raise `wait` above the duration that the alarm names, or leave these spans out of the condition. The alarm"
+                    + " ends 10 minutes after the last such span."),
     OUTPUT_GAP("output-gap", WARNING,
             "An output has skipped batches, found them damaged in the WAL, or was removed before it had sent them. The"
                     + " archive has them until their day expires.",
@@ -464,8 +470,9 @@ public enum Alarm {
             "The WAL has no room for a batch, because of `processing.wal.max_bytes`, a full volume, or the share of one"
                     + " of several tenants. Clients are throttled; nothing is lost.",
             "Free space on the volume, or repair the WAL reader that the alarm names: usually storage or an output is"
-                    + " unreachable or slow. `openwit_rows_refused_total` names the tenants. See"
-                    + " docs/troubleshooting.md#the-disk-is-full."),
+                    + " unreachable or slow. If the alarm calls that output up to date, raise"
+                    + " `processing.wal.max_bytes` or shorten `select.keep_traces.wait`. `openwit_rows_refused_total`"
+                    + " names the tenants. See docs/troubleshooting.md#the-disk-is-full."),
     WAL_KEEPER_FAILING("wal-keeper-failing", CRITICAL,
             "Segments of the WAL cannot be prepared or recycled.",
             "Repair the disk of the WAL before the WAL is full."),

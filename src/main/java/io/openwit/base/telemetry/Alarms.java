@@ -1,6 +1,11 @@
 package io.openwit.base.telemetry;
 
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.model.Clocks;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -11,18 +16,42 @@ import java.util.logging.Logger;
 /// has one line when an alarm is raised and one when it is cleared. Thread-safe.
 ///
 /// An alarm can have several *subjects*, such as endpoints. It stands until it is cleared for each of them.
+///
+/// An alarm whose cause keeps coming back stands until the cause has stayed away for [#QUIET_NANOS]. Otherwise a scrape
+/// would often miss it, its alert would never fire, and the log would fill.
 public final class Alarms {
     private static final Logger LOG = Logger.getLogger(Alarms.class.getName());
     private static final String NO_SUBJECT = "";
     private static final String BY_TENANT = "; rows by tenant: ";
 
+    private static final long QUIET_NANOS = 60_000_000_000L;
+
+    /// A cause may come back so often in a row, each time within [#QUIET_NANOS], before its alarm is held.
+    private static final int MAX_RETURNS = 2;
+
     /// Details by name, then by subject.
     private final Map<String, Map<String, String>> standing = new TreeMap<>();
 
-    private final Metrics metrics;
+    /// The causes that are present, or have ended within [#QUIET_NANOS].
+    private final Map<Subject, Cause> causes = new HashMap<>();
 
-    Alarms(Metrics metrics) {
+    private final Metrics metrics;
+    private final Clocks clocks;
+
+    private record Subject(Alarm alarm, String subject) {}
+
+    private static final class Cause {
+        boolean isPresent = true;
+        int returns;
+
+        /// By the monotonic clock.
+        long endedNanos;
+    }
+
+    Alarms(Metrics metrics, Clocks clocks) {
         this.metrics = metrics;
+        this.clocks = clocks;
+        metrics.sample(this::endQuiet);
         for (Alarm alarm : Alarm.values()) {
             if (alarm.hasFixedName()) {
                 metrics.alarms.initLabelValues(alarm.label());
@@ -39,6 +68,12 @@ public final class Alarms {
 
     /// Raises an alarm for one of its subjects, or updates the detail.
     public synchronized void raise(Alarm alarm, String subject, String detail) {
+        if (!isRaised(alarm, subject)) {
+            endQuiet();
+            Cause cause = causes.computeIfAbsent(new Subject(alarm, subject), _ -> new Cause());
+            cause.returns += cause.isPresent ? 0 : 1;
+            cause.isPresent = true;
+        }
         String name = alarm.label(subject);
         if (standing.computeIfAbsent(name, absent -> new TreeMap<>()).put(subject, detail) == null) {
             metrics.alarms.labelValues(name).set(1);
@@ -56,6 +91,28 @@ public final class Alarms {
     }
 
     public synchronized void clear(Alarm alarm, String subject) {
+        Cause cause = causes.get(new Subject(alarm, subject));
+        if (cause != null && cause.isPresent) {
+            cause.isPresent = false;
+            cause.endedNanos = clocks.monotonicNanos();
+            if (cause.returns <= MAX_RETURNS) {
+                end(alarm, subject);
+            }
+        }
+    }
+
+    private synchronized void endQuiet() {
+        long now = clocks.monotonicNanos();
+        for (Subject each : List.copyOf(causes.keySet())) {
+            Cause cause = requireNonNull(causes.get(each));
+            if (!cause.isPresent && now - cause.endedNanos >= QUIET_NANOS) {
+                causes.remove(each);
+                end(each.alarm, each.subject);
+            }
+        }
+    }
+
+    private void end(Alarm alarm, String subject) {
         String name = alarm.label(subject);
         Map<String, String> subjects = standing.get(name);
         if (subjects == null || subjects.remove(subject) == null) {
@@ -69,8 +126,10 @@ public final class Alarms {
         }
     }
 
+    /// Whether the cause is present. An alarm that is only held does not count.
     public synchronized boolean isRaised(Alarm alarm, String subject) {
-        return standing.getOrDefault(alarm.label(subject), Map.of()).containsKey(subject);
+        Cause cause = causes.get(new Subject(alarm, subject));
+        return cause != null && cause.isPresent;
     }
 
     /// The part of a detail that names tenants. A closing parenthesis must follow it, for [#withoutTenants].
@@ -85,6 +144,7 @@ public final class Alarms {
 
     /// The details of all current alarms by name, one line for each subject. A shared detail appears once.
     public synchronized Map<String, String> standing() {
+        endQuiet();
         Map<String, String> details = new TreeMap<>();
         standing.forEach(
                 (name, subjects) -> details.put(name, String.join("\n", new LinkedHashSet<>(subjects.values()))));

@@ -270,6 +270,9 @@ public final class Metrics {
     public final Gauge keptTraces = gauge(
             "openwit_output_kept_traces", "traces",
             "Kept traces that an output with select.keep_traces has in memory; the limit is 1,572,864", OUTPUT);
+    public final Counter keptLongSpans = counter(
+            "openwit_output_kept_long_spans_total", "spans",
+            "Spans of kept traces that last longer than select.keep_traces.wait; their traces may lack spans", OUTPUT);
     public final Gauge derivedSeries = gauge(
             "openwit_derived_series", "series", "Series of derived metrics, which derive.max_series limits");
     public final Counter derivedPoints = counter(

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 /// The metrics, alarms and spans of a process. Thread-safe.
 public final class Telemetry {
     private final Metrics metrics = new Metrics();
-    private final Alarms alarms = new Alarms(metrics);
+    private final Alarms alarms;
     private final Clocks clocks;
     private final Audit audit;
     private final ThreadLoopTimes loopTimes;
@@ -32,6 +32,7 @@ public final class Telemetry {
     ///     called
     public Telemetry(Clocks clocks, OpenTelemetry receiver) {
         this.clocks = clocks;
+        alarms = new Alarms(metrics, clocks);
         audit = new Audit(clocks, metrics);
         loopTimes = new ThreadLoopTimes(clocks, metrics);
         spans = new OwnSpanSampler(clocks);

@@ -76,8 +76,12 @@ public record MemoryPlan(
 
     /// The plan for a heap of a given size.
     ///
-    /// @param heapBytes largest size of the heap
-    public static MemoryPlan of(Config config, OptionalLong container, long heapBytes) {
+    /// @param maxHeapBytes largest size of the heap
+    public static MemoryPlan of(Config config, OptionalLong container, long maxHeapBytes) {
+        long planned = plannedHeapBytes(config, container);
+        // The JVM rounds its heap up to whole regions, which is no raise by the operator.
+        boolean isRounded = maxHeapBytes > planned && maxHeapBytes - planned < Math.max(2 * MIB, planned / 1024);
+        long heapBytes = isRounded ? planned : maxHeapBytes;
         long ceiling = ceilingBytes(config, container);
         ProcessRole role = config.get(NodeSettings.DEPLOYMENT_ROLE);
         boolean hasStorage = StorageEndpointConfigReader.isStorageInside(config);
@@ -104,7 +108,7 @@ public record MemoryPlan(
             parts.put("lake", LAKE_BYTES);
         }
         // A larger heap than planned was set with -Xmx. It must not take the memory of the dedup windows.
-        long raised = Math.max(0, heapBytes - plannedHeapBytes(config, container));
+        long raised = Math.max(0, heapBytes - planned);
         long left = ceiling - sum(parts) + raised;
         int power = LARGEST_WINDOW;
         while (power > SMALLEST_WINDOW && windowBytes(1 << power, 1 << power - 1) > left) {

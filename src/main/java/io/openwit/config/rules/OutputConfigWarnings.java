@@ -2,6 +2,8 @@ package io.openwit.config.rules;
 
 import static io.openwit.follower.handoff.HandoffSettings.HANDOFF_ENABLED;
 import static io.openwit.follower.output.OutputEntryKeys.EXCLUDE;
+import static io.openwit.follower.output.OutputEntryKeys.KEEP_SPANS;
+import static io.openwit.follower.output.OutputEntryKeys.KEEP_WAIT;
 import static io.openwit.follower.output.OutputEntryKeys.MAX_LAG;
 import static io.openwit.follower.output.OutputEntryKeys.ON_LAG;
 import static io.openwit.follower.output.OutputEntryKeys.OTLP_ENDPOINT;
@@ -20,12 +22,14 @@ import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.follower.output.OtlpOutputEndpoint;
 import io.openwit.follower.output.OutputConfigEntry;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.condition.Operand;
 import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.RedactionRules;
 import io.openwit.wire.rules.Redactor;
 import io.openwit.wire.rules.Sha256TextHasher;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,9 +67,20 @@ final class OutputConfigWarnings {
             Stream.concat(files.ending(now).stream(), files.unfitForClients().stream())
                     .forEach(words -> warnings.add(entry.about(certificate) + ": " + words));
             warnings.addAll(exclusions(config, entry));
+            spansLongerThanWait(entry).ifPresent(warnings::add);
         }
         rowsWithoutOutput(config).ifPresent(warnings::add);
         return warnings;
+    }
+
+    /// A span arrives when it ends, and the output has left out the children that arrived more than `wait` before.
+    private static Optional<String> spansLongerThanWait(OutputConfigEntry entry) {
+        Duration wait = entry.get(KEEP_WAIT);
+        return entry.get(KEEP_SPANS)
+                .filter(condition -> condition.comparesWithAtLeast(Operand.Column.DURATION, (double) wait.toMillis()))
+                .map(_ -> entry.where(KEEP_SPANS) + "select.keep_traces.spans keeps spans that last longer than"
+                        + " select.keep_traces.wait of " + wait.toSeconds() + " s, so their traces will lack their"
+                        + " first spans: raise wait above the longest duration");
     }
 
     /// Warns of the keys of `select.exclude` that the output probably never sees: those of the resource, and those that

@@ -3,13 +3,17 @@ package io.openwit.config.rules;
 import static io.openwit.follower.output.OutputSettings.OUTPUTS;
 
 import io.openwit.base.keys.Config;
+import io.openwit.follower.derive.DeriveSettings;
+import io.openwit.follower.output.OutputConfigEntry;
+import java.util.List;
 import java.util.Optional;
 
 /// Recognises a configuration file whose writer has stopped before the end. The beginning of a YAML file is usually
 /// valid YAML, so the parser finds no mistake.
 ///
 /// Design note: an operator may delete the last rules on purpose. So a file without [#END] is suspected only if it
-/// would let secrets through or change an output, and if it ends in a way that is unusual for an edit.
+/// would let secrets through, change an output, or sample or count less, and if it ends in a way that is unusual for
+/// an edit.
 final class TruncatedConfigCheck {
     /// The line that ends a document. Source: YAML 1.2, section 9.1.2.
     static final String END = "...";
@@ -43,12 +47,23 @@ final class TruncatedConfigCheck {
         if (inForce.lastLine().equals(END)) {
             return Optional.of("it has lost its last line");
         }
-        if (!RowRulesReader.hidesMore(inForce.config, changed.config)) {
-            boolean losesOutputs = !changed.config.get(OUTPUTS).containsAll(inForce.config.get(OUTPUTS));
-            return Optional.of("it changes an output, and it ends within a line")
-                    .filter(_ -> losesOutputs && endsWithinLine(inForce, changed));
+        if (inForce.text.startsWith(changed.text) && changesSamplingOrCounting(inForce.config, changed.config)) {
+            return Optional.of("it has lost its end, which has a part of derive or of an output with keep_traces");
         }
-        return unusualEnd(inForce, changed).map(end -> "it drops, hashes or redacts less than before, and " + end);
+        if (RowRulesReader.hidesMore(inForce.config, changed.config)) {
+            return unusualEnd(inForce, changed).map(end -> "it drops, hashes or redacts less than before, and " + end);
+        }
+        boolean losesOutputs = !changed.config.get(OUTPUTS).containsAll(inForce.config.get(OUTPUTS));
+        return Optional.of("it changes an output, and it ends within a line")
+                .filter(_ -> losesOutputs && endsWithinLine(inForce, changed));
+    }
+
+    /// The removal of a whole output is an ordinary edit, and leaves no trace half sent.
+    private static boolean changesSamplingOrCounting(Config inForce, Config changed) {
+        List<String> names = changed.get(OUTPUTS).stream().map(OutputConfigEntry::name).toList();
+        return !DeriveSettings.read(inForce).equals(DeriveSettings.read(changed)) || inForce.get(OUTPUTS).stream()
+                .filter(entry -> entry.keepsTraces() && names.contains(entry.name()))
+                .anyMatch(entry -> !changed.get(OUTPUTS).contains(entry));
     }
 
     private static Optional<String> unusualEnd(Content inForce, Content changed) {

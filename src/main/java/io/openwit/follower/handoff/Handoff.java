@@ -11,6 +11,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
+import io.openwit.wal.WalPosition;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -110,6 +111,13 @@ public final class Handoff implements Stepper, AutoCloseable {
     public void waitAt(HandoffGate gate, Duration usual) {
         backlog.gate = gate;
         follower.plansDelay(usual);
+    }
+
+    /// Lets no batch from this position on pass the gate of [#waitAt]. Thread-safe.
+    ///
+    /// @param end empty to let all batches pass again
+    public void endAt(Optional<WalPosition> end) {
+        backlog.endBytes = end.map(WalPosition::bytes).orElse(Long.MAX_VALUE);
     }
 
     /// Changes the size of the window, which all outputs of a node share. Thread-safe.

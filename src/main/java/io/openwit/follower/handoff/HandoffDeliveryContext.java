@@ -6,6 +6,7 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
@@ -45,6 +46,9 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
     /// The arrival of the batch that waits at the gate.
     private long heldNanos;
 
+    /// No batch from this position on passes the gate.
+    volatile long endBytes = Long.MAX_VALUE;
+
     /// @param follower of the WAL, with rows; owned by this from now on
     /// @param maxBatches the size of the window
     /// @param deadLetterThreads write the dead letters, which waits for the disk several times
@@ -76,6 +80,7 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
     private @Nullable Frame nextThrough(HandoffGate through) throws IOException {
         long oldestNanos = window.isEmpty() ? Long.MAX_VALUE : window.oldest().arrivalNanos;
         if (reader.isHolding() && !through.admits(heldNanos, oldestNanos)) {
+            follower.holdsSince(Math.min(heldNanos, oldestNanos));
             return null;
         }
         long unreadNanos = follower.nowNanos() - SYNC_NANOS;
@@ -84,12 +89,18 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
         if (frame == null) {
             through.look(Math.min(oldestNanos, unreadNanos));
         } else if (recipient.takes(frame) && through.holds(frame.header().signal())
-                && !through.admits(frame.arrivalNanos(), oldestNanos)) {
+                && !through.admits(frame.arrivalNanos(), oldestNanos) || frame.position().bytes() >= endBytes) {
             heldNanos = frame.arrivalNanos();
             reader.putBack(frame, before);
             return null;
         }
         return frame;
+    }
+
+    /// The rows of a batch that the recipient gets.
+    public OutputRowSelection selectionOf(BatchDelivery batch) {
+        OutputRowSelection selection = recipient.selection();
+        return gate != null && gate.keepsAllTraces(batch) ? selection.withAllTraces() : selection;
     }
 
     /// Takes a new batch into the window.

@@ -17,4 +17,7 @@ public interface HandoffGate {
     ///
     /// @param oldestUnansweredNanos no batch that has arrived earlier will be sent again
     void look(long oldestUnansweredNanos);
+
+    /// Whether a batch that was admitted is sent without sampling.
+    boolean keepsAllTraces(BatchDelivery batch);
 }

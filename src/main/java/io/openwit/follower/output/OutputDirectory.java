@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
+import io.openwit.follower.traces.KeptTraceFinder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.Optional;
 ///   identity.txt   see [OutputConfig#identity]; missing once it is removed
 ///   former.txt     the identity of a removed output that has gaps
 ///   progress.txt   see [OutputProgressFile]
+///   wait.txt       see [OutputWaitFile]
 ///   gaps/          see [OutputGap]
 ///   deadletter/    the rows that its backend has rejected
 /// ```
@@ -61,6 +63,11 @@ public record OutputDirectory(Disk disk, Path path) {
         return FOLLOWER_PREFIX + name();
     }
 
+    /// The name of the follower that finds the output's kept traces.
+    String finder() {
+        return KeptTraceFinder.PREFIX + name();
+    }
+
     public Path progress() {
         return path.resolve("progress.txt");
     }
@@ -81,6 +88,11 @@ public record OutputDirectory(Disk disk, Path path) {
     /// Empty if the output is not in use, or if the file is damaged.
     Optional<String> identity() throws IOException {
         return read(IDENTITY);
+    }
+
+    /// Whether the directory was last used with other settings.
+    boolean hasOtherIdentity(OutputConfig output) throws IOException {
+        return identity().filter(before -> !before.equals(output.identity())).isPresent();
     }
 
     /// The identity of the output to which the gaps belong, also if it was removed. Empty if it is not known.
@@ -118,6 +130,7 @@ public record OutputDirectory(Disk disk, Path path) {
             return;
         }
         disk.delete(progress());
+        disk.delete(path.resolve(OutputWaitFile.NAME));
         if (OutputGap.list(this).isEmpty()) {
             disk.delete(path.resolve(FORMER));
             disk.delete(path.resolve(IDENTITY));

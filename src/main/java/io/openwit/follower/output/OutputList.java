@@ -31,10 +31,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The open outputs of a node. A change of the configuration closes those that differ, treats their files as a start
-/// would ([OutputChangeDetector]), and opens the new ones. The other outputs go on.
+/// would ([OutputReconciler]), and opens the new ones. The other outputs go on.
 ///
 /// A change holds from one position of the WAL: a removed output gets the rows before it, and a new one those after it.
 /// The WAL recycles nothing until the new cursors are open. A crash in between leaves the files to the next start.
+/// An output whose rows wait for their traces stays open until it has reached that position ([FinishingOutputs]).
 ///
 /// One thread calls [#follow]. The methods that only read are thread-safe.
 final class OutputList {
@@ -48,10 +49,11 @@ final class OutputList {
 
     private static final long LOOK_NANOS = 20_000_000L;
 
-    private final RunningOutput.Surroundings around;
+    private final RunningOutput.Context context;
     private final Wiring wiring;
     private final FollowerCursorRegistry cursors;
-    private final OutputChangeDetector files;
+    private final OutputReconciler files;
+    private final FinishingOutputs finishing;
     private final List<OutputService.Observer> observers = new ArrayList<>();
     private final Map<String, LongSupplier> doneBytes = new ConcurrentHashMap<>();
 
@@ -67,11 +69,12 @@ final class OutputList {
     private volatile @Nullable WalPosition changeAt;
 
     /// Opens the outputs of a start.
-    OutputList(RunningOutput.Surroundings around, OutputSource source) throws IOException, CommandException {
-        this.around = around;
-        wiring = around.wiring();
-        cursors = around.node().wal().followers();
-        files = new OutputChangeDetector(around.disk(), wiring.directory().path(), around.node().wal());
+    OutputList(RunningOutput.Context context, OutputSource source) throws IOException, CommandException {
+        this.context = context;
+        wiring = context.wiring();
+        cursors = context.node().wal().followers();
+        files = new OutputReconciler(context.disk(), wiring.directory().path(), context.node().wal());
+        finishing = new FinishingOutputs(cursors, wiring.clocks());
         List<PreparedOutput> all = prepare(source, source.entries());
         // An isolated start has no outputs and no remote storage, and keeps their positions, so the WAL keeps their
         // rows.
@@ -79,7 +82,7 @@ final class OutputList {
             if (!wiring.get(HandoffSettings.HANDOFF_ENABLED)) {
                 files.releaseHandoff();
             }
-            plan(all, List.of(), around.node().wal().durable()).apply();
+            plan(all, List.of(), context.node().wal().durable(), source).apply();
         }
         open(all, List.of(), source);
         endChange();
@@ -111,12 +114,18 @@ final class OutputList {
 
     /// Makes the outputs those of the configuration. If that fails, an alarm says why, and the next call tries again.
     void follow(OutputSource source) {
-        List<RunningOutput> kept = running.stream()
-                .filter(output -> !output.isClosing() && source.entries().contains(output.prepared.entry))
-                .toList();
         Optional<String> problem = Optional.empty();
         try {
-            if (isChanging() || kept.size() != running.size() || kept.size() != source.entries().size()) {
+            List<RunningOutput> kept = new ArrayList<>();
+            for (RunningOutput output : running) {
+                if (!output.isClosing() && source.entries().contains(output.prepared.entry)) {
+                    finishing.cancel(output);
+                    kept.add(output);
+                } else if (finishing.isAtWork(output, source)) {
+                    kept.add(output);
+                }
+            }
+            if (isChanging() || kept.size() != running.size() || !entriesBeside(kept, source).isEmpty()) {
                 change(source, kept);
             }
         } catch (CommandException | IOException e) {
@@ -130,6 +139,11 @@ final class OutputList {
         wiring.telemetry().alarms().set(Alarm.CONFIG_FILE, SUBJECT, problem);
     }
 
+    private static List<OutputConfigEntry> entriesBeside(List<RunningOutput> kept, OutputSource source) {
+        return source.entries().stream().filter(entry -> !names(kept).contains(entry.name())).toList();
+    }
+
+    /// @param kept the outputs that stay open; those that have to finish first are added
     private void change(OutputSource source, List<RunningOutput> kept) throws IOException, CommandException {
         for (OutputService.Observer observer : observers) {
             Optional<String> obstacle = observer.obstacle();
@@ -138,20 +152,21 @@ final class OutputList {
             }
         }
         source.checkHeap();
-        List<PreparedOutput> fresh = prepare(source, source.entries().stream()
-                .filter(entry -> kept.stream().noneMatch(output -> output.prepared.entry.equals(entry))).toList());
-        List<RunningOutput> leaving = running.stream().filter(output -> !kept.contains(output)).toList();
+        List<PreparedOutput> fresh = prepare(source, entriesBeside(kept, source));
 
         WalPosition at = beginChange(fresh);
+        kept.addAll(beginFinishing(fresh, kept, at, source));
+        fresh.removeIf(output -> names(kept).contains(output.config.name()));
+        List<RunningOutput> leaving = running.stream().filter(output -> !kept.contains(output)).toList();
         awaitRemoved(leaving, source, at);
-        var _ = plan(fresh, kept, at); // it may refuse the change
+        var _ = plan(fresh, kept, at, source); // it may refuse the change
         for (RunningOutput output : leaving) {
             output.close();
         }
         // An erasure must not miss dead letters whose directory is being renamed.
-        synchronized (around.deadLetters()) {
+        synchronized (context.deadLetters()) {
             closeCursorsExcept(kept);
-            plan(fresh, kept, at).apply();
+            plan(fresh, kept, at, source).apply();
             open(fresh, kept, source);
         }
         start(running.stream().filter(output -> !kept.contains(output)).toList(), at);
@@ -175,7 +190,7 @@ final class OutputList {
     /// The copy of the WAL learns the new outputs at once, so that it keeps their rows.
     private WalPosition beginChange(List<PreparedOutput> fresh) {
         cursors.pauseRecycling();
-        WalPosition at = changeAt == null ? around.node().wal().durable() : changeAt;
+        WalPosition at = changeAt == null ? context.node().wal().durable() : changeAt;
         changeAt = at;
         fresh.forEach(output -> doneBytes.putIfAbsent(output.config.name(), at::bytes));
         return at;
@@ -184,15 +199,36 @@ final class OutputList {
     private void endChange() {
         running.forEach(output -> doneBytes.put(output.name(), output.follower::doneBytes));
         doneBytes.keySet().retainAll(names(running));
+        finishing.retain(running);
         changeAt = null;
         cursors.resumeRecycling();
+    }
+
+    /// @return the outputs whose change has to wait
+    private List<RunningOutput> beginFinishing(
+            List<PreparedOutput> fresh, List<RunningOutput> kept, WalPosition at, OutputSource source)
+            throws IOException {
+        Set<OutputDirectory> renamed = files.renamed(configs(fresh), names(kept));
+        List<RunningOutput> atWork = new ArrayList<>();
+        for (RunningOutput output : running) {
+            boolean keepsSelection = renamed.contains(output.directory) || configs(fresh).stream().anyMatch(
+                    next -> next.name().equals(output.name())
+                            && next.selection().equals(output.prepared.config.selection()));
+            if (output.keepsTraces() && !kept.contains(output) && !keepsSelection) {
+                finishing.begin(output, at, source);
+                if (finishing.isAtWork(output, source)) {
+                    atWork.add(output);
+                }
+            }
+        }
+        return atWork;
     }
 
     private void awaitRemoved(List<RunningOutput> leaving, OutputSource source, WalPosition at) throws IOException {
         long deadline = wiring.clocks().monotonicNanos() + CATCH_UP.toNanos();
         for (RunningOutput output : leaving) {
             boolean isRemoved = source.entries().stream().noneMatch(entry -> entry.name().equals(output.name()));
-            while (isRemoved && !output.isClosing() && !output.isFailing()
+            while (isRemoved && !output.keepsTraces() && !output.isClosing() && !output.isFailing()
                     && wiring.clocks().monotonicNanos() - deadline < 0
                     && cursors.hasUndelivered(output.follower.name(), at)) {
                 wiring.clocks().pause(LOOK_NANOS);
@@ -200,11 +236,15 @@ final class OutputList {
         }
     }
 
-    private OutputChangeDetector.Plan plan(List<PreparedOutput> fresh, List<RunningOutput> kept, WalPosition at)
+    private OutputReconciler.Plan plan(
+            List<PreparedOutput> fresh, List<RunningOutput> kept, WalPosition at, OutputSource source)
             throws IOException, CommandException {
-        return files.plan(
-                fresh.stream().map(output -> output.config).toList(), names(kept), at,
+        return files.plan(configs(fresh), names(kept), name -> finishing.end(name, source).orElse(at),
                 wiring.get(ArchiveSettings.ARCHIVE_ENABLED));
+    }
+
+    private static List<OutputConfig> configs(List<PreparedOutput> outputs) {
+        return outputs.stream().map(output -> output.config).toList();
     }
 
     private static Set<String> names(List<RunningOutput> outputs) {
@@ -221,27 +261,17 @@ final class OutputList {
         return outputs.stream().flatMap(output -> output.cursors().stream()).toList();
     }
 
-    private void forgetFindersExcept(List<RunningOutput> outputs) throws IOException {
-        List<String> open = cursorsOf(outputs).stream().map(FollowerCursor::name).toList();
-        for (String cursor : cursors.positions().keySet()) {
-            if (cursor.startsWith(KeptTraceFinder.PREFIX) && !open.contains(cursor) && !wiring.config().isIsolated()) {
-                cursors.forget(cursor);
-            }
-        }
-    }
-
     private void open(List<PreparedOutput> fresh, List<RunningOutput> kept, OutputSource source) throws IOException {
         List<RunningOutput> all = new ArrayList<>(kept);
         try {
             for (PreparedOutput output : fresh) {
-                all.add(new RunningOutput(around, output));
+                all.add(new RunningOutput(context, output, !isChanging()));
             }
-            forgetFindersExcept(all);
-            directories = OutputDirectory.all(around.disk(), wiring.directory().path());
+            directories = OutputDirectory.all(context.disk(), wiring.directory().path());
             gaps = files.gapsOf(all.stream().map(output -> output.directory).toList());
             Map<String, Path> removed = directories.stream().filter(each -> !names(all).contains(each.name()))
                     .collect(Collectors.toMap(OutputDirectory::name, OutputDirectory::letters));
-            around.deadLetters().outputsAre(names(all), removed);
+            context.deadLetters().outputsAre(names(all), removed);
         } catch (IOException e) {
             closeAll(all.subList(kept.size(), all.size()));
             throw e;
@@ -260,7 +290,7 @@ final class OutputList {
             closeAll(fresh);
             throw e;
         }
-        around.deadLetters().takeOver();
+        context.deadLetters().takeOver();
         fresh.forEach(RunningOutput::start);
     }
 

@@ -66,7 +66,7 @@ public final class OutputService extends RecipientDeliveryService {
         this.configured = configured;
         watch = wiring.threads();
         outputs = new OutputList(
-                new RunningOutput.Surroundings(wiring, disk, node, walBytes, deadLetters, database, liveIngestNodes),
+                new RunningOutput.Context(wiring, disk, node, walBytes, deadLetters, database, liveIngestNodes),
                 configured.get());
     }
 
@@ -183,7 +183,7 @@ public final class OutputService extends RecipientDeliveryService {
     @Override
     public void close() throws IOException {
         for (RunningOutput output : outputs.running()) {
-            output.closeHandoff();
+            output.closeHandoff(true);
         }
     }
 

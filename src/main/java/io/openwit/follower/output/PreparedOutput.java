@@ -25,9 +25,10 @@ final class PreparedOutput {
         config = source.settings(entry);
         certificates = new NodeCertificates(wiring.clocks(), wiring.telemetry());
         tls = config.usesTls() ? Optional.of(certificates.client(config.tls())) : Optional.empty();
-        headers = config.backend() instanceof OutputConfig.Backend.Otlp(OtlpBackendConfig started)
-                ? source.headers(entry, started)
-                : Optional.empty();
+        headers = switch (config.backend()) {
+            case OutputConfig.Backend.Otlp(OtlpBackendConfig started) -> source.headers(entry, started);
+            case OutputConfig.Backend.Flight _ -> Optional.empty();
+        };
     }
 
     /// The settings with the headers that the file has at present.

@@ -33,6 +33,7 @@ import io.openwit.follower.metastore.KeptTraceTables;
 import io.openwit.follower.metastore.OutputStateAtStart;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.follower.traces.KeptTraceFinder;
+import io.openwit.follower.traces.OutputSampling;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.ingest.IngestNode;
@@ -40,7 +41,6 @@ import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
@@ -57,7 +57,7 @@ final class RunningOutput {
     /// The alarms whose subject is the name or the address of an output, and that only its handoff clears.
     private static final List<Alarm> ALARMS = List.of(
             Alarm.BATCH_REFUSED, Alarm.HANDOFF_CANNOT_READ, Alarm.OUTPUT_FAILING, Alarm.OUTPUT_PARTIAL_SUCCESS,
-            Alarm.OUTPUT_KEEPS_ALL, Alarm.STALE_SENDER, Alarm.STORAGE_SLOW);
+            Alarm.OUTPUT_KEEPS_ALL, Alarm.OUTPUT_WAIT_TOO_SHORT, Alarm.STALE_SENDER, Alarm.STORAGE_SLOW);
 
     final PreparedOutput prepared;
     final OutputDirectory directory;
@@ -70,10 +70,8 @@ final class RunningOutput {
     /// The output as it was opened, for Postgres.
     final OutputStateAtStart opened;
 
-    /// Empty without `select.keep_traces`.
-    private final Optional<KeptTraceFinder> finder;
-
-    private final Surroundings around;
+    private final OutputSampling sampling;
+    private final Context context;
     private final Wiring wiring;
     private final OutputConfig config;
     private final HandoffRecipient.Output recipient;
@@ -85,24 +83,24 @@ final class RunningOutput {
     /// What all outputs of a node share.
     ///
     /// @param walBytes `processing.wal.max_bytes`
-    record Surroundings(
+    record Context(
             Wiring wiring, Disk disk, IngestNode node, long walBytes, RecipientDeadLetterService deadLetters,
             MetadataDatabase database, Supplier<Set<NodeId>> liveIngestNodes) {}
 
     /// Sends nothing before [#start].
-    RunningOutput(Surroundings around, PreparedOutput prepared) throws IOException {
-        this.around = around;
+    ///
+    /// @param isStart whether the node is starting
+    RunningOutput(Context context, PreparedOutput prepared, boolean isStart) throws IOException {
+        this.context = context;
         this.prepared = prepared;
-        wiring = around.wiring;
+        wiring = context.wiring;
         config = prepared.config;
         threads = wiring.threads();
-        directory = OutputDirectory.of(around.disk, wiring.directory().path(), name());
-        follower = around.node.wal().follower(directory.follower(), true);
-        finder = config.selection().keptTraces().isPresent() ? Optional.of(openFinder()) : Optional.empty();
+        directory = OutputDirectory.of(context.disk, wiring.directory().path(), name());
+        follower = context.node.wal().follower(directory.follower(), true);
+        sampling = openSampling(isStart);
         recipient = new HandoffRecipient.Output(
-                name(), config.address(),
-                finder.map(own -> config.selection().knowing(own.gate()::keeps)).orElse(config.selection()),
-                wiring.telemetry().metrics());
+                name(), config.address(), sampling.selection(), wiring.telemetry().metrics());
         ResendTarget.Connector connector;
         switch (config.backend()) {
             case OutputConfig.Backend.Otlp(OtlpBackendConfig endpoint) -> {
@@ -111,23 +109,23 @@ final class RunningOutput {
                 RedriveTarget.Otlp route = new RedriveTarget.Otlp(patience -> new OtlpResender(
                         current.get(), clients.get(), patience, wiring.clocks(), wiring.random())
                         .countingFor(recipient));
-                refused = around.deadLetters.open(name(), follower, directory.letters(), route);
+                refused = context.deadLetters.open(name(), follower, directory.letters(), route);
                 connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
-                HandoffDeliveryContext<OtlpDelivery> backlog = backlog();
-                OutputProgressFile progress = new OutputProgressFile(around.disk, directory.progress());
-                handoff = new Handoff(backlog, new OtlpHandoff(endpoint, clients.get(), backlog, progress));
+                HandoffDeliveryContext<OtlpDelivery> delivery = deliveryContext();
+                OutputProgressFile progress = new OutputProgressFile(context.disk, directory.progress());
+                handoff = new Handoff(delivery, new OtlpHandoff(endpoint, clients.get(), delivery, progress));
             }
             case OutputConfig.Backend.Flight(HandoffConfig configured) -> {
                 HandoffConfig flight = configured.forOutput(prepared.tls);
-                refused = around.deadLetters.open(name(), follower, directory.letters(), route(flight));
+                refused = context.deadLetters.open(name(), follower, directory.letters(), route(flight));
                 connector = () -> new FlightResender(flight, wiring.clocks());
-                HandoffDeliveryContext<FlightDelivery> backlog = backlog();
-                SenderEpochAnnouncement start = new SenderEpochAnnouncement(around.node.node(), around.node.epoch());
-                handoff = new Handoff(backlog, new FlightHandoff(flight, backlog, start));
+                HandoffDeliveryContext<FlightDelivery> delivery = deliveryContext();
+                SenderEpochAnnouncement start = new SenderEpochAnnouncement(context.node.node(), context.node.epoch());
+                handoff = new Handoff(delivery, new FlightHandoff(flight, delivery, start));
             }
         }
         recordGaps();
-        finder.ifPresent(own -> handoff.waitAt(own.gate(), own.usualDelay()));
+        sampling.guard(handoff);
         refused.takeFrom(handoff);
         replay = WalCopyReplayTarget.of(config.selection(), connector, refused.letters());
         opened = new OutputStateAtStart(
@@ -135,26 +133,29 @@ final class RunningOutput {
                 handoff.storedBytes());
     }
 
-    /// A new finder begins where the output is.
-    private KeptTraceFinder openFinder() throws IOException {
-        IngestNode node = around.node;
-        String cursor = KeptTraceFinder.PREFIX + name();
-        boolean isNew = !around.disk.exists(node.wal().followers().path(cursor));
-        node.wal().followers().begin(cursor, follower.durable());
-        return new KeptTraceFinder(
-                name(), config.selection(), node.wal().follower(cursor, true), isNew,
-                new KeptTraceFinder.Surroundings(
-                        node.node(), new KeptTraceTables(around.database, node.node(), node.epoch(), name()),
-                        around.liveIngestNodes, wiring.random(), wiring.clocks(), wiring.telemetry()));
+    private OutputSampling openSampling(boolean isStart) throws IOException {
+        IngestNode node = context.node;
+        return new OutputSampling(
+                name(), config.selection(), follower, OutputWaitFile.read(directory).unsampledBefore(), isStart,
+                new OutputSampling.Context(
+                        node.node(), node.wal(),
+                        (output, conditions) -> new KeptTraceTables(
+                                context.database, node.node(), node.epoch(), output, conditions),
+                        context.liveIngestNodes, OutputSampling.Context.MAX_IDS, wiring.random(), wiring.clocks(),
+                        wiring.telemetry()));
     }
 
     List<FollowerCursor> cursors() {
-        return Stream.concat(Stream.of(follower), finder.stream().map(KeptTraceFinder::cursor)).toList();
+        return Stream.concat(Stream.of(follower), sampling.finder().stream().map(KeptTraceFinder::cursor)).toList();
     }
 
     /// Whether a stop of the node waits for the backlog. The rows that wait for their traces stay in the WAL.
     boolean catchesUpAtStop() {
-        return finder.isEmpty() && !isFailing();
+        return !keepsTraces() && !isFailing();
+    }
+
+    boolean keepsTraces() {
+        return sampling.finder().isPresent();
     }
 
     private RedriveTarget route(HandoffConfig flight) {
@@ -163,23 +164,23 @@ final class RunningOutput {
                 deadLetter -> recipient.count(deadLetter.signal(), HandoffRecipient.Result.SENT, deadLetter.rows()));
     }
 
-    private <D extends BatchDelivery> HandoffDeliveryContext<D> backlog() {
+    private <D extends BatchDelivery> HandoffDeliveryContext<D> deliveryContext() {
         return new HandoffDeliveryContext<>(
-                follower, recipient, Handoff.MAX_WINDOW, refused.letters(), around.deadLetters.writer(),
+                follower, recipient, Handoff.MAX_WINDOW, refused.letters(), context.deadLetters.writer(),
                 wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
     }
 
     private void recordGaps() {
         BacklogSkipper.Recorder gaps = ranges -> {
-            Path file = OutputGap.leave(directory, around.node.wal().start(), ranges).file();
+            Path file = OutputGap.leave(directory, context.node.wal().start(), ranges).file();
             long bytes = ranges.stream().mapToLong(WalRange::bytes).sum();
             wiring.telemetry().metrics().outputGapBytes.labelValues(name()).inc(bytes);
             LOG.warning("output skipped rows: file=" + file + " bytes=" + bytes);
         };
         handoff.keepDamageIn(gaps);
         if (config.onLag() == OnLag.GAP) {
-            WalVerifier wal = new WalVerifier(around.disk, wiring.directory().path());
-            long maxLag = config.maxLagBytes().orElse(around.walBytes / LAG_SHARE);
+            WalVerifier wal = new WalVerifier(context.disk, wiring.directory().path());
+            long maxLag = config.maxLagBytes().orElse(context.walBytes / LAG_SHARE);
             handoff.skipBeyond(maxLag, ranges -> gaps.record(OutputGap.fromFirstBatch(wal, ranges)));
         }
     }
@@ -200,7 +201,7 @@ final class RunningOutput {
     void start() {
         prepared.watch(threads);
         threads.start(follower.name(), handoff);
-        finder.ifPresent(own -> threads.start(own.cursor().name(), own));
+        sampling.finder().ifPresent(own -> threads.start(own.cursor().name(), own));
     }
 
     /// @return whether the threads have ended
@@ -222,8 +223,8 @@ final class RunningOutput {
         if (!stop()) {
             throw new IOException("the thread of output " + name() + " does not end");
         }
-        closeHandoff();
-        around.deadLetters.close(name());
+        closeHandoff(false);
+        context.deadLetters.close(name());
         prepared.clearAlarms();
         for (Alarm alarm : ALARMS) {
             wiring.telemetry().alarms().clear(alarm, name());
@@ -234,10 +235,10 @@ final class RunningOutput {
     }
 
     /// A second call does nothing. If the first has failed, the output sends its last batches again.
-    void closeHandoff() throws IOException {
+    void closeHandoff(boolean isNodeStopping) throws IOException {
         if (!isClosed) {
             isClosed = true;
-            finder.ifPresent(KeptTraceFinder::close);
+            sampling.close(isNodeStopping);
             handoff.close();
         }
     }

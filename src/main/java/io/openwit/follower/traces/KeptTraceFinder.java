@@ -1,38 +1,21 @@
 package io.openwit.follower.traces;
 
-import static java.util.Objects.requireNonNull;
-
-import com.google.common.primitives.ImmutableLongArray;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.stepper.Stepper;
-import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.FrameDuplicateRemover;
 import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.follower.handoff.select.OutputRowSelection;
-import io.openwit.follower.traces.KeptTraceStore.Member;
 import io.openwit.follower.traces.KeptTraceStore.Progress;
+import io.openwit.follower.traces.KeptTraceStore.Report;
+import io.openwit.follower.traces.KeptTraceStore.Reports;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
-import io.openwit.wire.columnar.bytes.LongArrayList;
-import io.openwit.wire.columnar.read.DecodedBatchRows;
-import io.openwit.wire.columnar.read.DecodedColumn;
-import io.openwit.wire.columnar.read.SealedBatchDecoder;
-import io.openwit.wire.condition.Condition;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Set;
-import java.util.function.IntPredicate;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.logging.Logger;
-import java.util.random.RandomGenerator;
 
 /// Reads the WAL ahead of an output, and reports the traces to keep to the [KeptTraceStore], once a second. Its thread
 /// also runs the [KeptTraceLoader].
@@ -51,11 +34,6 @@ public final class KeptTraceFinder implements Stepper {
     /// The memory of the ids of one output, while their table is copied, and of one opened batch.
     public static final long HEAP_BYTES = 64 << 20;
 
-    /// A block with so many ids is reported at once. If the store is away, the block takes further ones up to
-    /// [#MAX_BLOCK_IDS], and then stands for all traces.
-    private static final int USUAL_BLOCK_IDS = 1 << 14;
-
-    private static final int MAX_BLOCK_IDS = 1 << 18;
     private static final long REPORT_NANOS = 1_000_000_000L;
 
     /// A batch gets its arrival time before it is synced, and the cursor sees it only afterwards.
@@ -64,6 +42,7 @@ public final class KeptTraceFinder implements Stepper {
     private static final long FORGET_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final String output;
+    private final NodeId node;
     private final OutputRowSelection selection;
     private final KeptTraceSampler sampler;
     private final FollowerCursor cursor;
@@ -71,25 +50,21 @@ public final class KeptTraceFinder implements Stepper {
     private final Clocks clocks;
     private final KeptTraceGate gate;
     private final KeptTraceLoader loader;
-    private final SealedBatchDecoder decoder = new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES);
+    private final UnreportedTraces unreported;
 
-    /// The store must have this node's traces up to here; empty before the first report of a new cursor.
-    private OptionalLong reportedPosition;
+    /// It is [Origin#REPORTED] after the first report.
+    private Origin origin;
 
-    /// The block that is not reported yet.
-    private LongArrayList ids = new LongArrayList(USUAL_BLOCK_IDS);
-
-    private String doubt = "";
-    private long fromNanos = Long.MAX_VALUE;
-    private long toNanos = Long.MIN_VALUE;
+    /// With [Origin#REPORTED], the store must have this node's traces up to here.
+    private long reportedPosition;
 
     /// All rows that have arrived before this time have been read.
     private long notedNanos;
 
-    /// The nodes at the last report, and what this one has said.
-    private List<Member> members = List.of();
+    /// As measured for the last report; empty before the first one.
+    private Optional<StoreClock> clock = Optional.empty();
 
-    private long reportedNotedNanos;
+    private RenewedWait renewed = RenewedWait.NONE;
     private boolean isFailing;
 
     /// By the monotonic clock.
@@ -98,49 +73,49 @@ public final class KeptTraceFinder implements Stepper {
     private long reportedNanos;
     private long forgetDueNanos;
 
-    /// @param liveNodes the ingest nodes that gossip knows to be running
-    /// @param maxIds how many kept traces the output remembers
-    public record Surroundings(
-            NodeId node, KeptTraceStore store, Supplier<Set<NodeId>> liveNodes, int maxIds, RandomGenerator random,
-            Clocks clocks, Telemetry telemetry) {
-        public Surroundings(
-                NodeId node, KeptTraceStore store, Supplier<Set<NodeId>> liveNodes, RandomGenerator random,
-                Clocks clocks, Telemetry telemetry) {
-            this(node, store, liveNodes, KeptTraceSet.MAX_IDS, random, clocks, telemetry);
-        }
+    /// Where the position of the cursor comes from.
+    enum Origin {
+        /// An earlier finder has committed it.
+        REPORTED,
+        /// The node has started without one. It may have lost its WAL.
+        NEW_AT_START,
+        /// The running node has got the output or its `keep_traces`.
+        NEW
     }
 
     /// @param selection of the output; it has a [KeptTraceSampler]
-    /// @param isNew whether the cursor has had no position
-    public KeptTraceFinder(
-            String output, OutputRowSelection selection, FollowerCursor cursor, boolean isNew, Surroundings around) {
+    KeptTraceFinder(
+            String output, OutputRowSelection selection, FollowerCursor cursor, Origin origin,
+            OutputSampling.Context context) {
         this.output = output;
         this.selection = selection;
         this.cursor = cursor;
+        this.origin = origin;
+        node = context.node();
         sampler = selection.keptTraces().orElseThrow();
-        store = around.store;
-        clocks = around.clocks;
-        gate = new KeptTraceGate(
-                output, sampler.waitTime(), new KeptTraceSet(around.maxIds, around.random), cursor::nowNanos, clocks,
-                around.telemetry);
-        loader = new KeptTraceLoader(around.node, store, around.liveNodes, gate, clocks);
-        reportedPosition = isNew ? OptionalLong.empty() : OptionalLong.of(cursor.durable().bytes());
+        store = context.stores().apply(output, selection.keepingKey());
+        clocks = context.clocks();
+        gate = new KeptTraceGate(output, sampler.waitTime(), new KeptTraceSet(context.maxIds(), context.random()),
+                cursor::nowNanos, clocks, context.telemetry());
+        loader = new KeptTraceLoader(node, store, context.liveNodes(), gate, clocks);
+        unreported = new UnreportedTraces(sampler, clocks);
+        reportedPosition = cursor.durable().bytes();
         reportDueNanos = clocks.monotonicNanos();
         reportedNanos = reportDueNanos;
         forgetDueNanos = reportDueNanos + FORGET_NANOS;
-        cursor.listen((_, _) -> noteDoubt(notedNanos, cursor.nowNanos(), "the WAL is damaged"));
+        cursor.listen((_, _) -> unreported.noteDoubt(notedNanos, cursor.nowNanos(), "the WAL is damaged"));
     }
 
     public FollowerCursor cursor() {
         return cursor;
     }
 
-    /// How long a batch waits at the gate if all is well: `wait`, the sync, and a report of each of two nodes.
-    public Duration usualDelay() {
-        return sampler.waitTime().plusNanos(SYNC_NANOS + 3 * REPORT_NANOS);
+    /// How long a batch waits at the gate if all is well: `wait`, its margin, the sync, and the reports of two nodes.
+    Duration usualDelay() {
+        return sampler.waitTime().plusNanos(StoreClock.MAX_STEP_NANOS + SYNC_NANOS + 3 * REPORT_NANOS);
     }
 
-    public KeptTraceGate gate() {
+    KeptTraceGate gate() {
         return gate;
     }
 
@@ -149,16 +124,19 @@ public final class KeptTraceFinder implements Stepper {
         long now = clocks.monotonicNanos();
         boolean isDue = now - reportDueNanos >= 0;
         try {
-            boolean hasRead = (!isFailing || isDue || hasLostHope(now)) && readNext();
-            if (isDue || !isFailing && ids.size >= USUAL_BLOCK_IDS) {
+            boolean hasRead = (!isFailing || isDue || isStoreSilent(now)) && readNext();
+            if (isDue || !isFailing && unreported.isLarge()) {
                 exchange(now);
-            } else if (!isFailing && loader.isBehind(reportedNotedNanos)) {
-                loader.load(members, reportedNotedNanos);
+            } else if (!isFailing && loader.isBehind()) {
+                loader.load();
             }
             return hasRead;
         } catch (IOException e) {
             if (!isFailing) {
                 LOG.warning("kept traces cannot be noted: output=" + output + " reason=" + FailureText.of(e));
+            }
+            if (isStoreSilent(now)) {
+                loader.noteOutage();
             }
             isFailing = true;
             reportDueNanos = clocks.monotonicNanos() + REPORT_NANOS;
@@ -167,16 +145,18 @@ public final class KeptTraceFinder implements Stepper {
     }
 
     /// Whether the store has been away so long that the output goes on without it.
-    private boolean hasLostHope(long now) {
+    private boolean isStoreSilent(long now) {
         return now - reportedNanos > KeptTraceGate.MAX_SILENCE.toNanos();
     }
 
     private void exchange(long now) throws IOException {
-        if (hasLostHope(now)) {
+        if (isStoreSilent(now)) {
             cursor.commit();
         }
         report(false);
-        loader.load(members, reportedNotedNanos);
+        loader.load();
+        gate.hear();
+        isFailing = false;
         if (now - forgetDueNanos >= 0) {
             forgetDueNanos = now + FORGET_NANOS;
             store.forget();
@@ -191,7 +171,7 @@ public final class KeptTraceFinder implements Stepper {
     @Override
     public void awaitWork(long maxNanos) {
         // New batches do not wake the thread: the output is at least a second behind anyway.
-        gate.hunger.await(Math.clamp(reportDueNanos - clocks.monotonicNanos(), 1, maxNanos));
+        gate.pageWanted.await(Math.clamp(reportDueNanos - clocks.monotonicNanos(), 1, maxNanos));
     }
 
     /// @return whether there was a batch
@@ -203,7 +183,7 @@ public final class KeptTraceFinder implements Stepper {
             return false;
         }
         if (isWanted(frame)) {
-            note(frame);
+            unreported.note(frame, gate.room());
         }
         // The next batch may be of the same group, and so have the same time.
         notedNanos = frame.arrivalNanos() - 1;
@@ -216,89 +196,72 @@ public final class KeptTraceFinder implements Stepper {
                 && sampler.keeping().containsKey(frame.header().signal());
     }
 
-    private void note(Frame frame) {
-        long arrival = frame.arrivalNanos();
-        Condition condition = requireNonNull(sampler.keeping().get(frame.header().signal()));
-        DecodedBatchRows rows;
-        try {
-            Predicate<String> isRead = Predicate.<String>isEqual("trace_id").or(condition.columns()::contains);
-            rows = decoder.open(frame.header().signal(), frame.lentRows(), isRead);
-        } catch (IOException | MalformedBatchException e) {
-            noteDoubt(arrival, arrival, "batch " + frame.id() + " cannot be read: " + FailureText.of(e));
-            return;
-        }
-        IntPredicate keeps = condition.on(rows);
-        DecodedColumn traces = rows.column("trace_id");
-        long last = 0;
-        for (int row = 0; row < rows.rows(); row++) {
-            if (!traces.isNull(row) && keeps.test(row) && KeptTraceSampler.idOf(traces, row) != last) {
-                last = KeptTraceSampler.idOf(traces, row);
-                if (ids.size == MAX_BLOCK_IDS) {
-                    noteDoubt(arrival, arrival, "too many traces were kept while Postgres was away");
-                    return;
-                }
-                ids.put(last);
-            }
-        }
-        if (last != 0) {
-            widen(arrival, arrival);
-        }
-    }
-
-    private void noteDoubt(long from, long to, String why) {
-        doubt = why;
-        widen(from, to);
-    }
-
-    private void widen(long from, long to) {
-        fromNanos = Math.min(fromNanos, from);
-        toNanos = Math.max(toNanos, to);
-    }
-
     private void report(boolean hasStopped) throws IOException {
-        Optional<Progress> last = store.own();
-        checkLastReport(last);
-        if (members.isEmpty()) {
-            last.ifPresent(before -> gate.resume(before.notedNanos(), cursor.nowNanos()));
+        long before = cursor.nowNanos();
+        Reports reports = store.reports();
+        long after = cursor.nowNanos();
+        List<Progress> own = reports.latestFirst().stream().filter(report -> report.node().equals(node))
+                .map(Report::progress).toList();
+        Optional<Long> lastAhead = own.stream().findFirst().map(Progress::aheadNanos);
+        // Without a report, the clock is taken as read at the end of the call, whose beginning may wait for Postgres.
+        StoreClock measured = new StoreClock(
+                StoreClock.measureAhead(lastAhead.orElse(Long.MAX_VALUE), before, reports.nowNanos(), after),
+                gate.bootNanos());
+        checkOwnReports(own, measured);
+        if (lastAhead.filter(last -> StoreClock.isStep(last, measured.aheadNanos())).isPresent()
+                || clock.filter(last -> StoreClock.isStep(last.bootNanos(), measured.bootNanos())).isPresent()) {
+            // The earlier times cannot be compared with the later ones, also those of a backlog.
+            unreported.noteDoubt(0, after, "the clock of node " + node + " or of Postgres has jumped");
+            renewed = RenewedWait.NONE;
         }
-        Optional<KeptTraceBlock> block =
-                Optional.of(doubt).filter(_ -> fromNanos <= toNanos).map(why -> new KeptTraceBlock(fromNanos, toNanos,
-                        ImmutableLongArray.copyOf(Arrays.stream(ids.array, 0, ids.size)), why));
-        Progress progress = new Progress(cursor.doneBytes(), notedNanos, gate.neededNanos(), hasStopped);
-        members = store.report(block, progress);
-        reportedPosition = OptionalLong.of(progress.position());
-        ids = ids.size > USUAL_BLOCK_IDS ? new LongArrayList(USUAL_BLOCK_IDS) : ids;
-        ids.size = 0;
-        doubt = "";
-        fromNanos = Long.MAX_VALUE;
-        toNanos = Long.MIN_VALUE;
-        reportedNotedNanos = notedNanos;
+
+        Progress progress = new Progress(
+                cursor.doneBytes(), measured.toStore(notedNanos), measured.toStore(renewed.resumeNanos(notedNanos)),
+                measured.toStore(gate.neededNanos()), measured.aheadNanos(), hasStopped);
+        store.report(
+                unreported.blocks(renewed.interruptedNanos()).stream().map(block -> block.converted(measured::toStore))
+                        .toList(),
+                progress);
+        unreported.clear();
+        origin = Origin.REPORTED;
+        reportedPosition = progress.position();
+        clock = Optional.of(measured);
+        renewed = renewed.isOver(notedNanos) ? RenewedWait.NONE : renewed;
         reportedNanos = clocks.monotonicNanos();
         reportDueNanos = reportedNanos + REPORT_NANOS;
-        isFailing = false;
-        gate.hear();
+        loader.update(reports.latestFirst(), measured, renewed.settledNanos(notedNanos));
         cursor.commit();
     }
 
-    /// Finds out whether the store lacks traces: after a loss of the WAL or of Postgres, or an unreported commit.
-    private void checkLastReport(Optional<Progress> last) {
-        boolean isComplete = reportedPosition.isEmpty()
-                ? last.map(Progress::hasStopped).orElse(true)
-                : last.filter(its -> its.position() >= reportedPosition.getAsLong()).isPresent();
+    /// Finds out whether the store lacks traces: after a loss of the WAL or of Postgres, or an unreported commit. The
+    /// first call also finds out which waits a downtime has interrupted.
+    private void checkOwnReports(List<Progress> latestFirst, StoreClock measured) {
+        List<Progress> current = latestFirst.stream().filter(its -> its.position() >= reportedPosition).toList();
+        boolean isComplete = switch (origin) {
+            case REPORTED -> !current.isEmpty();
+            case NEW_AT_START -> latestFirst.isEmpty() || latestFirst.getFirst().hasStopped();
+            case NEW -> true;
+        };
         if (!isComplete) {
-            noteDoubt(last.map(Progress::notedNanos).orElse(0L), cursor.nowNanos(), "Postgres lacks some kept traces");
+            long from = latestFirst.stream().mapToLong(its -> measured.toWal(its.notedNanos())).min().orElse(0);
+            unreported.noteDoubt(from, cursor.nowNanos(), "Postgres lacks some kept traces");
             loader.readAgain();
+        } else if (origin == Origin.REPORTED && clock.isEmpty()) {
+            long interrupted = current.stream().mapToLong(Progress::resumeNanos).min().orElseThrow();
+            renewed = new RenewedWait(measured.toWal(interrupted), cursor.nowNanos(), sampler.waitTime().toNanos());
         }
     }
 
-    /// Makes a last report, after which other nodes do not wait for this one. Call this when no thread steps any more.
-    public void close() {
+    /// Makes a last report. Call this when no thread steps any more.
+    ///
+    /// @param isNodeStopping whether the node accepts no more rows, so that other nodes need not wait for it
+    void close(boolean isNodeStopping) {
         try {
-            while (!isFailing && ids.size < USUAL_BLOCK_IDS && !cursor.isFarBehind() && readNext()) {
+            while (!isFailing && !unreported.isLarge() && !cursor.isFarBehind() && readNext()) {
                 // These are the batches since the last report.
             }
-            if (!isFailing && !members.isEmpty()) {
-                report(cursor.lagBytes() == 0);
+            if (!isFailing && clock.isPresent()) {
+                report(isNodeStopping && cursor.lagBytes() == 0);
             }
         } catch (IOException e) {
             LOG.warning("the last kept traces wait for the next start: output=" + output + " reason="

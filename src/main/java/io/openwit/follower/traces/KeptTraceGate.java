@@ -1,24 +1,25 @@
 package io.openwit.follower.traces;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Wakeup;
-import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.HandoffGate;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Holds each batch of an output until the kept traces of all nodes are known up to `wait` after it, and then says
-/// which those are. In doubt, all traces are kept, and an alarm says why.
+/// which those are, or that they are in doubt. Times are by the WAL's clock.
 ///
-/// Owned by the handoff's thread, except for the methods that the [KeptTraceLoader] calls.
-public final class KeptTraceGate implements HandoffGate {
+/// Owned by the handoff's thread, except for the methods that the finder's thread calls.
+final class KeptTraceGate {
     /// A trace stays kept for so long after the row that has made it so: the promised ten minutes, and a margin.
     static final long KEPT_NANOS = Duration.ofSeconds(605).toNanos();
 
@@ -32,10 +33,14 @@ public final class KeptTraceGate implements HandoffGate {
     /// round.
     private static final long LATE_NANOS = Duration.ofSeconds(5).toNanos();
 
-    private static final long NO_TIME = Long.MIN_VALUE;
+    /// If more tenants are in doubt, all are.
+    static final int MAX_DOUBTED_TENANTS = 16;
 
-    /// Wakes the loader's thread.
-    final Wakeup hunger = new Wakeup();
+    private static final long NO_TIME = Long.MIN_VALUE;
+    private static final String SILENT = "Postgres has not answered for a minute";
+
+    /// Wakes the finder's thread when the output waits for a page.
+    final Wakeup pageWanted = new Wakeup();
 
     private final String output;
     private final long waitNanos;
@@ -52,27 +57,29 @@ public final class KeptTraceGate implements HandoffGate {
 
     private volatile long oldestNanos = NO_TIME;
 
-    /// By the monotonic clock: when the loader has last reached the store.
+    /// By the monotonic clock: when the finder has last completed a round with the store.
     private volatile long heardNanos;
 
-    private volatile Downtime downtime = new Downtime(NO_TIME, NO_TIME);
+    private volatile int room;
 
-    /// The set has the kept traces up to this time.
-    private long completeNanos = NO_TIME;
+    /// The last page, without its blocks.
+    private Page last = new Page(List.of(), NO_TIME, 0);
 
-    /// All traces are kept in the batches that have arrived up to this time.
-    private long doubtNanos = NO_TIME;
-
-    private String doubt = "";
-    private boolean keepsAll;
+    private Doubt doubt = new Doubt(NO_TIME, "");
+    private final Map<TenantId, Doubt> tenantDoubts = new TreeMap<>();
 
     /// Blocks that the gate has not had yet.
     ///
     /// @param completeNanos with them, it has all blocks up to this time
-    record Page(List<KeptTraceBlock> blocks, long completeNanos) {}
+    /// @param bootNanos as in [StoreClock]; after a step of the WAL's clock, `completeNanos` means nothing
+    record Page(List<KeptTraceBlock> blocks, long completeNanos, long bootNanos) {}
 
-    /// The time between this node's last report before its start, and its first one after it.
-    private record Downtime(long fromNanos, long toNanos) {}
+    /// All traces are kept in the batches that have arrived up to a time.
+    private record Doubt(long untilNanos, String why) {
+        Doubt orLater(Doubt other) {
+            return other.untilNanos > untilNanos ? other : this;
+        }
+    }
 
     /// @param walNanos the clock that gives the arrival times
     KeptTraceGate(
@@ -83,110 +90,117 @@ public final class KeptTraceGate implements HandoffGate {
         this.walNanos = walNanos;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        waitNanos = wait.toNanos();
+        waitNanos = wait.toNanos() + StoreClock.MAX_STEP_NANOS;
         heardNanos = clocks.monotonicNanos();
+        room = kept.room();
     }
 
-    /// Whether the rows of a trace are sent.
-    public boolean keeps(long id) {
-        return keepsAll || kept.has(id);
+    /// Whether the rows of a trace are sent, in a batch that is not in doubt.
+    boolean keeps(long id) {
+        return kept.has(id);
     }
 
-    @Override
-    public boolean holds(Signal signal) {
-        return signal != Signal.METRICS;
+    /// Whether any trace of an admitted batch may be kept.
+    boolean doubts(TenantId tenant, long arrivalNanos) {
+        return arrivalNanos <= tenantDoubts.getOrDefault(tenant, doubt).orLater(doubt).untilNanos
+                || isInFuture(arrivalNanos);
     }
 
-    @Override
-    public boolean admits(long arrivalNanos, long oldestUnansweredNanos) {
+    /// Why the oldest batch without an answer, or the next one, is in doubt; empty if it is not.
+    Optional<String> whyInDoubt() {
+        List<String> causes = new ArrayList<>();
+        if (isSilent()) {
+            causes.add(SILENT);
+        } else if (isInFuture(oldestNanos)) {
+            causes.add("the clock was set back");
+        } else if (oldestNanos != NO_TIME && oldestNanos <= doubt.untilNanos) {
+            causes.add(doubt.why);
+        }
+        tenantDoubts.values().forEach(each -> causes.add(each.why));
+        return causes.isEmpty() ? Optional.empty() : Optional.of(String.join(", and ", causes));
+    }
+
+    /// As [io.openwit.follower.handoff.HandoffGate#admits].
+    boolean admits(long arrivalNanos, long oldestUnansweredNanos) {
         wantedNanos = arrivalNanos;
-        long now = walNanos.getAsLong();
-        boolean isSilent = clocks.monotonicNanos() - heardNanos > MAX_SILENCE.toNanos();
         look(Math.min(arrivalNanos, oldestUnansweredNanos));
         if (arrivalNanos - oldestNanos > MAX_SPAN_NANOS && kept.isHalfFull()) {
             return false;
         }
-        long endNanos = endOfWait(arrivalNanos);
-        if (endNanos <= completeNanos) {
+        long now = walNanos.getAsLong();
+        long endNanos = arrivalNanos + waitNanos;
+        if (isInFuture(arrivalNanos)
+                || endNanos <= last.completeNanos && !StoreClock.isStep(last.bootNanos, bootNanos())) {
             return true;
         }
-        if (isSilent && endNanos <= now) {
-            doubt(arrivalNanos, "Postgres has not answered for a minute");
-        } else if (arrivalNanos - now > MAX_SILENCE.toNanos()) {
-            doubt(arrivalNanos, "the clock was set back");
-        } else {
-            if (endNanos < now - LATE_NANOS) {
-                hunger.wake();
-            }
-            return false;
+        if (isSilent() && endNanos <= now) {
+            doubt = doubt.orLater(new Doubt(arrivalNanos, SILENT));
+            return true;
         }
-        report();
-        return true;
+        if (endNanos < now - LATE_NANOS) {
+            pageWanted.wake();
+        }
+        return false;
     }
 
-    /// A wait that the downtime has interrupted begins again, because clients can send the rest of a trace only then.
-    private long endOfWait(long arrivalNanos) {
-        Downtime down = downtime;
-        return (arrivalNanos + waitNanos > down.fromNanos ? Math.max(arrivalNanos, down.toNanos) : arrivalNanos)
-                + waitNanos;
-    }
-
-    @Override
-    public void look(long oldestUnansweredNanos) {
+    /// As [io.openwit.follower.handoff.HandoffGate#look].
+    void look(long oldestUnansweredNanos) {
         oldestNanos = oldestUnansweredNanos;
         kept.forgetBefore(oldestUnansweredNanos);
         Page page = delivered.getAndSet(null);
         if (page != null) {
             page.blocks.forEach(this::add);
-            completeNanos = page.completeNanos;
+            last = new Page(List.of(), page.completeNanos, page.bootNanos);
             telemetry.metrics().keptTraces.labelValues(output).set(kept.size());
         }
-        report();
+        tenantDoubts.values().removeIf(each -> each.untilNanos < oldestUnansweredNanos);
+        room = kept.room();
     }
 
     private void add(KeptTraceBlock block) {
         long until = block.toNanos() + KEPT_NANOS;
-        if (!block.doubt().isEmpty()) {
-            doubt(until, block.doubt());
+        if (block.tenant().isPresent() && tenantDoubts.size() < MAX_DOUBTED_TENANTS) {
+            tenantDoubts.merge(block.tenant().get(), new Doubt(until, block.doubt()), Doubt::orLater);
+        } else if (!block.doubt().isEmpty()) {
+            doubt = doubt.orLater(new Doubt(until, block.doubt()));
         }
         for (int i = 0; i < block.ids().length(); i++) {
             if (!kept.add(block.ids().get(i), until)) {
-                doubt(until, "more than " + kept.size() + " traces are kept at a time");
+                doubt = doubt.orLater(new Doubt(until, "more than " + kept.size() + " traces are kept at a time"));
                 return;
             }
         }
     }
 
-    private void doubt(long untilNanos, String why) {
-        if (untilNanos > doubtNanos) {
-            doubtNanos = untilNanos;
-            doubt = why;
-        }
+    private boolean isSilent() {
+        return clocks.monotonicNanos() - heardNanos > MAX_SILENCE.toNanos();
     }
 
-    private void report() {
-        boolean before = keepsAll;
-        keepsAll = oldestNanos <= doubtNanos;
-        if (keepsAll != before) {
-            telemetry.alarms().set(Alarm.OUTPUT_KEEPS_ALL, output,
-                    Optional.of("output " + output + " sends all traces, because " + doubt).filter(_ -> keepsAll));
-        }
+    private boolean isInFuture(long arrivalNanos) {
+        return arrivalNanos > walNanos.getAsLong() + MAX_SILENCE.toNanos();
     }
 
-    // --- for the loader
+    // --- for the finder's thread
+
+    /// As in [StoreClock].
+    long bootNanos() {
+        return walNanos.getAsLong() - clocks.monotonicNanos();
+    }
+
+    /// How many more ids fit.
+    int room() {
+        return room;
+    }
 
     /// The blocks that end before this time are of no use.
     long neededNanos() {
-        return oldestNanos == NO_TIME ? NO_TIME : oldestNanos - KEPT_NANOS;
+        long oldest = oldestNanos;
+        return oldest == NO_TIME ? NO_TIME : Math.min(oldest, walNanos.getAsLong()) - KEPT_NANOS;
     }
 
     /// The time up to which the gate needs the blocks; empty if no batch has come to it.
     OptionalLong wantedNanos() {
-        return wantedNanos == NO_TIME ? OptionalLong.empty() : OptionalLong.of(endOfWait(wantedNanos));
-    }
-
-    void resume(long stoppedNanos, long startedNanos) {
-        downtime = new Downtime(stoppedNanos, startedNanos);
+        return wantedNanos == NO_TIME ? OptionalLong.empty() : OptionalLong.of(wantedNanos + waitNanos);
     }
 
     /// Says that the store answers.

@@ -39,6 +39,11 @@ final class KeptTraceSet {
         return size;
     }
 
+    /// How many more ids fit.
+    int room() {
+        return maxIds - size;
+    }
+
     boolean isHalfFull() {
         return size > maxIds / 2;
     }

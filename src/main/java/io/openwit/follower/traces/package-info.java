@@ -1,9 +1,11 @@
-/// `select.keep_traces`: the sampling of traces by their tail.
+/// `select.keep_traces`: the sampling of traces by their tail. [OutputSampling] joins the parts for one output.
 ///
 /// ```
 /// WAL ─► KeptTraceFinder ─► KeptTraceStore ─► KeptTraceLoader ─► KeptTraceGate ─► the output
 ///        notes the ids     of all nodes      reads them by time  holds a batch until its ids are there
 /// ```
+///
+/// One rule covers every fault: in doubt, the output sends all traces, and an alarm says why.
 @NullMarked
 package io.openwit.follower.traces;
 

@@ -46,7 +46,15 @@ public final class Condition {
     }
 
     public List<Operand> operands() {
-        return root.operands();
+        return root.leaves().flatMap(leaf -> leaf.operands().stream()).toList();
+    }
+
+    /// Whether a test has both this column and a number of at least this size.
+    public boolean comparesWithAtLeast(String column, double least) {
+        return root.leaves().map(Expression.Leaf::operands).anyMatch(operands -> operands.stream()
+                .anyMatch(each -> each instanceof Operand.Column(String name, _) && name.equals(column))
+                && operands.stream().anyMatch(each -> each instanceof Operand.Literal(OperandValue value, var type)
+                        && type.isNumber() && value.number() >= least));
     }
 
     /// The columns of a batch that [#on(DecodedBatchRows)] reads.

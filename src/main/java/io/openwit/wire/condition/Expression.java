@@ -2,6 +2,7 @@ package io.openwit.wire.condition;
 
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /// A part of a parsed condition. It is false, unknown or true for a row, as in SQL. With the three results in this
 /// order, `and` is their minimum and `or` their maximum. Immutable.
@@ -27,7 +28,7 @@ sealed interface Expression {
 
     Check bind(OperandReader.Source readers);
 
-    List<Operand> operands();
+    Stream<Leaf> leaves();
 
     static int of(boolean isTrue) {
         return isTrue ? TRUE : FALSE;
@@ -41,8 +42,8 @@ sealed interface Expression {
         }
 
         @Override
-        public List<Operand> operands() {
-            return inner.operands();
+        public Stream<Leaf> leaves() {
+            return inner.leaves();
         }
     }
 
@@ -65,8 +66,8 @@ sealed interface Expression {
         }
 
         @Override
-        public List<Operand> operands() {
-            return parts.stream().flatMap(part -> part.operands().stream()).toList();
+        public Stream<Leaf> leaves() {
+            return parts.stream().flatMap(Expression::leaves);
         }
     }
 
@@ -86,6 +87,11 @@ sealed interface Expression {
         @Override
         public Check bind(OperandReader.Source readers) {
             return OperandCheck.of(this, readers);
+        }
+
+        @Override
+        public Stream<Leaf> leaves() {
+            return Stream.of(this);
         }
     }
 }

@@ -94,6 +94,20 @@ class MemoryPlanTest {
         assertThat(plan.heapBytes()).isEqualTo(2560 * MIB);
     }
 
+    /// The JVM rounds its heap up to a multiple of 2 MiB.
+    @Test
+    void aPlanStillFitsWhenTheJvmHasRoundedItsHeap() throws ConfigException {
+        for (int series = 1_000; series < 30_000; series += 1_000) {
+            Config config = read(List.of("handoff.enabled=false", "derive.spans={}", "derive.max_series=" + series,
+                    "outputs=[{name: a, otlp.endpoint: 'http://a', select.keep_traces.spans: kind = 2}]"));
+            long planned = MemoryPlan.of(config, OptionalLong.empty()).heapBytes() / MIB * MIB;
+
+            MemoryPlan plan = MemoryPlan.of(config, OptionalLong.empty(), Math.ceilDiv(planned, 2 * MIB) * 2 * MIB);
+
+            assertThat(plan).matches(MemoryPlan::fits);
+        }
+    }
+
     @Test
     void aHeapThatTheOperatorHasRaisedDoesNotShrinkTheDedupWindows() throws ConfigException {
         MemoryPlan raised = MemoryPlan.of(read(List.of()), OptionalLong.empty(), 4096 * MIB);

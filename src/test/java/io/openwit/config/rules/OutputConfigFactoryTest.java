@@ -465,6 +465,22 @@ class OutputConfigFactoryTest {
                 .allSatisfy(warning -> assertThat(warning).contains("outputs[x]: ", key, words));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            duration_ms > 60000                      | 30s | 1
+            status_code = 2 or 30000 <= duration_ms  | 30s | 1
+            duration_ms between 2000 and 6e4         | 30s | 1
+            duration_ms > 60000                      | 2m  | 0
+            flags = 60000 and duration_ms > 2000     | 30s | 0
+            """)
+    void keepingSpansThatOutlastTheWaitIsAWarning(String condition, String wait, int warnings) throws Exception {
+        Config config = read("outputs: [{name: x, flight.endpoint: b, select.keep_traces: {spans: %s, wait: %s}}]"
+                .formatted(condition, wait));
+
+        assertThat(CrossKeyChecks.warnings(config, Instant.now())).hasSize(warnings)
+                .allSatisfy(warning -> assertThat(warning).contains("outputs[x]: ", "longer than", "30 s"));
+    }
+
     @Test
     void forwardAddsAnOutputAndSwitchesTheHandoffOff() throws Exception {
         String url = "https://b/otlp?a=1,2&b=$c";

@@ -271,6 +271,36 @@ class ReloadedConfigTest {
         assertThat(telemetry.alarms().standing().get("config-file")).contains("seems to be cut off");
     }
 
+    /// A file that ends before an output may be the operator's removal of that output.
+    @Test
+    void aFileThatIsCutOffAtAnyByteOfSamplingOrCountingChangesNeither() throws Exception {
+        String whole = """
+                outputs:
+                - name: a
+                  otlp.endpoint: http://a.example:4318
+                  select:
+                    sample: 0.1
+                    keep_traces:
+                      spans: status_code = 2
+                      logs: severity >= 17
+                      wait: 60s
+                derive:
+                  spans: {}
+                  counts:
+                  - {name: errors, signal: logs}
+                """;
+        startWith(whole);
+        Config before = reloaded.config();
+
+        for (int length = 0; length < whole.length() - 1; length++) {
+            change(whole.substring(0, length));
+
+            assertThat(reloaded.config().differences(before)).as(whole.substring(0, length)).isEmpty();
+            assertThat(telemetry.alarms().standing()).containsKey("config-file");
+            change(whole);
+        }
+    }
+
     @Test
     void oneEditCannotRemoveBothAnOutputAndTheRuleThatKeepsSecretsFromIt() throws Exception {
         startWith("normalisation.drop: [password]\n" + OUTPUT);

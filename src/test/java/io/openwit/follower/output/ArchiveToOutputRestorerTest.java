@@ -183,7 +183,7 @@ class ArchiveToOutputRestorerTest {
         archive();
         archive.close();
         openArchive();
-        new OutputChangeDetector(disk, data, wal.wal()).plan(List.of(), Set.of(), wal.wal().durable(), true).apply();
+        new OutputReconciler(disk, data, wal.wal()).plan(List.of(), Set.of(), _ -> wal.wal().durable(), true).apply();
 
         assertThat(restore(0).out()).contains("1 gaps are recorded", "gaps: 1 of 1 filled");
 

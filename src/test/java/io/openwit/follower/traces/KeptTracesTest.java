@@ -4,11 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.handoff.select.TraceSampler;
 import io.openwit.guards.Effort;
 import io.openwit.wire.otlp.Reading;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -22,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Two nodes that get parts of the same traces, on a simulated clock.
 class KeptTracesTest {
@@ -38,8 +45,8 @@ class KeptTracesTest {
 
     @BeforeEach
     void start() throws IOException {
-        one = new SamplingNode(directory, "n1", store, MAX_IDS, clocks);
-        other = new SamplingNode(directory, "n2", store, MAX_IDS, clocks);
+        one = new SamplingNode(directory, "n1", store, MAX_IDS, clocks, Duration.ZERO);
+        other = new SamplingNode(directory, "n2", store, MAX_IDS, clocks, Duration.ZERO);
         pass(2);
     }
 
@@ -84,23 +91,41 @@ class KeptTracesTest {
     }
 
     @Test
-    void theSentSpansEqualTheModelThroughCrashesAndOutages() throws Exception {
-        Set<String> due = simulate(false);
+    void theSentSpansEqualTheModelThroughCrashesOutagesAndRenamesWithClocksThatDiffer() throws Exception {
+        Set<String> due = simulate(Fault.CRASH, Fault.RENAME, Fault.EDIT);
 
         assertThat(sent()).as("seed %d", Effort.SEED).isEqualTo(due);
     }
 
     @Test
     void noKeptTraceLacksASpanAlsoIfNodesAndPostgresAreAwayForLong() throws Exception {
-        Set<String> due = simulate(true);
+        Set<String> due = simulate(Fault.CRASH, Fault.LONG_CRASH);
 
         assertThat(sent()).as("seed %d", Effort.SEED).containsAll(due);
     }
 
-    /// Each trace has its spans within 20 seconds. A fault that is not long ends within a minute.
+    @Test
+    void noKeptTraceLacksASpanAlsoIfClocksStep() throws Exception {
+        Set<String> due = simulate(Fault.values());
+
+        assertThat(sent()).as("seed %d", Effort.SEED).containsAll(due);
+    }
+
+    private enum Fault {
+        /// Of a node, and perhaps of the store. It ends within a minute.
+        CRASH,
+        LONG_CRASH,
+        RENAME,
+        /// The condition is written in another way.
+        EDIT,
+        CLOCK_STEP
+    }
+
+    /// Each trace has its spans within 20 seconds. The clocks of the nodes and of the store differ by minutes.
     ///
     /// @return the spans of the traces with an error
-    private Set<String> simulate(boolean hasLongFaults) throws Exception {
+    private Set<String> simulate(Fault... faults) throws Exception {
+        startWithClocks(random.nextInt(-150, 150), random.nextInt(-150, 150));
         Map<Long, Set<String>> spans = new HashMap<>();
         Set<Long> failed = new HashSet<>();
         int healthyAt = 0;
@@ -116,13 +141,9 @@ class KeptTracesTest {
             if (second == healthyAt) {
                 heal();
             } else if (second > healthyAt + 5 && random.nextInt(10) == 0) {
-                healthyAt = second + 1 + random.nextInt(hasLongFaults ? 200 : 40);
-                store.isAway = random.nextInt(3) == 0;
-                switch (random.nextInt(3)) {
-                    case 0 -> node.isUp = false;
-                    case 1 -> node.stop();
-                    default -> node.startAgain();
-                }
+                Fault fault = faults[random.nextInt(faults.length)];
+                healthyAt = second + 1 + random.nextInt(fault == Fault.LONG_CRASH ? 200 : 40);
+                cause(fault, node);
             }
             node.isBackendAway ^= random.nextInt(node.isBackendAway ? 300 : 100) == 0;
             pass(1);
@@ -134,6 +155,44 @@ class KeptTracesTest {
         assertThat(List.of(one, other)).as("nodes whose WAL can be recycled").allMatch(SamplingNode::holdsNoBatch);
         assertThat(failed).hasSizeBetween(spans.size() / 10, spans.size() * 2 / 3);
         return failed.stream().flatMap(trace -> spans.get(trace).stream()).collect(Collectors.toSet());
+    }
+
+    private void cause(Fault fault, SamplingNode node) throws IOException {
+        store.isAway = random.nextInt(3) == 0;
+        switch (fault) {
+            case CRASH, LONG_CRASH -> {}
+            case RENAME -> change(node, "out" + random.nextInt(3), "status_code = 2");
+            case EDIT -> change(node, node.output, random.nextBoolean() ? "status_code = 2" : "status_code > 1");
+            case CLOCK_STEP -> node.ahead = Duration.ofSeconds(random.nextInt(-200, 200));
+        }
+        switch (random.nextInt(fault == Fault.CRASH || fault == Fault.LONG_CRASH ? 3 : 6)) {
+            case 0 -> node.isUp = false;
+            case 1 -> node.stop();
+            case 2 -> node.startAgain();
+            default -> {}
+        }
+    }
+
+    /// An output with a new name and new settings is another output. So the nodes keep one of the two in common.
+    private void change(SamplingNode node, String name, String condition) throws IOException {
+        OutputRowSelection selection = SamplingNode.keeping(condition, SamplingNode.WAIT);
+        SamplingNode peer = node == one ? other : one;
+        if (name.equals(node.output) ? name.equals(peer.output)
+                : selection.equals(node.selection) && selection.equals(peer.selection)) {
+            node.output = name;
+            node.selection = selection;
+            node.reload();
+        }
+    }
+
+    /// Replaces both nodes by new ones whose clocks are so many seconds ahead of the store's.
+    private void startWithClocks(int oneAhead, int otherAhead) throws IOException {
+        close();
+        store.lose();
+        Path fresh = directory.resolve("new");
+        one = new SamplingNode(fresh, "n1", store, MAX_IDS, clocks, Duration.ofSeconds(oneAhead));
+        other = new SamplingNode(fresh, "n2", store, MAX_IDS, clocks, Duration.ofSeconds(otherAhead));
+        pass(2);
     }
 
     private void heal() throws IOException {
@@ -258,6 +317,223 @@ class KeptTracesTest {
         pass(10);
 
         assertThat(sent()).containsExactly("in doubt");
+    }
+
+    @Test
+    void whilePostgresIsAwayTheAlarmStaysRaised() throws Exception {
+        store.isAway = true;
+        pass(61);
+
+        for (int second = 0; second < 120; second++) {
+            if (second % 7 == 0) {
+                one.accept(second, "in doubt", false);
+            }
+            pass(1);
+            assertThat(one.telemetry.alarms().isRaised(Alarm.OUTPUT_KEEPS_ALL, "out")).as("second %d", second).isTrue();
+        }
+        store.isAway = false;
+        pass(5);
+        assertThat(alarm()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 60", "0, -60", "300, 0", "-15, 15"})
+    void clocksThatDifferCutNoTraceAndCauseNoDoubt(int oneAhead, int otherAhead) throws Exception {
+        startWithClocks(oneAhead, otherAhead);
+        one.accept(1, "early at one", false);
+        other.accept(2, "early at other", false);
+        one.accept(3, "dull", false);
+        other.accept(3, "dull too", false);
+        pass(30);
+        other.accept(1, "error at other", true);
+        one.accept(2, "error at one", true);
+        pass(600);
+        one.accept(1, "late at one", false);
+        other.accept(2, "late at other", false);
+        pass(35);
+
+        assertThat(sent()).hasSize(6).noneMatch(name -> name.startsWith("dull"));
+        assertThat(alarm()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"40, 0", "-40, 0", "3, 0", "0, 40", "0, -40", "40, 40"})
+    void afterAStepOfAClockAllTracesAreSentForTenMinutes(int nodeSeconds, int storeSeconds) throws Exception {
+        pass(60);
+        other.accept(1, "early", false);
+        one.ahead = Duration.ofSeconds(nodeSeconds);
+        store.ahead = Duration.ofSeconds(storeSeconds);
+        one.accept(2, "before its error", false);
+        pass(28);
+        one.accept(1, "error", true);
+        other.accept(2, "other error", true);
+        pass(40);
+        assertThat(alarm()).contains("clock");
+        pass(660);
+        one.accept(3, "dull", false);
+        pass(40);
+
+        assertThat(sent()).containsExactlyInAnyOrder("early", "before its error", "error", "other error");
+        assertThat(alarm()).isEmpty();
+    }
+
+    @Test
+    void aRenameThatReachesTheNodesAtDifferentTimesCutsNoTrace() throws Exception {
+        one.accept(1, "error before", true);
+        pass(100);
+        one.output = "renamed";
+        one.reload();
+        one.accept(1, "late", false);
+        one.accept(2, "early at one", false);
+        other.accept(3, "early at other", false);
+        other.accept(4, "dull", false);
+        pass(15);
+        other.accept(2, "error at other", true);
+        one.accept(3, "error at one", true);
+        pass(100);
+        other.output = "renamed";
+        other.reload();
+        other.accept(1, "later", false);
+        pass(40);
+
+        assertThat(sent()).hasSize(7).doesNotContain("dull");
+        assertThat(alarm()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"out, 1", "renamed, 1", "out, 2"})
+    void theWaitBeginsAgainAfterARenameOrTwoStarts(String name, int starts) throws Exception {
+        one.accept(1, "before", false);
+        one.accept(2, "dull", false);
+        pass(5);
+        other.stop();
+        one.output = name;
+        for (int start = 0; start < starts; start++) {
+            one.isUp = false;
+            pass(300);
+            one.startAgain();
+            pass(3);
+        }
+        pass(25);
+        one.accept(1, "retried error", true);
+        pass(40);
+
+        assertThat(sent()).containsExactlyInAnyOrder("before", "retried error");
+    }
+
+    @Test
+    void aTraceStaysKeptThroughARenameAndThenANewCondition() throws Exception {
+        other.accept(1, "error", true);
+        pass(5);
+        for (SamplingNode node : List.of(one, other)) {
+            node.output = "renamed";
+            node.reload();
+            pass(2);
+        }
+        one.selection = SamplingNode.keeping("name = 'another error'", SamplingNode.WAIT);
+        one.reload();
+        one.accept(1, "late", false);
+        one.accept(2, "dull", false);
+        pass(40);
+
+        assertThat(sent()).containsExactlyInAnyOrder("error", "late");
+    }
+
+    @Test
+    void aNodeReadsTheBlocksOfAllNodesInOneQueryASecond() throws Exception {
+        for (int second = 0; second < 100; second++) {
+            store.queries = second == 40 ? 0 : store.queries;
+            one.accept(second, "error", true);
+            other.accept(second, "error", true);
+            pass(1);
+        }
+
+        assertThat(store.queries).isEqualTo(2 * 60);
+    }
+
+    @Test
+    void aFullWalTellsAnOutputThatOnlyWaitsFromOneThatIsLate() throws Exception {
+        for (int batch = 0; batch < 200; batch++) {
+            one.accept(batch, "error", true);
+        }
+        pass(20);
+        assertThat(one.walHolders().orElseThrow()).startsWith("output:out (it is up to date").contains("wait");
+
+        one.isBackendAway = true;
+        pass(20);
+        assertThat(one.walHolders()).contains("output:out");
+    }
+
+    @Test
+    void aNodeThatAlwaysCrashesWithinTheWaitStillSends() throws Exception {
+        one.accept(1, "error", true);
+
+        for (int start = 0; start < 5; start++) {
+            pass(15);
+            one.startAgain();
+        }
+
+        assertThat(sent()).containsExactly("error");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void rowsThatWereToWaitLongerThanAStartAllowsAreAllSent(boolean keepsTraces) throws Exception {
+        one.selection = SamplingNode.keeping("status_code = 2", Duration.ofMinutes(10));
+        one.reload();
+        one.accept(1, "early", false);
+        pass(300);
+        one.accept(1, "error", true);
+        one.selection = keepsTraces
+                ? SamplingNode.keeping("status_code = 2", SamplingNode.WAIT)
+                : SamplingNode.selecting(new TraceSampler(0));
+        one.isBackendAway = true;
+        one.startAgain();
+        one.accept(2, "dull", false);
+        pass(5);
+        one.startAgain();
+        pass(5);
+        assertThat(alarm()).contains("keep_traces has changed");
+        one.isBackendAway = false;
+        pass(90);
+
+        assertThat(sent()).containsExactlyInAnyOrder("early", "error");
+        assertThat(alarm()).isEmpty();
+    }
+
+    @Test
+    void oneTenantCannotUseUpTheKeptTracesOfAnother() throws Exception {
+        TenantId noisy = new TenantId("noisy");
+        one.accept(0, "dull", false);
+        for (int trace = 1; trace <= 2 * MAX_IDS; trace++) {
+            one.accept(noisy, trace % 10 == 0 ? "calm" : "loop", SamplingNode.span(trace, "flood", true));
+            pass(trace % 10 == 0 ? 1 : 0);
+        }
+        one.accept(noisy, "calm", SamplingNode.span(2 * MAX_IDS, "of the flood", false));
+        one.accept(1_000, "error", true);
+        one.accept(1_001, "dull too", false);
+        pass(40);
+
+        assertThat(sent()).containsExactlyInAnyOrder("flood", "of the flood", "error");
+        assertThat(alarm()).contains("noisy", "service loop");
+        assertThat(Alarms.withoutTenants(alarm())).doesNotContain("noisy", "loop");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 45, 1", "false, 45, 1", "true, 29, 0"})
+    void aKeptSpanThatLastsLongerThanTheWaitIsCountedAndAlarmed(boolean isError, int seconds, int counted)
+            throws Exception {
+        long end = Reading.ARRIVAL + Duration.ofSeconds(seconds).toNanos();
+        one.accept(1, "failed step", true);
+        one.accept(TenantId.DEFAULT, "shop", SamplingNode.span(1, "job", isError).setEndTimeUnixNano(end));
+        one.accept(TenantId.DEFAULT, "shop", SamplingNode.span(2, "dull job", false).setEndTimeUnixNano(end));
+        pass(40);
+
+        assertThat(one.telemetry.metrics().keptLongSpans.labelValues("out").get()).isEqualTo(counted);
+        assertThat(one.telemetry.alarms().standing().getOrDefault("output-wait-too-short", ""))
+                .matches(counted == 0 ? "" : ".*45 s.*30 s.*");
+        pass(660);
+        assertThat(one.telemetry.alarms().standing()).isEmpty();
     }
 
     @Test

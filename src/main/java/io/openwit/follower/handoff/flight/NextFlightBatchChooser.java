@@ -239,7 +239,7 @@ final class NextFlightBatchChooser {
                 .begin(Stage.PLAN)
                 .in(backlog.telemetry.spans().batch(delivery.origin, delivery.id, sendQueue.signal))
                 .with(StageSpanAttribute.SIGNAL, sendQueue.signal.label())) {
-            SelectedRows rows = reader.lend(frame, recipient.selection());
+            SelectedRows rows = reader.lend(frame, backlog.selectionOf(delivery));
             if (delivery.rows == 0) {
                 delivery.rows = rows.count();
                 recipient.countLeftOut(sendQueue.signal, rows.leftOut());
@@ -280,7 +280,7 @@ final class NextFlightBatchChooser {
             String why,
             CompletableFuture<DeadLetterMoveResult> result)
             throws IOException {
-        SelectedRows rows = reader.forDeadLetter(frame, frame.keep(), recipient.selection());
+        SelectedRows rows = reader.forDeadLetter(frame, frame.keep(), backlog.selectionOf(delivery));
         sendQueue.take(delivery, new FlightDelivery.Leaving());
         if (rows.count() == 0) {
             leave(delivery, result);

@@ -13,6 +13,7 @@ import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffProtocol;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.SelectedRows;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.SampledSpans;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
@@ -187,7 +188,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         OtlpDelivery delivery = rejection.delivery;
         BitSet undelivered = frame.keep();
         progress.removeTaken(delivery, undelivered);
-        SelectedRows rows = backlog.reader.forDeadLetter(frame, undelivered, recipient.selection());
+        SelectedRows rows = backlog.reader.forDeadLetter(frame, undelivered, backlog.selectionOf(delivery));
         if (rows.count() == 0) {
             end(delivery);
             result.complete(new DeadLetterMoveResult.Done());
@@ -319,12 +320,13 @@ public final class OtlpHandoff implements HandoffProtocol {
             BitSet wanted = requireNonNull(unique);
             unique = null;
             isChosen = true;
-            Map<String, Integer> leftOut = recipient.selection().narrow(rows, wanted);
+            OutputRowSelection selection = backlog.selectionOf(delivery);
+            Map<String, Integer> leftOut = selection.narrow(rows, wanted);
             if (!delivery.isRejected) {
                 recipient.countLeftOut(delivery.signal, leftOut);
             }
             progress.removeTaken(delivery, wanted);
-            sampled = recipient.selection().sampledAmong(rows, wanted);
+            sampled = selection.sampledAmong(rows, wanted);
             return wanted;
         }
 

@@ -19,12 +19,18 @@ import java.util.function.LongPredicate;
 ///
 /// @param keeping a trace is kept if one of its rows meets the condition of its signal
 /// @param waitTime the rows of a trace may arrive so long before the one that makes it kept
-/// @param isKept tests what [#idOf] gives; it belongs to the thread that sends
+/// @param isKept belongs to the thread that sends
 public record KeptTraceSampler(
-        Map<Signal, Condition> keeping, Duration waitTime, TraceSampler others, LongPredicate isKept)
+        Map<Signal, Condition> keeping, Duration waitTime, TraceSampler others, KeptTraces isKept)
         implements
             RowCondition {
-    private static final LongPredicate ALL = _ -> true;
+    private static final KeptTraces ALL = _ -> true;
+
+    /// Tests what [#idOf] gives.
+    public interface KeptTraces extends LongPredicate {
+        /// Is shown each batch of spans that is judged.
+        default void check(DecodedBatchRows spans) {}
+    }
 
     public KeptTraceSampler(Map<Signal, Condition> keeping, Duration waitTime, TraceSampler others) {
         this(keeping, waitTime, others, ALL);
@@ -54,6 +60,9 @@ public record KeptTraceSampler(
 
     @Override
     public IntPredicate isMetIn(DecodedBatchRows rows) {
+        if (rows.signal() == Signal.TRACES) {
+            isKept.check(rows);
+        }
         DecodedColumn traces = rows.column("trace_id");
         return others.isMetIn(rows).or(row -> isKept.test(idOf(traces, row)));
     }

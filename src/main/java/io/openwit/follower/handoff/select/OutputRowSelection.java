@@ -1,5 +1,7 @@
 package io.openwit.follower.handoff.select;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
@@ -10,7 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongPredicate;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
 
 /// The rows that an output gets: its keys `signals`, `tenants` and `select`. Immutable.
 ///
@@ -46,8 +50,14 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, Lis
                 .findAny();
     }
 
+    /// A short text that is equal for the selections which keep the same traces. Postgres stores it.
+    public String keepingKey() {
+        String text = new TreeSet<>(tenants) + " " + new TreeMap<>(keptTraces().orElseThrow().keeping());
+        return UUID.nameUUIDFromBytes(text.getBytes(UTF_8)).toString();
+    }
+
     /// The selection of a running output that knows which traces are kept.
-    public OutputRowSelection knowing(LongPredicate isKept) {
+    public OutputRowSelection knowing(KeptTraceSampler.KeptTraces isKept) {
         return new OutputRowSelection(signals, tenants, conditions.stream()
                 .map(each -> each instanceof KeptTraceSampler(var keeping, var wait, var others, _)
                         ? new KeptTraceSampler(keeping, wait, others, isKept)
@@ -88,6 +98,12 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, Lis
     /// The key that leaves out a batch which the output does not [#takes].
     public String keyAgainst(Signal signal) {
         return signals.contains(signal) ? "tenants" : "signals";
+    }
+
+    /// The same selection without `select.sample` and `select.keep_traces`.
+    public OutputRowSelection withAllTraces() {
+        return new OutputRowSelection(signals, tenants, conditions.stream()
+                .filter(each -> !(each instanceof TraceSampler || each instanceof KeptTraceSampler)).toList());
     }
 
     /// The same signals and tenants, without `select`.

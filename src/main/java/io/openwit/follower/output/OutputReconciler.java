@@ -6,6 +6,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.OutputProgressFile;
+import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.follower.metastore.OutputGapSource;
 import io.openwit.wal.FollowerCursorRegistry;
 import io.openwit.wal.Wal;
@@ -13,28 +14,29 @@ import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.logging.Logger;
 import java.util.stream.LongStream;
 
-/// Compares the configured outputs with those on the disk, before their followers are opened.
+/// Brings the directories and positions of the outputs in line with the configuration, before their followers open.
 ///
 /// | an output | then |
 /// |---|---|
 /// | is new | it begins at the end of the WAL |
 /// | has a new name, and the [OutputConfig#identity] of a removed one | it takes over position, gaps and dead letters |
 /// | is gone, and has undelivered batches | these become a gap; without the archive, the change is refused |
+/// | waits less for its traces than before | it sends all traces of the backlog |
 ///
 /// A crash between two steps may leave a gap of batches that were delivered, but never loses a batch.
-public final class OutputChangeDetector {
-    private static final Logger LOG = Logger.getLogger(OutputChangeDetector.class.getName());
+public final class OutputReconciler {
+    private static final Logger LOG = Logger.getLogger(OutputReconciler.class.getName());
 
     private final Disk disk;
     private final Path data;
@@ -42,7 +44,7 @@ public final class OutputChangeDetector {
     private final FollowerCursorRegistry followers;
 
     /// @param data the data directory, which has the WAL
-    public OutputChangeDetector(Disk disk, Path data, Wal wal) {
+    public OutputReconciler(Disk disk, Path data, Wal wal) {
         this.disk = disk;
         this.data = data;
         this.wal = wal;
@@ -58,11 +60,35 @@ public final class OutputChangeDetector {
     ///
     /// @param outputs the configured ones that are not open
     /// @param open the names of the others; their files stay as they are
-    /// @param end a new output begins here, and a removed one needs no later batch
+    /// @param end gives, for an output's name, the position from which the change holds: a new output begins there, and
+    ///     a removed one needs no later batch
     /// @param hasArchive whether the archive is enabled
     /// @throws CommandException the change would lose rows of an output that is gone
-    public Plan plan(List<OutputConfig> outputs, Set<String> open, WalPosition end, boolean hasArchive)
-            throws IOException, CommandException {
+    public Plan plan(List<OutputConfig> outputs, Set<String> open, Function<String, WalPosition> end,
+            boolean hasArchive) throws IOException, CommandException {
+        Set<OutputDirectory> gone = gone(outputs, open);
+        OutputRenames renames = OutputRenames.find(disk, data, outputs, gone);
+        gone.removeAll(renames.targets().keySet());
+        for (OutputDirectory output : hasArchive ? Set.<OutputDirectory>of() : gone) {
+            refuseLoss(output, end.apply(output.name()));
+        }
+        return () -> {
+            renames.apply(followers);
+            for (OutputDirectory output : gone) {
+                remove(output, end.apply(output.name()));
+            }
+            for (OutputConfig output : outputs) {
+                resume(output, end.apply(output.name()));
+            }
+        };
+    }
+
+    /// The directories that [#plan] would give new names.
+    Set<OutputDirectory> renamed(List<OutputConfig> outputs, Set<String> open) throws IOException {
+        return OutputRenames.find(disk, data, outputs, gone(outputs, open)).targets().keySet();
+    }
+
+    private Set<OutputDirectory> gone(List<OutputConfig> outputs, Set<String> open) throws IOException {
         Set<OutputDirectory> gone = new LinkedHashSet<>(OutputDirectory.all(disk, data));
         for (String follower : followers.positions().keySet()) {
             if (follower.startsWith(OutputDirectory.FOLLOWER_PREFIX)) {
@@ -71,22 +97,7 @@ public final class OutputChangeDetector {
         }
         open.forEach(name -> gone.remove(directory(name)));
         outputs.forEach(output -> gone.remove(directory(output.name())));
-        Map<OutputDirectory, OutputDirectory> renamed = renamed(outputs, gone);
-        gone.removeAll(renamed.keySet());
-        for (OutputDirectory output : hasArchive ? Set.<OutputDirectory>of() : gone) {
-            refuseLoss(output, end);
-        }
-        return () -> {
-            for (Map.Entry<OutputDirectory, OutputDirectory> each : renamed.entrySet()) {
-                rename(each.getKey(), each.getValue());
-            }
-            for (OutputDirectory output : gone) {
-                remove(output, end);
-            }
-            for (OutputConfig output : outputs) {
-                resume(output, end);
-            }
-        };
+        return gone;
     }
 
     /// Lets the WAL keep nothing for storage, for `handoff.enabled: false`.
@@ -109,41 +120,6 @@ public final class OutputChangeDetector {
 
     private OutputDirectory directory(String name) {
         return OutputDirectory.of(disk, data, name);
-    }
-
-    /// The new directories by the former ones. A new output takes over the only one that is left and had its identity.
-    private Map<OutputDirectory, OutputDirectory> renamed(List<OutputConfig> outputs, Set<OutputDirectory> gone)
-            throws IOException {
-        // Another output may have taken the name of one that is renamed.
-        Set<OutputDirectory> left = new LinkedHashSet<>(gone);
-        for (OutputConfig output : outputs) {
-            if (hasChanged(output)) {
-                left.add(directory(output.name()));
-            }
-        }
-        Map<OutputDirectory, OutputDirectory> renamed = new LinkedHashMap<>();
-        for (OutputConfig output : outputs) {
-            OutputDirectory own = directory(output.name());
-            List<OutputDirectory> found = new ArrayList<>();
-            for (OutputDirectory each : left) {
-                if (each.identity().equals(Optional.of(output.identity()))) {
-                    found.add(each);
-                }
-            }
-            if (found.size() == 1 && (renamed.containsKey(own) || !disk.exists(own.path()))) {
-                renamed.put(found.getFirst(), own);
-                left.remove(found.getFirst());
-            }
-        }
-        return renamed;
-    }
-
-    private void rename(OutputDirectory from, OutputDirectory to) throws IOException {
-        followers.begin(to.follower(), followers.positions().getOrDefault(from.follower(), WalPosition.BEGINNING));
-        from.renameTo(to);
-        followers.forget(from.follower());
-        LOG.info("output goes on under a new name, because all else is the same: from=" + from.name() + " to="
-                + to.name());
     }
 
     private void refuseLoss(OutputDirectory output, WalPosition end) throws IOException, CommandException {
@@ -171,11 +147,8 @@ public final class OutputChangeDetector {
         }
         // The directory goes first: one that is in use, and has no position, would begin at the oldest segment.
         output.retire();
+        followers.forget(output.finder());
         followers.forget(output.follower());
-    }
-
-    private boolean hasChanged(OutputConfig output) throws IOException {
-        return directory(output.name()).identity().filter(before -> !before.equals(output.identity())).isPresent();
     }
 
     private void resume(OutputConfig config, WalPosition end) throws IOException {
@@ -183,9 +156,9 @@ public final class OutputChangeDetector {
         WalPosition position = followers.positions().get(output.follower());
         if (position != null) {
             removeUnusedGaps(output, position);
-            if (hasChanged(config) && followers.hasUndelivered(output.follower(), wal.durable())) {
+            if (output.hasOtherIdentity(config) && followers.hasUndelivered(output.follower(), end)) {
                 LOG.warning("output has a new address, account or selection, which apply to its backlog too: name="
-                        + output.name() + " lag_bytes=" + (wal.durable().bytes() - position.bytes()));
+                        + output.name() + " lag_bytes=" + (end.bytes() - position.bytes()));
             }
         } else if (output.isInUse()) {
             LOG.warning("output has lost its position, and gets all that the WAL has: name=" + output.name());
@@ -195,6 +168,28 @@ public final class OutputChangeDetector {
             followers.begin(output.follower(), end);
         }
         output.use(config.identity());
+        resumeWait(output, config.selection().keptTraces().map(KeptTraceSampler::waitTime).orElse(Duration.ZERO), end);
+    }
+
+    private void resumeWait(OutputDirectory output, Duration wait, WalPosition end) throws IOException {
+        OutputWaitFile before = OutputWaitFile.read(output);
+        // A finder without the file comes from version 0.5.0.
+        boolean isShorter = wait.compareTo(before.waitTime()) < 0
+                || wait.isZero() && followers.positions().containsKey(output.finder());
+        WalPosition unsampled = isShorter || before.unsampledBefore().bytes() > end.bytes()
+                ? end
+                : before.unsampledBefore();
+        OutputWaitFile after = new OutputWaitFile(
+                wait, followers.hasUndelivered(output.follower(), unsampled) ? unsampled : WalPosition.BEGINNING);
+        if (!after.equals(before)) {
+            after.write(output);
+        }
+        if (wait.isZero()) {
+            followers.forget(output.finder());
+        } else {
+            // The former conditions have judged the later rows too, while the earlier ones were still waiting.
+            followers.moveBack(output.finder(), end);
+        }
     }
 
     /// A crash can leave the file of a gap that the position has not passed. The WAL still has these batches.

@@ -35,8 +35,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-class OutputChangeDetectorTest {
+class OutputReconcilerTest {
     private final Disk disk = new FileSystemDisk();
 
     @TempDir
@@ -106,6 +108,27 @@ class OutputChangeDetectorTest {
         assertThat(undeliveredTo("vendor")).isEmpty();
     }
 
+    /// The outputs a, b and c have the ports 1, 2 and 3, and backlogs of 3, 2 and 1 batches.
+    @ParameterizedTest
+    @ValueSource(strings = {"b a c", "b c a", "b c d", "d a b", "c b a"})
+    void backlogsFollowTheSettingsWhenOutputsPassTheirNamesOn(String newNames) throws Exception {
+        List<OutputConfig> outputs = new ArrayList<>();
+        List<BatchId> batches = new ArrayList<>();
+        for (String name : List.of("a", "b", "c")) {
+            outputs.add(output(name, outputs.size() + 1));
+            startWith(false, outputs.toArray(OutputConfig[]::new));
+            batches.add(append("for " + name));
+        }
+        String[] names = newNames.split(" ");
+
+        startWith(false, output(names[0], 1), output(names[1], 2), output(names[2], 3));
+
+        for (int i = 0; i < names.length; i++) {
+            assertThat(undeliveredTo(names[i])).as(names[i]).isEqualTo(batches.subList(i, 3));
+        }
+        assertThat(OutputDirectory.all(disk, data)).hasSize(3);
+    }
+
     @Test
     void removedOutputLeavesAGapThatOutlivesItsReturn() throws Exception {
         startWith(true, output("a", 1));
@@ -135,7 +158,7 @@ class OutputChangeDetectorTest {
 
     @Test
     void outputThatHasLostItsPositionGetsAllThatTheWalHas() throws Exception {
-        assertThat(new OutputChangeDetector(disk, data, wal.wal()).gapsOf(List.of(directory("a"))).list()).isEmpty();
+        assertThat(new OutputReconciler(disk, data, wal.wal()).gapsOf(List.of(directory("a"))).list()).isEmpty();
         startWith(true, output("a", 1));
         BatchId owed = append("owed");
         wal.wal().followers().forget("output:a");
@@ -188,7 +211,7 @@ class OutputChangeDetectorTest {
         wal.wal().followers().begin("handoff", WalPosition.BEGINNING);
         append("owed");
 
-        assertThatThrownBy(() -> new OutputChangeDetector(disk, data, wal.wal()).releaseHandoff())
+        assertThatThrownBy(() -> new OutputReconciler(disk, data, wal.wal()).releaseHandoff())
                 .hasMessageContainingAll("handoff.enabled", "handoff.position");
     }
 
@@ -198,8 +221,8 @@ class OutputChangeDetectorTest {
 
     private void startWith(boolean hasArchive, OutputConfig... outputs) throws Exception {
         wal.restart();
-        new OutputChangeDetector(disk, data, wal.wal())
-                .plan(List.of(outputs), Set.of(), wal.wal().durable(), hasArchive).apply();
+        new OutputReconciler(disk, data, wal.wal())
+                .plan(List.of(outputs), Set.of(), _ -> wal.wal().durable(), hasArchive).apply();
     }
 
     private OutputDirectory directory(String name) {
