@@ -156,7 +156,8 @@
       <groupId>org.apache.parquet</groupId><artifactId>parquet-format-structures</artifactId>
       <version>${parquet.version}</version>
     </dependency>
-    <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.13.0</version></dependency>
+    <!-- The native code of some versions, such as 1.13.0, needs AVX2. Run OldProcessorTest after a change. -->
+    <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.16.0</version></dependency>
     <dependency>
       <groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.5.7-28</version>
       <classifier>${native.zstd}</classifier>

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
 import org.xerial.snappy.Snappy;
 import org.xerial.snappy.SnappyFramedOutputStream;
 
-class RequestBodyCompressionTest {
+public class RequestBodyCompressionTest {
     private static final long SEED = 7;
     private static final int SNAPPY_HEADER_BYTES = 10;
 
@@ -289,7 +289,7 @@ class RequestBodyCompressionTest {
         return content;
     }
 
-    private static byte[] compressed(RequestBodyCompression compression, byte[] content) {
+    public static byte[] compressed(RequestBodyCompression compression, byte[] content) {
         return switch (compression) {
             case IDENTITY -> content;
             case GZIP -> written(content, GZIPOutputStream::new);

@@ -57,6 +57,22 @@ public final class PostgresTemplate {
         return command;
     }
 
+    /// Replaces a program by a shell script, in a new cache of programs. `$BIN` is the directory of the real ones.
+    ///
+    /// @return the path of the script
+    public static Path replace(Path cache, String program, String script) throws IOException {
+        Path real = Path.of(command(program).getLast()).getParent();
+        Path bin = Files.createDirectories(cache.resolve(BINARIES.relativize(real)));
+        for (String name : List.of("initdb", "pg_ctl")) {
+            if (Files.notExists(bin.resolve(name))) {
+                Files.createSymbolicLink(bin.resolve(name), real.resolve(name));
+            }
+        }
+        Files.deleteIfExists(bin.resolve(program));
+        Files.writeString(bin.resolve(program), "#!/bin/sh\nBIN='" + real + "'\n" + script + "\n");
+        return Files.setPosixFilePermissions(bin.resolve(program), PosixFilePermissions.fromString("rwx------"));
+    }
+
     /// What precedes a command that refuses to run as root.
     static List<String> withoutRoot() {
         return "root".equals(System.getProperty("user.name")) ? List.of("unshare", "-U", "--") : List.of();
