@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.FailureText;
@@ -15,35 +16,53 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.follower.metastore.PostgresEpochFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Starts the embedded Postgres and migrates its tables in the background, because that takes seconds. The node opens
 /// its ports first, if it can tell without Postgres which epochs Postgres knows.
+///
+/// Only the deadline of the node's stop ends a start, however slow the machine is. Thread-safe.
 final class EmbeddedPostgresStarter {
     private static final Logger LOG = Logger.getLogger(EmbeddedPostgresStarter.class.getName());
+
+    /// When a start has taken this long, the node raises an alarm, and calls fail as in an outage instead of waiting.
+    private static final Duration SLOW_START = Duration.ofMinutes(1);
+
+    /// An abandoned start gets this long to kill its processes. One that is still unpacking has none.
+    private static final Duration ABANDONING = Duration.ofSeconds(3);
 
     private final Wiring wiring;
     private final Path directory;
     private final PostgresEpochFile note;
     private final boolean isNew;
-    private final AtomicBoolean hasBegun = new AtomicBoolean();
 
     /// A thread that needs the database before [#begin] begins the start itself, instead of waiting for ever.
     private final CompletableFuture<MetadataDatabase> database = new CompletableFuture<>() {
         @Override
         public MetadataDatabase get() throws InterruptedException, ExecutionException {
             begin();
-            return super.get();
+            try {
+                return get(slowFromNanos - wiring.clocks().monotonicNanos(), TimeUnit.NANOSECONDS);
+            } catch (TimeoutException _) {
+                return reportSlowStart();
+            }
         }
     };
 
-    // Both are set before `database` is complete.
+    // Set by `begin`.
+    private volatile @Nullable Thread thread;
+    private volatile long slowFromNanos;
+
+    // Set by `thread`.
+    private volatile @Nullable MetadataDatabase opened;
     private volatile @Nullable EmbeddedPostgresServer server;
     private volatile @Nullable CommandException failure;
 
@@ -53,34 +72,63 @@ final class EmbeddedPostgresStarter {
         note = new PostgresEpochFile(new FileSystemDisk(), directory, Release.version(),
                 wiring.get(NodeSettings.NODE_ID_KEY));
         isNew = !EmbeddedPostgresServer.hasData(directory);
+        // Time counts as progress, so a stop waits for the start until its deadline.
+        wiring.stopWatch().watch("the start of the embedded Postgres", () -> thread != null && isStarting(),
+                wiring.clocks()::monotonicNanos, this::abandon);
     }
 
     /// Called when the ports are open, because Postgres competes with them for the processor. May be called again.
-    void begin() {
-        if (hasBegun.compareAndSet(false, true)) {
-            var _ = database.completeAsync(
-                    this::start, task -> Thread.ofPlatform().name("metadata-start").daemon(true).start(task));
+    synchronized void begin() {
+        if (thread == null && isStarting()) {
+            slowFromNanos = wiring.clocks().monotonicNanos() + SLOW_START.toNanos();
+            thread = Thread.ofPlatform().name("metadata-start").daemon(true).start(this::start);
         }
     }
 
-    private MetadataDatabase start() {
+    private void start() {
         try {
             EmbeddedPostgresServer started = EmbeddedPostgresServer.start(
                     directory,
                     PostgresPrograms.chooseCache(wiring.directory().resolve("postgres-binaries")),
                     wiring.random());
             server = started;
-            return prepared(
-                    new MetadataDatabase(started.connectionString(),
-                            wiring.get(PostgresSettings.POSTGRES_CONNECTIONS)));
+            MetadataDatabase connected =
+                    new MetadataDatabase(started.connectionString(), wiring.get(PostgresSettings.POSTGRES_CONNECTIONS));
+            opened = connected;
+            succeed(prepared(connected));
         } catch (IOException | MetastoreConfigException e) {
-            String why = "the embedded Postgres does not start: " + FailureText.of(e);
-            failure = CommandException.failed(why, e).see("docs/postgres.md");
-            wiring.telemetry().alarms().raise(Alarm.EMBEDDED_POSTGRES,
-                    why + "; batches are still accepted, and are added to Postgres after a start at which it runs;"
-                            + " see docs/postgres.md");
-            return MetadataDatabase.absent(why);
+            fail(e);
+        } catch (RuntimeException | Error e) {
+            database.completeExceptionally(e);
         }
+    }
+
+    private synchronized void succeed(MetadataDatabase ready) {
+        wiring.telemetry().alarms().clear(Alarm.EMBEDDED_POSTGRES);
+        database.complete(ready);
+    }
+
+    private synchronized void fail(Exception cause) {
+        if (!isStarting()) {
+            LOG.log(Level.FINE, "the start of the embedded Postgres was abandoned", cause);
+            return;
+        }
+        String why = "the embedded Postgres does not start: " + FailureText.of(cause);
+        failure = CommandException.failed(why, cause).see("docs/postgres.md");
+        wiring.telemetry().alarms().raise(Alarm.EMBEDDED_POSTGRES,
+                why + "; batches are still accepted, and are added to Postgres after a start at which it runs;"
+                        + " see docs/postgres.md");
+        database.complete(MetadataDatabase.absent(why));
+    }
+
+    /// @return the database for a call that waits no longer
+    private synchronized MetadataDatabase reportSlowStart() {
+        String why = "the embedded Postgres has been starting for more than " + SLOW_START.toSeconds() + " s";
+        if (isStarting()) {
+            wiring.telemetry().alarms().raise(Alarm.EMBEDDED_POSTGRES, why + ", and goes on; batches are still"
+                    + " accepted, and are added to Postgres when it runs; see the logs in " + directory);
+        }
+        return MetadataDatabase.absent(why);
     }
 
     private static MetadataDatabase prepared(MetadataDatabase database) {
@@ -92,7 +140,7 @@ final class EmbeddedPostgresStarter {
         return database;
     }
 
-    /// A database whose calls wait for the end of the start.
+    /// A database whose calls wait for the end of the start, or for [#SLOW_START].
     MetadataDatabase database() {
         return MetadataDatabase.later(database);
     }
@@ -121,7 +169,9 @@ final class EmbeddedPostgresStarter {
     /// @throws CommandException it does not start; the message says why
     void await() throws CommandException, InterruptedException {
         try {
+            // The first wait reports a slow start. The copy waits without a limit.
             database.get();
+            database.copy().get();
         } catch (ExecutionException e) {
             throw new IllegalStateException("the embedded Postgres does not start", e.getCause());
         }
@@ -131,18 +181,33 @@ final class EmbeddedPostgresStarter {
         }
     }
 
-    /// Waits for the end of the start, so that no server is left behind.
+    /// Lets the start go on until the deadline of the stop, so that the next start need not repeat its work.
     void stop() throws IOException {
-        if (hasBegun.compareAndSet(false, true)) {
-            database.complete(MetadataDatabase.absent("the node has stopped"));
+        awaitThread(wiring.stopWatch().timeToFlush());
+        abandon();
+        awaitThread(ABANDONING);
+        MetadataDatabase connected = opened;
+        if (connected != null) {
+            PostgresComponent.close(connected);
         }
-        try {
-            database.join().close();
-        } finally {
-            EmbeddedPostgresServer started = server;
-            if (started != null) {
-                started.close();
-            }
+        EmbeddedPostgresServer started = server;
+        if (started != null) {
+            started.close(wiring.stopTimeout());
+        }
+    }
+
+    private void awaitThread(Duration limit) {
+        Thread starting = thread;
+        if (starting != null) {
+            Uninterruptibles.joinUninterruptibly(starting, limit);
+        }
+    }
+
+    /// Ends a start that has not finished, and the calls that wait for it.
+    private synchronized void abandon() {
+        Thread starting = thread;
+        if (database.complete(MetadataDatabase.absent("the node is stopping")) && starting != null) {
+            starting.interrupt();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
@@ -15,6 +16,7 @@ import io.openwit.follower.metastore.PostgresStartupQueries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The Postgres of a node: an embedded one in the node's directory, or the one that the configuration names.
 public final class PostgresComponent {
+    private static final Duration POOL_CLOSING = Duration.ofSeconds(1);
+
     private final Wiring wiring;
     private final @Nullable EmbeddedPostgresStarter embedded;
     private final MetadataDatabase database;
@@ -164,11 +168,14 @@ public final class PostgresComponent {
     void stop() throws IOException {
         if (embedded != null) {
             embedded.stop();
-        } else if (database.calls().isAborted()) {
-            // The pool would wait for its last attempt to connect.
-            Thread.ofPlatform().name("stop-postgres").daemon().start(database::close);
         } else {
-            database.close();
+            close(database);
         }
+    }
+
+    /// The pool waits for its last attempt to connect, so the stop goes on without it after [#POOL_CLOSING].
+    static void close(MetadataDatabase database) {
+        Uninterruptibles.joinUninterruptibly(
+                Thread.ofPlatform().name("stop-postgres").daemon().start(database::close), POOL_CLOSING);
     }
 }

@@ -5,14 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
-import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import com.google.common.collect.Comparators;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.natives.NativeLoadFailureExplainer;
 import io.openwit.base.system.OperatingSystem;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.FileSystemException;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -50,16 +53,17 @@ import java.util.stream.Stream;
 ///
 /// Thread-safe once it is started.
 public final class EmbeddedPostgresServer implements AutoCloseable {
-    /// The time limit for `initdb`, and for each start and stop.
-    static final int COMMAND_LIMIT_SECONDS = 60;
-
     private static final Logger LOG = Logger.getLogger(EmbeddedPostgresServer.class.getName());
 
     /// A Postgres that hangs must not use up the grace period of the node. It recovers from an immediate stop.
-    private static final int FAST_STOP_SECONDS = 10;
+    private static final Duration FAST_STOP = Duration.ofSeconds(10);
 
-    private static final int IMMEDIATE_STOP_SECONDS = 3;
+    private static final Duration IMMEDIATE_STOP = Duration.ofSeconds(1);
     private static final int KILL_SECONDS = 2;
+
+    /// Keeps `pg_ctl` from giving up after its default of a minute. This class decides how long a step may take.
+    private static final Duration PG_CTL_WAIT = Duration.ofDays(30);
+
     private static final Disk DISK = new FileSystemDisk();
     private static final String USER = "openwit";
     private static final String DATA = "data";
@@ -99,7 +103,8 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
     private boolean closed;
 
     /// Starts the server and returns when it accepts connections. The first start creates the cluster, which takes
-    /// about 3 s.
+    /// about 3 s. A slow machine or a long recovery may need minutes, so there is no time limit. An interrupt ends the
+    /// start and its processes.
     ///
     /// @param dir `DATA_DIR/postgres`; created if it is missing
     /// @param binariesCache where Postgres' programs are unpacked, once for all servers that name the same directory
@@ -173,13 +178,18 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
 
     /// Ends all sessions and stops the server, and returns when the server has ended.
     @Override
-    public synchronized void close() throws IOException {
+    public void close() throws IOException {
+        close(FAST_STOP);
+    }
+
+    /// @param limit of the orderly stop; a server that needs longer is ended by force, in up to 3 more seconds
+    public synchronized void close(Duration limit) throws IOException {
         if (closed) {
             return;
         }
         closed = true;
         try (lock) {
-            stopPostmaster();
+            stopPostmaster(Comparators.min(limit, FAST_STOP));
         }
     }
 
@@ -194,7 +204,8 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
     private void makeCluster(RandomGenerator random) throws IOException {
         Path unfinished = dir.resolve("data.new");
         if (Files.exists(unfinished)) {
-            awaitOrphansWith("--pgdata=" + unfinished);
+            // The `initdb` of a killed node would write into the new cluster, or delete it.
+            killProcessesOf(unfinished);
         }
         DISK.deleteTree(unfinished);
         Files.deleteIfExists(passwordFile());
@@ -211,7 +222,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
                 "--encoding=UTF8",
                 "--locale=C"));
         MEMORY_SETTINGS.forEach(setting -> command.add("--set=" + setting));
-        run(command);
+        run(command, unfinished);
         Files.move(unfinished, data(), ATOMIC_MOVE);
         DISK.syncDirectory(dir);
     }
@@ -225,18 +236,6 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         } catch (FileSystemException e) {
             LOG.log(Level.FINE, "a file of another owner keeps its permissions", e);
         }
-    }
-
-    /// Waits for the `initdb` of a killed node, which would write into the new cluster, or delete it.
-    private static void awaitOrphansWith(String argument) throws IOException {
-        for (int look = 0; look < COMMAND_LIMIT_SECONDS * LOOKS_PER_SECOND; look++) {
-            if (ProcessHandle.allProcesses().noneMatch(process -> process.info().arguments()
-                    .filter(arguments -> List.of(arguments).contains(argument)).isPresent())) {
-                return;
-            }
-            pause("the initdb of an earlier process");
-        }
-        throw new IOException("the initdb of an earlier process does not end: " + argument);
     }
 
     private static void pause(String waitingFor) throws IOException {
@@ -257,7 +256,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         List<String> lines = Files.readAllLines(note, UTF_8);
         if (!lines.isEmpty() && isOurPostgres(lines.getFirst().strip())) {
             LOG.warning("embedded postgres of an earlier start is stopped: dir=" + dir + " pid=" + lines.getFirst());
-            stopPostmaster();
+            stopPostmaster(FAST_STOP);
         } else {
             // The process id may belong to another process by now. Postgres would take that process for a running
             // server and refuse to start.
@@ -281,9 +280,10 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
             Stream.concat(SETTINGS.stream(), MEMORY_SETTINGS.stream())
                     .forEach(setting -> options.append(" -c ").append(setting));
             try {
-                control("start", COMMAND_LIMIT_SECONDS / 2, "--log=" + dir.resolve("server.log"),
-                        "--options=" + options);
+                run(control("start", "--log=" + dir.resolve("server.log"), "--options=" + options), data());
                 return free;
+            } catch (InterruptedIOException e) {
+                throw e;
             } catch (IOException e) {
                 // Another process may have taken the port since freePort(). Then another port is tried. Any other error
                 // would come again.
@@ -298,7 +298,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
                         + "; set metastore.postgres.connection_string to use another Postgres",
                 last);
         try {
-            // The server goes on starting when pg_ctl has given up.
+            // The server may run although pg_ctl has failed.
             stopOrphan();
         } catch (IOException e) {
             failure.addSuppressed(e);
@@ -312,18 +312,24 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         }
     }
 
-    private void stopPostmaster() throws IOException {
-        if (!stop("fast", FAST_STOP_SECONDS, "did not stop in time")
-                && !stop("immediate", IMMEDIATE_STOP_SECONDS, "is killed")) {
-            kill();
+    private void stopPostmaster(Duration fastLimit) throws IOException {
+        if (!stop("fast", fastLimit, "did not stop in time") && !stop("immediate", IMMEDIATE_STOP, "is killed")) {
+            killProcessesOf(data());
         }
     }
 
     /// @param otherwise is logged if the server has not stopped
     /// @return whether the server has stopped
-    private boolean stop(String mode, int limitSeconds, String otherwise) {
+    private boolean stop(String mode, Duration limit, String otherwise) {
         try {
-            control("stop", limitSeconds, "--mode=" + mode);
+            List<String> command = control("stop", "--mode=" + mode);
+            Process process = launch(command);
+            // An interrupt does not end this wait, because a pg_ctl that is ended leaves the server running.
+            if (process.onExit().completeOnTimeout(process, limit.toMillis(), MILLISECONDS).join().isAlive()) {
+                killWithDescendants(process.toHandle());
+                throw new IOException("pg_ctl did not end within " + limit.toMillis() + " ms");
+            }
+            checkExit(command, process.exitValue());
             return true;
         } catch (IOException e) {
             LOG.warning("embedded postgres " + otherwise + ": dir=" + dir + " reason=" + e.getMessage());
@@ -331,24 +337,24 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         }
     }
 
-    private void control(String action, int limitSeconds, String... options) throws IOException {
-        Stream<String> command = Stream.of(
-                programs.program("pg_ctl"), action, "--pgdata=" + data(), "--wait", "--timeout=" + limitSeconds);
-        run(Stream.concat(command, Stream.of(options)).toList());
+    private List<String> control(String action, String... options) {
+        Stream<String> command = Stream.of(programs.program("pg_ctl"), action, "--pgdata=" + data(), "--wait",
+                "--timeout=" + PG_CTL_WAIT.toSeconds());
+        return Stream.concat(command, Stream.of(options)).toList();
     }
 
-    /// Kills the server and its backends, because the next start fails while one of them is left.
-    private void kill() throws IOException {
+    /// Kills the server, its backends and the commands for a cluster. The next start fails while one of them is left.
+    private void killProcessesOf(Path cluster) throws IOException {
         for (int look = 0; look < KILL_SECONDS * LOOKS_PER_SECOND; look++) {
             boolean isLeft = false;
             for (ProcessHandle process : ProcessHandle.allProcesses().toList()) {
-                if (isOurPostgres(Long.toString(process.pid()))) {
-                    process.destroyForcibly();
+                if (worksOn(process, cluster)) {
+                    killWithDescendants(process);
                     isLeft = true;
                 }
             }
             if (!isLeft) {
-                Files.deleteIfExists(data().resolve("postmaster.pid"));
+                Files.deleteIfExists(cluster.resolve("postmaster.pid"));
                 return;
             }
             pause("Postgres to end");
@@ -356,25 +362,54 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         throw new IOException(dir + ": the embedded Postgres does not end although it was killed; check its disk");
     }
 
-    private void run(List<String> command) throws IOException {
-        Path said = dir.resolve("command.log");
+    private static boolean worksOn(ProcessHandle process, Path cluster) throws IOException {
+        return process.info().arguments().filter(all -> List.of(all).contains("--pgdata=" + cluster)).isPresent()
+                || OperatingSystem.CURRENT.runs(process, "postgres", cluster);
+    }
+
+    private static void killWithDescendants(ProcessHandle process) {
+        List<ProcessHandle> descendants = process.descendants().toList();
+        process.destroyForcibly();
+        descendants.forEach(ProcessHandle::destroyForcibly);
+    }
+
+    /// Runs a command of the start, for as long as it takes.
+    ///
+    /// @throws InterruptedIOException the thread was interrupted, and the processes of the cluster have been killed
+    private void run(List<String> command, Path cluster) throws IOException {
+        if (Thread.interrupted()) {
+            throw new InterruptedIOException("interrupted before " + command.getFirst());
+        }
+        Process process = launch(command);
+        try {
+            checkExit(command, process.waitFor());
+        } catch (InterruptedException _) {
+            killWithDescendants(process.toHandle());
+            killProcessesOf(cluster);
+            throw new InterruptedIOException("interrupted while waiting for " + command.getFirst());
+        }
+    }
+
+    private Path commandLog() {
+        return dir.resolve("command.log");
+    }
+
+    private Process launch(List<String> command) throws IOException {
         // The server inherits this output. A pipe would stay open as long as the server runs, so it is a file.
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(dir.toFile())
                 .redirectErrorStream(true)
                 .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
-                .redirectOutput(said.toFile());
+                .redirectOutput(commandLog().toFile());
         programs.prepare(builder.environment());
-        Process process = builder.start();
-        // An interrupt does not end this wait, because a pg_ctl that is ended leaves the server running.
-        if (process.onExit().completeOnTimeout(process, COMMAND_LIMIT_SECONDS, SECONDS).join().isAlive()) {
-            process.destroyForcibly();
-            throw new IOException(command.getFirst() + " did not end within " + COMMAND_LIMIT_SECONDS + " s");
-        }
-        if (process.exitValue() != 0) {
-            String words = tail(said);
+        return builder.start();
+    }
+
+    private void checkExit(List<String> command, int code) throws IOException {
+        if (code != 0) {
+            String words = tail(commandLog());
             String advice = NativeLoadFailureExplainer.missingLibrary(words).map(what -> "; " + what).orElse("");
-            throw new IOException(command.getFirst() + " failed with " + process.exitValue() + ": " + words + advice);
+            throw new IOException(command.getFirst() + " failed with " + code + ": " + words + advice);
         }
     }
 

@@ -35,10 +35,6 @@ public final class InFlightPostgresCalls {
         return answers;
     }
 
-    public synchronized boolean isAborted() {
-        return isAborted;
-    }
-
     /// Makes the open calls fail at once, and all later ones.
     public synchronized void abort() {
         isAborted = true;
