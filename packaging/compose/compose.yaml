@@ -19,7 +19,7 @@ services:
       - /tmp:exec
     read_only: true
     cap_drop: [ALL]
-    security_opt: ["no-new-privileges:true"]
+    security_opt: ["no-new-privileges=true"]
     healthcheck:
       # The image has no curl.
       test:
@@ -45,7 +45,7 @@ services:
       - 127.0.0.1:4318:4318
     read_only: true
     cap_drop: [ALL]
-    security_opt: ["no-new-privileges:true"]
+    security_opt: ["no-new-privileges=true"]
     depends_on:
       openwit: {condition: service_healthy}
     restart: unless-stopped

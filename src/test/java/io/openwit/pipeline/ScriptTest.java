@@ -21,7 +21,7 @@ class ScriptTest {
     private static final String USES_CACHE = "-XX:AOTCache=";
     private static final String JAVA = """
             #!/bin/sh
-            echo "$*" >>"$CALLS"
+            echo "core=$(ulimit -c) $*" >>"$CALLS"
             for word; do
                 case $word in
                     -XX:AOTConfiguration=*) [ -n "${FAIL:-}" ] || : >"$(dirname "${word#*=}")/trained"; echo noise ;;
@@ -61,6 +61,15 @@ class ScriptTest {
         environment.put("OPENWIT_JAVA_OPTS", "-Xms800m");
 
         assertThat(jvms("run").getLast()).containsSubsequence("-Xmx896m", "-Xms800m").doesNotContain("provisional");
+    }
+
+    @Test
+    void aCrashLeavesNoCoreFileUnlessTheUserAsksForOne() throws Exception {
+        assertThat(jvms("demo")).hasSize(3).allMatch(jvm -> jvm.startsWith("core=0 "));
+
+        environment.put("OPENWIT_JAVA_OPTS", "-XX:+CreateCoredumpOnCrash");
+        Process hardLimit = new ProcessBuilder("sh", "-c", "ulimit -H -c").start();
+        assertThat(jvms("run").getLast()).startsWith("core=" + hardLimit.inputReader().readLine() + " ");
     }
 
     @Test
@@ -175,7 +184,8 @@ class ScriptTest {
     private Ended run(String command) throws Exception {
         Path errors = directory.resolve("errors");
         ProcessBuilder builder = new ProcessBuilder(
-                "sh", "-c", "umask 077 && exec sh \"$0\" $1", home.resolve(script).toString(), command)
+                "sh", "-c", "umask 077 && ulimit -S -c $(ulimit -H -c) && exec sh \"$0\" $1",
+                home.resolve(script).toString(), command)
                 .redirectError(errors.toFile());
         builder.environment().keySet().retainAll(List.of("PATH"));
         builder.environment().putAll(Map.of(
