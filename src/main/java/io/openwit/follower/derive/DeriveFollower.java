@@ -176,6 +176,10 @@ final class DeriveFollower implements Stepper {
                 pausedUntilNanos = now + RETRY.toNanos();
                 return true;
             }
+            if (sender.isBusy()) {
+                // Points that take longer than the interval must leave time to count.
+                dueNanos = Math.max(dueNanos, now + config.interval().toNanos() / 2);
+            }
             boolean isSending = proceed();
             if (isSending && (pending.isPresent() || table.isCrowded())) {
                 return false; // the answers decide which series may end

@@ -631,6 +631,23 @@ class DeriveFollowerTest {
     }
 
     @Test
+    void pointsThatTakeLongerThanTheIntervalLeaveTimeToCount() throws Exception {
+        start("max_series: 1\ncounts: [{name: all, signal: traces}]");
+        append("shop", 1, _ -> "a");
+        List<Runnable> held = new ArrayList<>();
+        answers = held::add;
+        catchUp();
+        clocks.advanceMillis(INTERVAL_MILLIS);
+        for (int batch = 0; batch < 5; batch++) {
+            append("shop", 1, _ -> "a");
+        }
+        clocks.advanceMillis(INTERVAL_MILLIS);
+        List.copyOf(held).forEach(Runnable::run);
+
+        assertThat(nextSums()).extracting("value_int").containsExactly(6L);
+    }
+
+    @Test
     void theCountsOfATenantShareABatchAndFewBatchesWaitInTheWal() throws Exception {
         start("counts: " + IntStream.range(0, 3).mapToObj(n -> "{name: c" + n + ", signal: traces}").toList());
         catchUp();
