@@ -6,6 +6,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.client.AdminClient;
+import io.openwit.cli.terminal.TraceNote;
 import io.openwit.cli.terminal.TraceWaterfall;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,13 +15,14 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `trace ID`.
 @Command(
         name = "trace",
         description = {
-            "Prints the spans of one trace as a waterfall, each with its events and logs. It asks a node with storage.",
+            "Prints one trace as a waterfall, and a line for each exception, log and event. It asks a node with storage.",
             "It shows the first " + TraceCommand.MAX_ROWS + " spans and log records. Exit code 1 if storage has none."
         })
 final class TraceCommand extends AdminClientCommand {
@@ -29,22 +31,36 @@ final class TraceCommand extends AdminClientCommand {
     private static final Pattern ID = Pattern.compile(
             "H{2}-(H{32})-H{16}-H{2}|(H{1,32}|H{8}(?:-H{4}){3}-H{12})".replace("H", "\\p{XDigit}"));
 
-    /// A text is cut after 16,384 characters. A span shows its last 32 events, because an exception usually ends it.
+    /// A longer text is cut. Java's deepest stack trace, of 1,024 frames, fits.
+    private static final int MAX_CHARS = 262_144;
+
+    /// A span shows so many of its last events, and all its exceptions.
+    private static final int MAX_EVENTS = 32;
+
     private static final String SPANS = """
             select span_id as id, parent_span_id as parent, service_name as service, left(name, 200) as name,
                    epoch_ns(start_time) as start, epoch_ns(end_time) as "end",
-                   case when status_code = 2 then left(coalesce(status_message, ''), 16384) end as failure,
-                   greatest(0, len(events) - 32) as earlier_events, list_transform(events[-32:], lambda e: {
+                   case when status_code = 2 then left(coalesce(status_message, ''), %1$d) end as failure,
+                   coalesce(len(events) - len(shown), 0) as earlier_events, list_transform(shown, lambda e: {
                        'span': span_id, 'time': epoch_ns(e.time), 'level': left(e.name, 200),
-                       'text': left(coalesce(e.attributes['exception.stacktrace'], e.attributes['exception.message']),
-                                    16384)}) as events
-            from traces where trace_id = '%s' order by start_time limit %d""";
+                       'type': left(e.attributes['exception.type'], 200),
+                       'message': left(e.attributes['exception.message'], %1$d),
+                       'stack': left(e.attributes['exception.stacktrace'], %1$d)}) as events
+            from (select *, list_filter(events, lambda e, i: i > len(events) - %2$d or e.name = 'exception') as shown
+                  from traces where trace_id = '%%s')
+            order by start_time limit %%d""".formatted(MAX_CHARS, MAX_EVENTS);
 
     private static final String LOGS = """
             select span_id as span, epoch_ns(event_time) as time, left(coalesce(severity_text, 'log'), 200) as level,
-                   left(concat_ws(chr(10), coalesce(body, event_name), attributes['exception.stacktrace']),
-                        16384) as text
-            from logs where trace_id = '%s' order by event_time limit %d""";
+                   left(coalesce(body, event_name), %1$d) as text, left(attributes['exception.type'], 200) as type,
+                   left(attributes['exception.message'], %1$d) as message,
+                   left(attributes['exception.stacktrace'], %1$d) as stack
+            from logs where trace_id = '%%s' order by event_time limit %%d""".formatted(MAX_CHARS);
+
+    @Option(
+            names = "--stacks",
+            description = "Prints whole stack traces and messages, up to " + MAX_CHARS + " characters each.")
+    private boolean showsStacks;
 
     @Parameters(paramLabel = "ID", description = "The id of the trace, or a traceparent header.")
     private String id;
@@ -59,12 +75,13 @@ final class TraceCommand extends AdminClientCommand {
         }
         String digits = Objects.requireNonNullElse(parts.group(1), parts.group(2));
         List<TraceWaterfall.Span> spans = ask(admin, SPANS.formatted(digits, MAX_ROWS + 1), TraceWaterfall.Span.class);
-        List<TraceWaterfall.Note> logs = ask(admin, LOGS.formatted(digits, MAX_ROWS + 1), TraceWaterfall.Note.class);
+        List<TraceNote> logs = ask(admin, LOGS.formatted(digits, MAX_ROWS + 1), TraceNote.class);
         warnings.forEach(this::warn);
         if (spans.isEmpty() && logs.isEmpty()) {
             throw CommandException.failed("storage has no span and no log of the trace " + digits);
         }
-        System.out.writeBytes(TerminalEscaper.lines(new TraceWaterfall(spans, logs).text()).getBytes(UTF_8));
+        String text = new TraceWaterfall(spans, logs, showsStacks).text();
+        System.out.writeBytes(TerminalEscaper.lines(text).getBytes(UTF_8));
         System.out.flush();
         return ExitCode.DONE;
     }

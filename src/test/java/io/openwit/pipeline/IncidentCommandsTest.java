@@ -77,9 +77,13 @@ class IncidentCommandsTest {
         node.close();
     }
 
-    /// Trace 7: 1,099 spans, each below the one before. The first has 34 events.
+    /// Trace 7: 1,099 spans, each below the one before. The first has an exception, and then 34 other events.
     private static String chainOfSpans() {
-        String events = IntStream.range(0, 34).mapToObj("{\"name\": \"event %d\"}"::formatted).collect(joining(","));
+        String exception = """
+                {"name": "exception", "attributes": [{"key": "exception.stacktrace",
+                 "value": {"stringValue": "Outer%s\\nCaused by: Inner"}}]},""".formatted("\\n at a.B".repeat(3_000));
+        String events = exception
+                + IntStream.range(0, 34).mapToObj("{\"name\": \"event %d\"}"::formatted).collect(joining(","));
         String chain = IntStream.range(1, 1_100).mapToObj(i -> """
                 {"traceId": "%032x", "spanId": "%016x", "parentSpanId": "%016x", "name": "deep", "events": [%s],
                  "startTimeUnixNano": "SECOND%09d"}""".formatted(7, i + 1, i, i == 1 ? events : "", i))
@@ -105,18 +109,26 @@ class IncidentCommandsTest {
     }
 
     @Test
-    void traceDrawsEachSpanWithItsEventsAndLogs() throws Exception {
+    void traceDrawsTheSpansAndThenTheirExceptionsAndLogs() throws Exception {
         assertThat(ask(0, "trace", "00-" + TRACE + "-0000000000000001-01").out()).isEqualTo("""
                 2 spans and 2 log records in 91.8 ms, from %s
 
                     start  duration                            service: span
                      0 ms   91.8 ms  ████████████████████████  shop: checkout
-                     1 ms            ·                           [INFO] order 17
                   45.9 ms   45.9 ms              ████████████    shop: charge  FAILED declined\\u001b
-                    90 ms                                   ·      [exception] Declined
-                                                                   | Declined
-                     2 ms             ·                        [log] no span
-                """.replace("| Declined", "| \tat Card.charge").formatted(second));
+
+                Exceptions
+                    90 ms  shop: charge  [exception] Declined
+
+                Logs and events
+                     1 ms  shop: checkout  [INFO] order 17
+                     2 ms  [log] no span
+
+                --stacks prints the whole stack traces and messages.
+                """.formatted(second));
+        assertThat(ask(0, "trace", TRACE, "--stacks").out())
+                .contains("[exception] Declined\n           | \tat Card.charge\n")
+                .doesNotContain("--stacks");
         assertThat(ask(1, "trace", "ab").errors()).contains("no span and no log of the trace ab");
         assertThat(ask(2, "trace", "x' or true --").errors()).contains("ID must be");
     }
@@ -125,7 +137,8 @@ class IncidentCommandsTest {
     void aChainOfSpansIsCutWithAWarningAndASpanShowsItsLastEvents() throws Exception {
         Ended ended = ask(0, "trace", "7");
 
-        assertThat(ended.out()).contains("1,000 spans", "2 earlier events not shown", "[event 2]", "[event 33]");
+        assertThat(ended.out()).contains("1,000 spans", "2 earlier events not shown", "[event 2]", "[event 33]")
+                .contains("[exception] Outer; caused by Inner\n");
         assertThat(ended.errors()).contains("more than 1000 spans");
     }
 

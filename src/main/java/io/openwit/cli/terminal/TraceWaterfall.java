@@ -6,7 +6,6 @@ import io.openwit.admin.console.flow.UnitFormat;
 import io.openwit.base.model.DurationText;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
@@ -18,8 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Draws a trace for a terminal: each span below its parent, and each event and log below its span. Times are
-/// nanoseconds since 1970. Used once.
+/// Draws a trace for a terminal: each span below its parent, then the exceptions, then the other logs and events.
+/// Times are nanoseconds since 1970. Used once.
 public final class TraceWaterfall {
     private static final int BAR_WIDTH = 24;
 
@@ -27,26 +26,37 @@ public final class TraceWaterfall {
     private static final int MAX_DEPTH = 12;
 
     private final List<Span> spans;
-    private final List<Note> logs;
+    private final List<TraceNote> logs;
+    private final boolean isWhole;
     private final long first;
     private final long last;
     private final Set<Span> drawn = Collections.newSetFromMap(new IdentityHashMap<>());
     private final StringBuilder out = new StringBuilder();
+    private boolean hasShortened;
 
     /// @param failure the message of its status; null unless the span has failed
-    /// @param earlierEvents the number of those before `events`
+    /// @param earlierEvents the number of those that `events` lacks
     public record Span(
             String id, @Nullable String parent, @Nullable String service, @Nullable String name, @Nullable Long start,
-            @Nullable Long end, @Nullable String failure, int earlierEvents, @Nullable List<Note> events) {}
+            @Nullable Long end, @Nullable String failure, int earlierEvents, @Nullable List<TraceNote> events) {
+        private String title() {
+            return TraceNote.firstLine(requireNonNullElse(service, "-")) + ": "
+                    + TraceNote.firstLine(requireNonNullElse(name, "-"));
+        }
 
-    /// A log record, or an event with its name as the level.
-    public record Note(@Nullable String span, @Nullable Long time, @Nullable String level, @Nullable String text) {}
+        private Stream<TraceNote> shownEvents() {
+            return events == null ? Stream.of() : events.stream();
+        }
+    }
 
-    public TraceWaterfall(List<Span> spans, List<Note> logs) {
+    /// @param isWhole whether texts keep all their lines
+    public TraceWaterfall(List<Span> spans, List<TraceNote> logs, boolean isWhole) {
         this.spans = spans;
-        this.logs = new ArrayList<>(logs);
+        this.logs = logs;
+        this.isWhole = isWhole;
         LongSummaryStatistics times = Stream
-                .concat(spans.stream().flatMap(span -> Stream.of(span.start, span.end)), logs.stream().map(Note::time))
+                .concat(spans.stream().flatMap(span -> Stream.of(span.start, span.end)),
+                        logs.stream().map(TraceNote::time))
                 .filter(Objects::nonNull).mapToLong(Long::longValue).summaryStatistics();
         first = times.getCount() == 0 ? 0 : times.getMin();
         last = Math.max(first, times.getMax());
@@ -60,7 +70,13 @@ public final class TraceWaterfall {
         // The second pass draws the spans that are their own ancestors.
         spans.stream().filter(span -> !ids.contains(span.parent)).forEach(span -> draw(span, 0));
         spans.forEach(span -> draw(span, 0));
-        logs.forEach(log -> draw(log, ""));
+        List<TraceNote> notes = Stream.concat(spans.stream().flatMap(Span::shownEvents), logs.stream())
+                .sorted(Comparator.comparingLong(note -> requireNonNullElse(note.time(), first))).toList();
+        list("Exceptions", notes.stream().filter(TraceNote::isException).toList());
+        list("Logs and events", notes.stream().filter(note -> !note.isException()).toList());
+        if (hasShortened) {
+            out.append("\n--stacks prints the whole stack traces and messages.\n");
+        }
         return out.toString();
     }
 
@@ -69,16 +85,13 @@ public final class TraceWaterfall {
             return;
         }
         String indent = "  ".repeat(Math.min(depth, MAX_DEPTH));
-        String failure = span.failure == null ? "" : "  FAILED " + span.failure;
-        line(between(first, span.start), between(span.start, span.end), bar(span.start, span.end, "█"),
-                indent + requireNonNullElse(span.service, "-") + ": " + requireNonNullElse(span.name, "-") + failure);
-        if (span.earlierEvents > 0) {
-            line("", "", "", indent + "  (" + UnitFormat.about(span.earlierEvents, "earlier event") + " not shown)");
-        }
-        List<Note> notes = new ArrayList<>(requireNonNullElse(span.events, List.of()));
-        logs.removeIf(log -> span.id.equals(log.span) && notes.add(log));
-        notes.sort(Comparator.comparingLong(note -> requireNonNullElse(note.time, first)));
-        notes.forEach(note -> draw(note, indent + "  "));
+        String failure =
+                span.failure == null ? "" : "  FAILED " + shown(TraceNote.firstLine(span.failure), span.failure);
+        String earlier = span.earlierEvents == 0
+                ? ""
+                : "  (" + UnitFormat.about(span.earlierEvents, "earlier event") + " not shown)";
+        line(between(first, span.start), between(span.start, span.end), bar(span.start, span.end),
+                indent + span.title() + earlier + failure);
         for (Span child : spans) {
             if (span.id.equals(child.parent)) {
                 draw(child, depth + 1);
@@ -86,24 +99,40 @@ public final class TraceWaterfall {
         }
     }
 
-    private void draw(Note note, String indent) {
-        line(between(first, note.time), "", bar(note.time, note.time, "·"),
-                indent + "[" + requireNonNullElse(note.level, "") + "] " + requireNonNullElse(note.text, ""));
+    private void list(String title, List<TraceNote> notes) {
+        if (!notes.isEmpty()) {
+            out.append('\n').append(title).append('\n');
+        }
+        for (TraceNote note : notes) {
+            String span = spans.stream().filter(each -> each.id.equals(note.span())).findFirst()
+                    .map(each -> each.title() + "  ").orElse("");
+            String level = TraceNote.firstLine(requireNonNullElse(note.level(), ""));
+            line("%9s  ".formatted(between(first, note.time())),
+                    span + "[" + level + "] " + shown(note.summary(), note.whole()));
+        }
+    }
+
+    private String shown(String summary, String whole) {
+        hasShortened |= !isWhole && !summary.equals(whole.strip());
+        return isWhole ? whole : summary;
+    }
+
+    private void line(String start, String duration, String bar, String text) {
+        line(("%9s %9s  %-" + BAR_WIDTH + "s  ").formatted(start, duration, bar), text);
     }
 
     /// The further lines of a text are marked, so that none can be taken for a span.
-    private void line(String start, String duration, String bar, String text) {
-        String head = ("%9s %9s  %-" + BAR_WIDTH + "s  ").formatted(start, duration, bar);
+    private void line(String head, String text) {
         String below = "\n" + " ".repeat(head.length() + text.length() - text.stripLeading().length()) + "| ";
         out.append(head).append(String.join(below, text.stripTrailing().lines().toList())).append('\n');
     }
 
-    private String bar(@Nullable Long from, @Nullable Long to, String mark) {
+    private String bar(@Nullable Long from, @Nullable Long to) {
         if (from == null) {
             return "";
         }
         int left = Math.clamp(column(from), 0, BAR_WIDTH - 1);
-        return " ".repeat(left) + mark.repeat(Math.clamp(column(to == null ? from : to) - left, 1, BAR_WIDTH - left));
+        return " ".repeat(left) + "█".repeat(Math.clamp(column(to == null ? from : to) - left, 1, BAR_WIDTH - left));
     }
 
     private long column(long time) {
