@@ -3,6 +3,8 @@ import uPlot from './uplot.js';
 
 const HEIGHT = 220;
 const MIN_SECONDS = 60;
+/** A shorter drag is a click. */
+const MIN_DRAG_PIXELS = 4;
 const PALETTE = ['accepted', 'duplicate', 'refused', 'rejected', 'in-flight', 'extra'];
 
 const color = name => getComputedStyle(document.body).getPropertyValue(`--${name}`).trim();
@@ -14,12 +16,15 @@ export const colorAt = index => PALETTE[index % PALETTE.length];
 export class Chart {
   #element;
   #hasBars;
+  #onPeriod;
   #plot = null;
   #labels = '';
 
-  constructor(element, visit, {hasBars = false} = {}) {
+  /** @param onPeriod gets the start and the end of a drag, in whole seconds since 1970 */
+  constructor(element, visit, {hasBars = false, onPeriod = undefined} = {}) {
     this.#element = element;
     this.#hasBars = hasBars;
+    this.#onPeriod = onPeriod;
     const resizing = new ResizeObserver(() => this.#plot?.setSize({width: element.clientWidth, height: HEIGHT}));
     const theming = new MutationObserver(() => this.#plot?.redraw());
     resizing.observe(element);
@@ -54,8 +59,18 @@ export class Chart {
   }
 
   /** A bar begins at its time, so the last one needs room. */
-  #barSeconds({data: [seconds]}) {
-    return this.#hasBars ? seconds[1] - seconds[0] : 0;
+  #timeRange({data: [seconds]}, min, max) {
+    return this.#hasBars ? [min, max + seconds[1] - seconds[0]] : [Math.min(min, max - MIN_SECONDS), max];
+  }
+
+  /** The period grows to whole bars, so that it has the rows of each bar that the drag has touched. */
+  #dragged(plot) {
+    const {left, width} = plot.select;
+    const step = plot.data[0][1] - plot.data[0][0];
+    const bars = pixels => plot.posToVal(pixels, 'x') / step;
+    if (width >= MIN_DRAG_PIXELS) {
+      this.#onPeriod(Math.floor(bars(left)) * step, Math.ceil(bars(left + width)) * step);
+    }
   }
 
   #options(series) {
@@ -76,9 +91,10 @@ export class Chart {
       height: HEIGHT,
       padding: [10, 32, 0, 0],
       tzDate: seconds => uPlot.tzDate(new Date(seconds * 1000), 'UTC'),
-      cursor: {y: false, drag: {x: false}},
+      cursor: {y: false, drag: {x: Boolean(this.#onPeriod), setScale: false}},
+      hooks: {setSelect: this.#onPeriod ? [plot => this.#dragged(plot)] : []},
       scales: {
-        x: {range: (plot, min, max) => [Math.min(min, max - MIN_SECONDS), max + this.#barSeconds(plot)]},
+        x: {range: (plot, min, max) => this.#timeRange(plot, min, max)},
         y: {range: (_, min, max) => [Math.min(0, min ?? 0), max > 0 ? max * 1.1 : 1]},
       },
       axes: [
@@ -88,7 +104,7 @@ export class Chart {
       series: [
         {
           label: ' ',
-          value: (_, seconds) => (seconds ? new Date(seconds * 1000).toISOString().slice(11, 19) + ' UTC' : ''),
+          value: (_, seconds) => (seconds ? format.time(new Date(seconds * 1000).toISOString()) : ''),
         },
         ...series.map((each, index) => ({
           label: each.label,

@@ -1,4 +1,4 @@
-// "Where is my data?": the logs with some words, the spans, logs and batches of one trace, or the way of one batch.
+// "Where is my data?": the logs and spans with some words, the rows and batches of a trace, or the way of a batch.
 
 import * as api from './api.js';
 import {h, patch, show} from './dom.js';
@@ -20,8 +20,9 @@ import {
   table,
   tenantLink,
 } from './parts.js';
+import {RANGES} from './period.js';
 import {link} from './route.js';
-import {LEVELS, RANGES, showLogs} from './search.js';
+import {LEVELS, showMatches} from './search.js';
 import {MAX_SPANS, fetchSpans, waterfall} from './waterfall.js';
 
 const REFRESH_MILLIS = 2000;
@@ -37,7 +38,12 @@ const STATES = {
   SKIPPED: ['skipped', 'bad'],
 };
 
-const stateBadge = state => badge(...(STATES[state] ?? [state.toLowerCase().replaceAll('_', ' ')]));
+/** The node records that an output has passed a batch, but not which of its rows the output has selected. */
+const OUTPUT_STATES = {...STATES, HANDED_OFF: ['in progress', 'warn'], STORED: ['processed', 'ok']};
+const PROCESSED = 'This output has sent the rows of the batch that it selects, which may be none.';
+
+const stateBadge = (state, atOutputs) =>
+  badge(...((atOutputs ? OUTPUT_STATES : STATES)[state] ?? [state.toLowerCase().replaceAll('_', ' ')]));
 
 /** The trace id in an id, a UUID or a `traceparent` header; undefined for other texts. */
 function traceIdOf(text) {
@@ -50,11 +56,18 @@ function traceIdOf(text) {
 /** A batch id is the name of a node, eight hex digits and two numbers. */
 const isId = text => traceIdOf(text) !== undefined || /^\S+-[0-9a-f]{8}-\d+-\d+$/i.test(text);
 
-const asWords = words => h('a', {href: link('find', {words})}, 'Search the logs for this text');
+const asWords = words => h('a', {href: link('find', {words})}, 'Search the logs and spans for this text');
 
 export function openFind(root, {id = '', span, ...filter}, visit) {
   const [data, batches] = [h('.stack', h('p.muted', 'Looking …')), h('.stack')];
-  const input = (name, value) => h('input', {name, value, spellcheck: 'false', autocomplete: 'off'});
+  const input = (name, value, placeholder) =>
+    h('input', {name, value, placeholder, spellcheck: 'false', autocomplete: 'off'});
+  const times = ['from', 'to'].map(name => input(name, filter[name], 'YYYY-MM-DD hh:mm'));
+  const range = choice('range', filter.range, RANGES);
+  // A range and two times exclude each other, so the form shows only the one that counts.
+  const hideRange = () => times.some(time => time.value) && (range.selectedIndex = -1);
+  range.onchange = () => times.forEach(time => (time.value = ''));
+  times.forEach(time => (time.oninput = hideRange));
   const hasFilters = visit.flow.has.storage && !id;
   const submit = values => {
     const words = values.words.trim();
@@ -65,12 +78,14 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
   };
   show(
     root,
-    heading('Where is my data?', 'Search the logs for words, or follow a trace or a batch. Times are in UTC.'),
+    heading('Where is my data?', 'Search logs and spans for words, or follow a trace or a batch. Times are in UTC.'),
     form(
       submit,
-      field('Words, or the id of a trace or batch', input('words', id || filter.words)),
+      field('Words, or the id of a trace or batch', input('words', id || filter.words, 'timeout "order 41" key=value')),
       hasFilters && [
-        field('Time', choice('range', filter.range, RANGES)),
+        field('Time', range),
+        field('From', times[0]),
+        field('To', times[1]),
         field('Service', input('service', filter.service)),
         field('Level', choice('level', filter.level, LEVELS)),
       ],
@@ -79,6 +94,7 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
     data,
     batches,
   );
+  hideRange();
   const failedIn = element => error => patch(element, failure(error), id && h('p', asWords(id)));
   const traceId = traceIdOf(id);
   if (id && !traceId) {
@@ -91,7 +107,7 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
     const showAll = async () => showBatches(batches, await showTrace(data, {traceId, id, span}, visit), visit);
     visit.attempt(showAll, failedIn(data));
   } else {
-    visit.attempt(() => showLogs(data, filter, visit), failedIn(data));
+    visit.attempt(() => showMatches(data, filter, visit), failedIn(data));
   }
   if (!id && Object.keys(filter).length === 0 && visit.flow.has.batches) {
     visit.every(REFRESH_MILLIS, async () => patch(batches, await newestBatches(visit)), failedIn(batches));
@@ -107,7 +123,7 @@ async function newestBatches(visit) {
         table(
           [
             ['Batch', each => idLink(each.batch_id)],
-            ['State', each => stateBadge(each.state)],
+            ['State', each => stateBadge(each.state, each.outputs_only)],
             ['Tenant', each => tenantLink(each.tenant)],
             ['Signal', each => each.signal],
             ['Arrived', each => format.time(each.arrival)],
@@ -124,7 +140,7 @@ async function batch(id, visit) {
   const found = await api.get(`batches/${encodeURIComponent(id)}`, {}, visit.signal);
   const sql = `select * from ${found.signal} where batch_id = ${api.literal(found.batch_id)} limit 100`;
   return panel(
-    ['Batch ', h('span.id', found.batch_id), stateBadge(found.state)],
+    ['Batch ', h('span.id', found.batch_id), stateBadge(found.state, found.outputs_only)],
     steps(found),
     found.failure &&
       h('p.note.bad', found.failure.message, ' ', h('a', {href: link('rejects')}, 'Show the dead letters')),
@@ -146,23 +162,24 @@ async function batch(id, visit) {
       ]),
       ...Object.entries(found.outputs ?? {}).map(([name, {state, failure: why}]) => [
         `Output ${name}`,
-        [stateBadge(state), ' ', why?.message],
+        [stateBadge(state, true), ' ', state === 'STORED' ? PROCESSED : why?.message],
       ]),
     ]),
   );
 }
 
-function steps({times, state, archived_at: archived}) {
-  const step = (title, at, isDone = Boolean(at)) =>
-    h(`li.${isDone ? 'done' : ''}`, h('b', title), h('small', at ? format.time(at) : isDone ? 'yes' : 'not yet'));
+function steps({times, state, archived_at: archived, outputs_only: isForOutputs}) {
+  const step = (title, at, isDone = Boolean(at), otherwise = 'not yet') =>
+    h(`li.${isDone ? 'done' : ''}`, h('b', title), h('small', at ? format.time(at) : isDone ? 'yes' : otherwise));
   return h(
     'ol.steps',
     step('Arrived and synced', times.WAL_WRITTEN, true),
-    step('Sent', times.HANDED_OFF, state !== 'WAL_WRITTEN'),
+    !isForOutputs && step('Sent', times.HANDED_OFF, state !== 'WAL_WRITTEN'),
     state === 'FAILED'
       ? h('li.failed', h('b', 'Rejected'), h('small', format.time(times.FAILED)))
-      : step('Stored', times.STORED, state === 'STORED'),
-    step('Archived', archived),
+      : step(isForOutputs ? 'Processed by the outputs' : 'Stored', times.STORED, state === 'STORED'),
+    // The node may have no archive, and Postgres keeps this time only for some days.
+    step('Archived', archived, Boolean(archived), 'not recorded'),
   );
 }
 
@@ -185,7 +202,8 @@ async function showTrace(root, {traceId, id, span}, visit) {
       empty(
         'Storage has no row of this trace',
         ['It may still wait in the ', h('a', {href: link('backlog')}, 'backlog')],
-        [', or be among the ', h('a', {href: link('rejects')}, 'rejects'), '. ', asWords(id), '.'],
+        [', or be among the ', h('a', {href: link('rejects')}, 'rejects'), '. '],
+        ['A sampler or a rule may also have left it out. ', asWords(id), '.'],
       ),
     spans.rows.length > 0 && panel(counted(spans, MAX_SPANS, 'span'), waterfall(spans.rows, span)),
     logs.rows.length > 0 &&

@@ -116,12 +116,25 @@ function severityLevel(number) {
 export const pairs = (map, prefix = '') =>
   Object.entries(map ?? {}).map(([key, value]) => [prefix + key, format.text(value)]);
 
+/** The events of a span, for `facts`. */
+export const eventPairs = events =>
+  (events ?? []).flatMap(event => [
+    [h('b', 'event'), [h('b', event.name), event.time && ` at ${event.time.slice(11, 23)}`]],
+    ...pairs(event.attributes, 'event: '),
+  ]);
+
 /** What `rowLine` needs of the view `logs`. */
 export const LOG_COLUMNS = `event_time as time, 'logs' as signal, tenant, service_name as service, severity,
   severity_text, coalesce(body, event_name) as text, trace_id, span_id, batch_id, attributes, resource`;
 
-/** One row of telemetry, which opens to show its attributes. */
-export function rowLine(row, {isOpen = false} = {}) {
+/**
+ * One row of telemetry, which opens to show its attributes.
+ *
+ * @param mark highlights the words of a search in a text
+ * @param excerpts further lines of the closed row, each `[key, text]`
+ */
+export function rowLine(row, {isOpen = false, mark = text => text, excerpts = []} = {}) {
+  const marked = entries => entries.map(([key, value]) => [key, typeof value === 'string' ? mark(value) : value]);
   const isOfToday = row.time?.startsWith(new Date().toISOString().slice(0, 10));
   return h(
     `details.row.${row.duplicate ? 'duplicate' : ''}`,
@@ -130,15 +143,16 @@ export function rowLine(row, {isOpen = false} = {}) {
       'summary',
       h('time', row.time?.slice(isOfToday ? 11 : 0, 23).replace('T', ' ')),
       badge(
-        row.severity_text || {logs: 'log', traces: 'span', metrics: 'point'}[row.signal],
+        mark(row.severity_text) || {logs: 'log', traces: 'span', metrics: 'point'}[row.signal],
         severityLevel(row.severity),
       ),
-      h('span.service', row.service),
-      h('span.text', row.duplicate && badge('duplicate', 'duplicate'), row.text),
+      h('span.service', mark(row.service)),
+      h('span.text', row.duplicate && badge('duplicate', 'duplicate'), mark(row.text)),
+      excerpts.map(([key, text]) => h('span.excerpt', key && h('small', key), mark(text))),
     ),
     facts([
       row.trace_id && ['trace', idLink(row.trace_id, row.span_id)],
-      ...pairs(row.attributes),
+      ...marked([...eventPairs(row.events), ...pairs(row.attributes)]),
       ...pairs(row.resource, 'resource: '),
       row.tenant && ['tenant', tenantLink(row.tenant)],
       row.batch_id && ['batch', idLink(row.batch_id)],

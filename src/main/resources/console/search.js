@@ -1,23 +1,16 @@
-// The logs that have some words, under a histogram of their times.
+// The logs and the spans that have some words, each under a histogram of their times.
 
 import * as api from './api.js';
 import {Chart} from './chart.js';
 import {h, show} from './dom.js';
 import * as format from './format.js';
-import {LOG_COLUMNS, empty, notes, panel, rowLine} from './parts.js';
+import {LOG_COLUMNS, empty, failure, notes, panel, rowLine} from './parts.js';
+import {periodOf, timeText} from './period.js';
 import {link} from './route.js';
+import {conditionOf, excerptsOf, marker, searchedText, termsOf} from './words.js';
 
-const MAX_LOGS = 100;
+const PAGE_ROWS = 100;
 const BARS = 60;
-
-/** Seconds, with their names. The first is the default. */
-export const RANGES = [
-  ['3600', 'last hour'],
-  ['900', 'last 15 minutes'],
-  ['21600', 'last 6 hours'],
-  ['86400', 'last day'],
-  ['604800', 'last 7 days'],
-];
 
 /** The lowest severity of each level. */
 export const LEVELS = [
@@ -27,70 +20,146 @@ export const LEVELS = [
   ['17', 'errors'],
 ];
 
-const SEARCHED = "lower(array_to_string([body, event_name] || map_values(attributes) || map_values(resource), ' '))";
+const LOGS = {
+  view: 'logs',
+  noun: 'log record',
+  time: 'event_time',
+  severity: 'severity',
+  shown: 'service_name, severity_text, body, event_name',
+  entries: 'map_entries(attributes)',
+  columns: LOG_COLUMNS,
+  columnsAsSql: 'service_name, severity_text, body, trace_id, attributes',
+};
 
-/** A value of the URL counts only if it is one of the options. */
-const chosen = (value, options) => (options.some(([each]) => each === value) ? value : options[0][0]);
+const SPAN_SEVERITY = 'if(status_code = 2, 17, 9)';
+const SPAN_STATUS = "case status_code when 1 then 'ok' when 2 then 'error' end";
 
-/** Each word must occur in the record, in any case. Words in double quotes must occur together. */
-function conditionOf({words = '', service, level}, seconds) {
-  const parts = [...words.matchAll(/"([^"]+)"|\S+/g)].map(([word, phrase]) => phrase ?? word);
-  return [
-    // A sender's clock may be a little ahead.
-    `event_time between now() - interval '${seconds / 60} minutes' and now() + interval '1 minute'`,
+const SPANS = {
+  view: 'traces',
+  noun: 'span',
+  time: 'start_time',
+  severity: SPAN_SEVERITY,
+  shown: `service_name, ${SPAN_STATUS}, name, status_message`,
+  entries: 'list_concat(map_entries(attributes), flatten(list_transform(events, lambda v: map_entries(v.attributes))))',
+  columns: `start_time as time, 'traces' as signal, tenant, service_name as service, ${SPAN_SEVERITY} as severity,
+    ${SPAN_STATUS} as severity_text, concat_ws(': ', name, nullif(status_message, '')) as text,
+    trace_id, span_id, batch_id, attributes, events, resource`,
+  columnsAsSql: 'service_name, name, duration_ms, status_code, status_message, trace_id, attributes, events',
+};
+
+/** The `from` and `where` of a search. `until` is a time as text. */
+function matching(source, {terms, service, level, period}, until = timeText(period.last)) {
+  const filters = [
+    `${source.time} between '${timeText(period.start)}' and ${api.literal(until)}`,
     service && `service_name = ${api.literal(service)}`,
-    chosen(level, LEVELS) && `severity >= ${level}`,
-    ...parts.map(part => `contains(${SEARCHED}, lower(${api.literal(part)}))`),
-  ]
-    .filter(Boolean)
-    .join('\n  and ');
+    level && LEVELS.some(([each]) => each === level) && `${source.severity} >= ${level}`,
+  ];
+  const rows = `from ${source.view}\nwhere ${filters.filter(Boolean).join(' and ')}`;
+  return terms.length === 0
+    ? rows
+    : `from (select *, ${source.entries} as entries,\n  ${searchedText(source.shown)} as searched\n${rows})\n` +
+        `where ${terms.map(conditionOf).join('\n  and ')}`;
 }
 
-export async function showLogs(root, filter, visit) {
-  const seconds = Number(chosen(filter.range, RANGES));
-  const step = seconds / BARS;
-  const rest = `from logs\nwhere ${conditionOf(filter, seconds)}`;
-  const newest = `${rest}\norder by event_time desc limit ${MAX_LOGS}`;
-  const [logs, bars] = await Promise.all([
-    api.query(`select ${LOG_COLUMNS} ${newest}`, visit.signal),
+/** The page after the rows `shown`. Rows of one time have a fixed order, so a page may end among them. */
+function fetchPage(source, search, shown, signal) {
+  const until = shown.at(-1)?.time;
+  return api.query(
+    `select ${source.columns} ${matching(source, search, until)}
+     order by ${source.time} desc, batch_id, text, span_id, trace_id, hash(attributes, resource)
+     limit ${PAGE_ROWS} offset ${shown.filter(row => row.time === until).length}`,
+    signal,
+  );
+}
+
+async function find(source, search, signal) {
+  const {step, period} = search;
+  const [page, bars] = await Promise.all([
+    fetchPage(source, search, [], signal),
     api.query(
-      `select floor(epoch(now()) / ${step}) as last, floor(least(epoch(event_time), epoch(now())) / ${step}) as bar,
-              count(*) as records, count(*) filter (severity >= 17) as errors ${rest} group by all`,
-      visit.signal,
+      `select floor(least(epoch(${source.time}), ${period.end}) / ${step}) as bar, count(*) as records,
+              count(*) filter (${source.severity} >= 17) as errors ${matching(source, search)} group by all`,
+      signal,
     ),
   ]);
-  const sql = `select event_time, service_name, severity_text, body, trace_id, attributes\n${newest}`;
-  const toSql = h('a.button.small', {href: link('sql', {sql})}, 'Open as SQL');
-  if (logs.rows.length === 0 || bars.rows.length === 0) {
-    const advice = 'Each word, or "phrase in quotes", must be in the body, an attribute or the resource. ';
-    show(root, notes(logs), empty('No log record matches', advice, toSql));
-    return;
-  }
-  const total = bars.rows.reduce((sum, bar) => sum + bar.records, 0);
-  const cut = total > logs.rows.length ? `, of which the newest ${logs.rows.length} are shown` : '';
-  const plot = h('.chart');
-  show(
-    root,
-    notes(logs),
-    panel(
-      null,
-      h('.actions.apart', h('h2', format.plural(total, 'log record'), cut), toSql),
-      plot,
-      h(
-        '.rows',
-        logs.rows.map(row => rowLine(row)),
-      ),
-    ),
-  );
-  drawBars(new Chart(plot, visit, {hasBars: true}), bars.rows, step);
+  return {source, page, bars: bars.rows, total: bars.rows.reduce((sum, bar) => sum + bar.records, 0)};
 }
 
-function drawBars(chart, rows, step) {
-  const byBar = new Map(rows.map(row => [row.bar, row]));
-  const all = Array.from({length: BARS + 1}, (_, index) => rows[0].last - BARS + index);
-  const series = (label, color) => ({label, color, values: all.map(bar => byBar.get(bar)?.[label] ?? 0)});
+export async function showMatches(root, filter, visit) {
+  const period = await periodOf(filter, visit.signal);
+  const step = Math.max(1, Math.ceil((period.end - period.start) / BARS));
+  const search = {...filter, terms: termsOf(filter.words), period, step};
+  const results = await Promise.all([LOGS, SPANS].map(source => find(source, search, visit.signal)));
+  const found = results.filter(({page}) => page.rows.length > 0);
+  const sections = found.map(({source}) => h('', {'data-signal': source.view}));
+  const jump = ({source, total}, index) =>
+    h('button.small', {onclick: () => sections[index].scrollIntoView()}, format.plural(total, source.noun));
+  const onPeriod = (from, to) => (location.hash = link('find', {...filter, from: timeText(from), to: timeText(to)}));
+  show(
+    root,
+    notes(...results.map(({page}) => page)),
+    h(
+      '.actions',
+      found.length > 1 && found.map(jump),
+      h('span.muted', `${timeText(period.start)} to ${timeText(period.end)} UTC.`),
+      found.length > 0 && h('span.muted', 'Drag on a chart to choose a time.'),
+    ),
+    sections,
+    found.length === 0 &&
+      empty(
+        'No log record or span matches',
+        'Each word, or "phrase in quotes", must be in the service, level, text, status or exception of a row. ',
+        ['For an attribute, write ', h('code', 'key=value'), ' or ', h('code', 'key:part')],
+        [', and for any attribute ', h('code', '*:part'), '. ', sqlLink(LOGS, search)],
+      ),
+  );
+  found.forEach((result, index) => {
+    const plot = showRows(sections[index], result, search, visit);
+    drawBars(new Chart(plot, visit, {hasBars: true, onPeriod}), result, search);
+  });
+}
+
+function sqlLink(source, search) {
+  const {time, columnsAsSql} = source;
+  const sql = `select ${time}, ${columnsAsSql}\n${matching(source, search)}\norder by ${time} desc limit ${PAGE_ROWS}`;
+  return h('a.button.small', {href: link('sql', {sql})}, 'Open as SQL');
+}
+
+/** Returns the element for the chart. */
+function showRows(root, {source, page, total}, search, visit) {
+  const [title, plot, lines, trouble] = [h('h2'), h('.chart'), h('.rows'), h('')];
+  const older = h('button', {type: 'button'}, 'Show older');
+  const mark = marker(search.terms);
+  const shown = [];
+  const add = ({rows}) => {
+    shown.push(...rows);
+    lines.append(...rows.map(row => rowLine(row, {mark, excerpts: excerptsOf(row, search.terms)})));
+    older.hidden = rows.length === 0 || (shown.length >= total && rows.length < PAGE_ROWS);
+    const cut = total > shown.length && `, of which the newest ${format.count(shown.length)} are shown`;
+    show(title, format.plural(Math.max(total, shown.length), source.noun), cut);
+  };
+  const addOlder = async () => {
+    const next = await fetchPage(source, search, shown, visit.signal);
+    add(next);
+    show(trouble, notes(next));
+  };
+  older.onclick = async () => {
+    older.disabled = true;
+    await visit.attempt(addOlder, error => show(trouble, failure(error)));
+    older.disabled = false;
+  };
+  add(page);
+  show(root, panel(null, h('.actions.apart', title, sqlLink(source, search)), plot, lines, h('', trouble, older)));
+  return plot;
+}
+
+function drawBars(chart, {source, bars}, {period, step}) {
+  const byBar = new Map(bars.map(row => [row.bar, row]));
+  const first = Math.floor(period.start / step);
+  const all = Array.from({length: Math.max(2, Math.floor(period.end / step) - first + 1)}, (_, index) => first + index);
+  const series = (label, column, color) => ({label, color, values: all.map(bar => byBar.get(bar)?.[column] ?? 0)});
   chart.draw(
     all.map(bar => bar * step),
-    [series('records', 'in-flight'), series('errors', 'rejected')],
+    [series(`${source.noun}s`, 'records', 'in-flight'), series('errors', 'errors', 'rejected')],
   );
 }

@@ -4,7 +4,7 @@ import * as api from './api.js';
 import {h} from './dom.js';
 import * as format from './format.js';
 import {colorAt} from './chart.js';
-import {facts, idLink, pairs} from './parts.js';
+import {eventPairs, facts, idLink, pairs} from './parts.js';
 
 export const MAX_SPANS = 1000;
 
@@ -46,10 +46,7 @@ function detailsOf(span) {
   const status = [STATUSES[span.status_code ?? 0] ?? span.status_code, span.status_message];
   return facts([
     ['status', status.filter(Boolean).join(': ')],
-    ...(span.events ?? []).flatMap(event => [
-      [h('b', 'event'), [h('b', event.name), event.time && ` at ${event.time.slice(11, 23)}`]],
-      ...pairs(event.attributes, 'event: '),
-    ]),
+    ...eventPairs(span.events),
     ...pairs(span.attributes),
     ...pairs(span.resource, 'resource: '),
     ...(span.links ?? []).filter(to => to.trace_id).map(to => ['link', idLink(to.trace_id, to.span_id)]),

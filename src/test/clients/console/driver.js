@@ -34,6 +34,14 @@ async function main() {
       const [file] = await Promise.all([page.waitForEvent('download'), first(selector).click()]);
       return fs.readFileSync(await file.path(), 'utf8');
     },
+    async drag(selector, from, to) {
+      await first(selector).scrollIntoViewIfNeeded();
+      const {x, y, width, height} = await first(selector).boundingBox();
+      await page.mouse.move(x + width * from, y + height / 2);
+      await page.mouse.down();
+      await page.mouse.move(x + width * to, y + height / 2, {steps: 3});
+      await page.mouse.up();
+    },
     async look(width, colorScheme) {
       await page.setViewportSize({width: Number(width), height: 860});
       await page.emulateMedia({colorScheme});

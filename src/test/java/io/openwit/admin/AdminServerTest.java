@@ -136,7 +136,7 @@ class AdminServerTest {
                 List.of(new SourceRange("t", 8, 9, 10)), at, BatchStatus.State.STORED,
                 Map.of(BatchStatus.State.STORED, at, BatchStatus.State.WAL_WRITTEN, at), Optional.empty(),
                 Optional.empty(),
-                List.of(new BatchStatus.AtOutput("out", BatchStatus.OutputState.FAILED, failure))))
+                List.of(new BatchStatus.AtOutput("out", BatchStatus.OutputState.FAILED, failure)), false))
                 .filter(_ -> id.equals(BATCH));
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.console;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +11,7 @@ import io.openwit.guards.Effort;
 import io.openwit.pipeline.NodeInJvm;
 import io.openwit.pipeline.Shape;
 import java.io.IOException;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -18,6 +20,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.flight.CallStatus;
@@ -35,6 +39,8 @@ class ConsoleTest {
     private static final String MARKUP = "<img src=x onerror=alert(1)>";
     private static final String TRACE = "ab000000000000000000000000000003";
     private static final String STACK = "Declined: " + MARKUP + "\n\tat Card.charge\n\tat Shop.pay";
+    private static final LocalDate DAY = LocalDate.now(ZoneOffset.UTC).minusDays(2);
+    private static final String THAT_DAY = "from=" + DAY + "&to=" + DAY.plusDays(1);
     private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -50,7 +56,7 @@ class ConsoleTest {
         browser = new ConsoleBrowser();
         http = HttpClient.newHttpClient();
         StringBuilder tokens = new StringBuilder("tokens:\n");
-        for (String tenant : List.of("acme", "strict", "flood", "ann", "bob")) {
+        for (String tenant : List.of("acme", "strict", "flood", "ann", "bob", "till")) {
             tokens.append("  - {id: %1$s, sha256: %2$s, tenant: %1$s}\n".formatted(tenant, Token.sha256Of(tenant)));
         }
         tokens.append("quotas: {flood: {rows_per_second: 10}}\n");
@@ -67,6 +73,7 @@ class ConsoleTest {
                 """), settings);
         sendTrace();
         sendFailure();
+        sendOrders();
         for (String body : List.of(MARKUP, "=1+1")) {
             log(node, "acme", Map.of("message", body, "service", MARKUP, "trace_id", TRACE, MARKUP, MARKUP));
         }
@@ -238,6 +245,106 @@ class ConsoleTest {
         browser.saveScreenshot("sql-stack");
     }
 
+    @Test
+    void aSpanIsFoundByItsNameItsStatusAndItsException() throws Exception {
+        for (String search : List.of("words=DEBIT", "words=error \"no money\"", "words=onerror shop.pay",
+                "words=card.kind=VISA", "service=pay&level=17")) {
+            open("find?" + search, OPERATOR);
+            assertThat(browser.sees("[data-signal=traces]", "1 span")).as(search).contains("debit", "no money");
+        }
+        open("find?words=checkout", OPERATOR);
+        browser.sees("[data-signal=traces]", "1 span");
+        open("find?words=CardError: expired", OPERATOR);
+        browser.sees("[data-signal=traces] .row:has-text('order')", "CardError: expired");
+        open("find?words=onerror Shop.pay", OPERATOR);
+        browser.sees("[data-signal=traces] .excerpt", MARKUP);
+        browser.sees("[data-signal=logs]", "1 log record");
+        assertThat(marks("[data-signal=traces] summary")).containsExactly("onerror", "Shop.pay");
+        saveInBothThemes("find-spans");
+
+        browser.clicks("[data-signal=traces] summary");
+        browser.clicks(".row[open] .facts div:has-text('trace') a");
+        browser.sees(".waterfall .row[open]", "no money");
+    }
+
+    @Test
+    void wordsMatchWhatARowShowsUnlessAKeyIsNamed() throws Exception {
+        Map<String, String> counts = Map.of(
+                "order 41", "2", "\"order 41\"", "1", "order.id=41", "1", "order.id:41", "2",
+                "service.instance.id:41", "250", "*:F41C", "250", "note=\"it's (a+\"", "250", "state=lost", "1",
+                "TimeoutError", "1", "(支付", "1");
+        for (Map.Entry<String, String> search : counts.entrySet()) {
+            open("find?" + THAT_DAY + "&words=" + URLEncoder.encode(search.getKey(), UTF_8), OPERATOR);
+            assertThat(browser.sees("h2", "log record")).as(search.getKey()).startsWith(search.getValue() + " log");
+            assertThat(marks(".row:first-child summary")).as(search.getKey()).isNotEmpty();
+        }
+        open("find?" + THAT_DAY + "&words=f41c", OPERATOR);
+        browser.sees(".empty", "*:");
+    }
+
+    @Test
+    void olderRowsFollowOnceEachAlthoughTheyShareTheirTime() throws Exception {
+        open("find?" + THAT_DAY, OPERATOR);
+        for (String shown : List.of("100", "200")) {
+            browser.sees("h2", "250 log records, of which the newest " + shown);
+            browser.clicks("text=Show older");
+        }
+        browser.sees(".row:nth-child(250)", "");
+
+        assertThat(browser.sees(".rows", "").lines().filter(line -> line.startsWith("order ")))
+                .hasSize(250).doesNotHaveDuplicates();
+        assertThat(browser.sees("[data-signal=logs]", "")).doesNotContain("Show older", "newest");
+    }
+
+    @Test
+    void aTimeIsTypedOrDraggedOnTheChart() throws Exception {
+        open("find", OPERATOR);
+        browser.run("fill", "[name=to]", DAY + "T13:00+01:00");
+        browser.run("press", "Enter");
+        browser.sees("h2", "50 log records");
+        browser.sees("main", DAY + " 11:00:00 to " + DAY + " 12:00:00 UTC");
+
+        open("find?" + THAT_DAY, OPERATOR);
+        browser.sees("h2", "250 log records");
+        browser.run("drag", ".u-over", "0.6", "0.9");
+        browser.sees("h2", "200 log records");
+        assertThat(browser.run("url").asText()).contains("from=" + DAY + "+14%3A24", "to=" + DAY + "+22%3A00");
+        saveInBothThemes("find-dragged");
+
+        for (String time : List.of("yesterday", "2026-02-30 10:00", "2026-01-01') or (true")) {
+            open("find?from=" + time, OPERATOR);
+            browser.sees(".note.bad", time);
+        }
+    }
+
+    @Test
+    void aBatchIsNotCalledStoredAtAnOutputThatHasLeftItsRowsOut() throws Exception {
+        Path file = write("sampling.yaml", """
+                handoff.enabled: false
+                outputs:
+                  - name: vendor
+                    otlp: {endpoint: "%s"}
+                    select: {where: {logs: "severity >= 17"}}
+                """.formatted(node.url("http", "")));
+        try (NodeInJvm sampling =
+                NodeInJvm.startWithFile(directory, file, Shape.common(directory.resolve("s"), "n3"))) {
+            log(sampling, "", Map.of("message", "left out", "level", "info"));
+            browser.run("open", sampling.url("admin", "/") + "#/find");
+            assertThat(browser.sees("tbody tr", "")).doesNotContainIgnoringCase("stored");
+            browser.clicks("td a.id");
+
+            assertThat(browser.sees(".panel:has(dd .ok)", "Output vendor")).doesNotContainIgnoringCase("stored")
+                    .contains("may be none");
+            browser.saveScreenshot("find-output");
+            browser.run("open", "about:blank");
+        }
+    }
+
+    private static List<String> marks(String within) throws IOException {
+        String texts = "[...document.querySelectorAll(`" + within + " mark`)].map(mark => mark.textContent)";
+        return List.of(JSON.treeToValue(browser.run("evaluate", texts), String[].class));
+    }
+
     private static void saveInBothThemes(String name) throws IOException {
         for (String theme : List.of("dark", "light")) {
             browser.run("evaluate", "document.documentElement.dataset.theme = '" + theme + "'");
@@ -338,6 +445,9 @@ class ConsoleTest {
                         {"resourceSpans": [{"resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "pay"}}]},
                          "scopeSpans": [{"spans": [
                           {"traceId": "%1$s", "spanId": "0000000000000001", "name": "order",
+                           "events": [{"name": "retry"}, {"name": "exception", "attributes": [
+                             {"key": "exception.message", "value": {"stringValue": "expired"}},
+                             {"key": "exception.type", "value": {"stringValue": "CardError"}}]}],
                            "startTimeUnixNano": "%2$d000000000", "endTimeUnixNano": "%3$d000000000"},
                           {"traceId": "%1$s", "spanId": "0000000000000002", "parentSpanId": "0000000000000001", "name": "debit",
                            "startTimeUnixNano": "%2$d500000000", "endTimeUnixNano": "%3$d000000000",
@@ -354,6 +464,22 @@ class ConsoleTest {
                         "exception.stacktrace", STACK));
         log(node, "ann", Map.of("service", "pay", "level", "error", "message", "declined: it's 50 over"));
         log(node, "ann", Map.of("service", "pay", "level", "info", "message", "paid"));
+    }
+
+    /// The orders 0 to 249, of an instance whose id has `41`. The first 50 share one time, and the others another.
+    private static void sendOrders() throws Exception {
+        StringBuilder lines = new StringBuilder();
+        for (int order = 0; order < 250; order++) {
+            int id = order == 241 ? 999 : order;
+            lines.append(JSON.writeValueAsString(Map.of(
+                    "time", DAY + (order < 50 ? "T11:30:00Z" : "T18:00:00.123456789Z"),
+                    "message", "order " + id + (order == 7 ? " state=lost (支付" : ""),
+                    "order.id", id,
+                    "note", "it's (a+",
+                    "err", Map.of("stack", order == 8 ? "TimeoutError: late" : ""),
+                    "resource", Map.of("service.name", "till", "service.instance.id", "9f41c")))).append('\n');
+        }
+        assertThat(post(node, "till", "/v1/logs", "application/x-ndjson", lines.toString())).isEqualTo(200);
     }
 
     private static void log(NodeInJvm to, String token, Map<String, String> fields) throws Exception {

@@ -53,14 +53,14 @@ public final class BatchLookupPages {
 
     private record Listed(
             String batchId, TenantId tenant, Signal signal, int rows, int duplicates, Instant arrival,
-            BatchStatus.State state) {}
+            BatchStatus.State state, Optional<Boolean> outputsOnly) {}
 
     private record Page(
             BatchId batchId, TenantId tenant, Signal signal, int rows, int duplicates, long sourceBytes,
             BatchStatus.State state, Map<BatchStatus.State, Instant> times, @Nullable Instant archivedAt, NodeId node,
             long segment, long offset, long position, long endPosition, @Nullable String minTime,
             @Nullable String maxTime, List<SourceRange> sources, Optional<BatchStatus.Failure> failure,
-            Optional<Map<String, AtOutput>> outputs) {}
+            Optional<Map<String, AtOutput>> outputs, Optional<Boolean> outputsOnly) {}
 
     private record AtOutput(BatchStatus.OutputState state, Optional<BatchStatus.Failure> failure) {}
 
@@ -100,7 +100,7 @@ public final class BatchLookupPages {
         try {
             return new Listing(many.of(search).stream()
                     .map(batch -> new Listed(batch.id(), batch.tenant(), batch.signal(), batch.rows(),
-                            batch.duplicates(), batch.arrival(), batch.state()))
+                            batch.duplicates(), batch.arrival(), batch.state(), ifTrue(batch.isOutputsOnly())))
                     .toList());
         } finally {
             searching.release();
@@ -129,7 +129,12 @@ public final class BatchLookupPages {
                 batch.segment(), batch.segmentOffset(), batch.position(), batch.endPosition(),
                 batch.minTimeNanos().map(AdminPageJson::time).orElse(null),
                 batch.maxTimeNanos().map(AdminPageJson::time).orElse(null),
-                batch.sources(), shown(batch.failure()), outputs.isEmpty() ? Optional.empty() : Optional.of(outputs));
+                batch.sources(), shown(batch.failure()), outputs.isEmpty() ? Optional.empty() : Optional.of(outputs),
+                ifTrue(batch.isOutputsOnly()));
+    }
+
+    private static Optional<Boolean> ifTrue(boolean flag) {
+        return flag ? Optional.of(true) : Optional.empty();
     }
 
     private static Optional<BatchStatus.Failure> shown(Optional<BatchStatus.Failure> failure) {

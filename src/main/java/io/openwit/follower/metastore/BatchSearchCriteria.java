@@ -18,5 +18,6 @@ public record BatchSearchCriteria(
     ///
     /// @param rows rows in the batch, duplicates included
     public record Found(
-            String id, TenantId tenant, Signal signal, int rows, int duplicates, Instant arrival, State state) {}
+            String id, TenantId tenant, Signal signal, int rows, int duplicates, Instant arrival, State state,
+            boolean isOutputsOnly) {}
 }

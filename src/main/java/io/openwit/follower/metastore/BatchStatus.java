@@ -27,6 +27,7 @@ import java.util.Optional;
 /// @param archivedAt when the batch was in the archive, to the second
 /// @param failure where and why the batch failed; empty if it did not
 /// @param outputs ordered by name
+/// @param isOutputsOnly the node had no handoff, so `state` is that of its outputs, and not that of storage
 public record BatchStatus(
         BatchId id,
         TenantId tenant,
@@ -46,7 +47,8 @@ public record BatchStatus(
         Map<State, Instant> times,
         Optional<Instant> archivedAt,
         Optional<Failure> failure,
-        List<AtOutput> outputs) {
+        List<AtOutput> outputs,
+        boolean isOutputsOnly) {
     /// In the order in which a batch passes them. Only a FAILED batch goes back, when it is sent again.
     public enum State {
         /// Forced to the short-term WAL.

@@ -153,7 +153,12 @@ public final class PostgresBatchLookup {
                 Map.copyOf(times),
                 time(row, "archived_at"),
                 failure,
-                outputs(connection, id));
+                outputs(connection, id),
+                isOutputsOnly(row));
+    }
+
+    private static boolean isOutputsOnly(ResultSet row) throws SQLException {
+        return ReportedFollowerPosition.ALL_OUTPUTS.equals(row.getString("follower"));
     }
 
     private static Optional<Failure> failure(ResultSet row) throws SQLException {
@@ -196,7 +201,8 @@ public final class PostgresBatchLookup {
                                 row.getInt("rows"),
                                 row.getInt("duplicates"),
                                 SqlWithParameters.instant(row, "arrival"),
-                                State.valueOf(row.getString("state"))));
+                                State.valueOf(row.getString("state")),
+                                isOutputsOnly(row)));
                     }
                 }
                 return found;

@@ -1,0 +1,94 @@
+// The words of a search: what they ask of a row in SQL, and where a row that was found has them.
+
+import {literal} from './api.js';
+import {h} from './dom.js';
+
+/** Loggers have many names for an exception: `exception.stacktrace`, `exc_info`, `err`, `stack_trace`, `@x`. */
+const EXCEPTION_KEY = '(^|[._])(exc|err|thrown|throwable)|exception|stack_?trace|traceback|(^|[._])stack$|^@x$';
+
+/** A row shows about so many characters of its text. A later match gets an excerpt. */
+const VISIBLE_CHARS = 60;
+const CHARS_BEFORE_MATCH = 40;
+const EXCERPT_CHARS = 200;
+
+const patternOf = (texts, flags) =>
+  new RegExp(`(${texts.map(text => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|')})`, flags);
+
+/** Each is `{text}`: a word, or a phrase in quotes. `key=value` and `key:part` also have `{key, isWhole, value}`. */
+export const termsOf = (words = '') =>
+  [...words.matchAll(/([^\s"=:]+)([=:])(?:"([^"]+)"|(\S+))|"([^"]+)"|\S+/g)].map(
+    ([all, key, sign, quoted, plain, phrase]) => ({
+      text: phrase ?? all,
+      key,
+      isWhole: sign === '=',
+      value: quoted ?? plain,
+    }),
+  );
+
+/**
+ * SQL for the text in which words are looked up: some columns, and the exceptions among the list `entries`.
+ * A colon follows each part, so that a pasted `Type: message` is found as a row shows it.
+ */
+export const searchedText = columns => `lower(array_to_string(list_concat([${columns}], list_transform(
+    list_filter(entries, lambda e: regexp_matches(e.key, '(?i)${EXCEPTION_KEY}')),
+    lambda e: e.value), ['']), ': '))`;
+
+/** SQL on `searched` and `entries`. A term with a key also matches as text, because a body may have `user=ann`. */
+export function conditionOf({text, key, isWhole, value}) {
+  const asText = `contains(searched, lower(${literal(text)}))`;
+  if (!key) {
+    return asText;
+  }
+  const wanted = `lower(${literal(value)})`;
+  const hasValue = isWhole ? `lower(e.value) = ${wanted}` : `contains(lower(e.value), ${wanted})`;
+  const test = key === '*' ? hasValue : `e.key = ${literal(key)} and ${hasValue}`;
+  return `(${asText} or len(list_filter(list_concat(entries, map_entries(resource)), lambda e: ${test})) > 0)`;
+}
+
+/** A function that marks the terms in a text. */
+export function marker(terms) {
+  const texts = terms.flatMap(({text, value}) => [text, value ?? text]).sort((a, b) => b.length - a.length);
+  const pattern = patternOf(texts, 'iu');
+  return text =>
+    text && texts.length > 0 ? text.split(pattern).map((part, index) => (index % 2 ? h('mark', part) : part)) : text;
+}
+
+/** `[key, text]` for the exception of a row, and for each match that the row's first line does not show. */
+export function excerptsOf(row, terms) {
+  const maps = [row.attributes, ...(row.events ?? []).map(event => event.attributes)];
+  const entriesOf = map => Object.entries(map ?? {}).filter(([, value]) => value);
+  const entries = maps.flatMap(entriesOf);
+  const texts = [['', row.text ?? ''], ...entries.filter(([key]) => new RegExp(EXCEPTION_KEY, 'i').test(key))];
+  const excerpts = maps
+    .map(map => [map?.['exception.type'], map?.['exception.message']].filter(Boolean).join(': '))
+    .filter(Boolean)
+    .slice(-1)
+    .map(exception => ['exception', exception.slice(0, EXCERPT_CHARS)]);
+  for (const {text, key, isWhole, value} of terms) {
+    const pattern = patternOf([text], 'iu');
+    const shown = [row.service, row.severity_text, row.text, ...excerpts.map(([, each]) => each)];
+    if (shown.some(each => pattern.test(each?.slice(0, VISIBLE_CHARS + text.length) ?? ''))) {
+      continue;
+    }
+    const named = [...entries, ...entriesOf(row.resource)].filter(
+      ([name, each]) => [name, '*'].includes(key) && (!isWhole || each.toLowerCase() === value.toLowerCase()),
+    );
+    const found = firstMatch(texts, pattern) ?? (key && firstMatch(named, patternOf([value], 'iu')));
+    if (found && !excerpts.some(([, each]) => each === found[1])) {
+      excerpts.push(found);
+    }
+  }
+  return excerpts;
+}
+
+/** The key of the first entry with a match, and the line around the match. */
+function firstMatch(entries, pattern) {
+  const [key, text] = entries.find(([, each]) => pattern.test(each)) ?? [];
+  if (!text) {
+    return undefined;
+  }
+  const at = text.search(pattern);
+  const line = text.lastIndexOf('\n', at) + 1;
+  const from = Math.max(line, at - CHARS_BEFORE_MATCH);
+  return [key, (from > line ? '…' : '') + text.slice(from, from + EXCERPT_CHARS).split('\n')[0].trim()];
+}
