@@ -6,8 +6,8 @@ import {h} from './dom.js';
 /** Loggers have many names for an exception: `exception.stacktrace`, `exc_info`, `err`, `stack_trace`, `@x`. */
 const EXCEPTION_KEY = '(^|[._])(exc|err|thrown|throwable)|exception|stack_?trace|traceback|(^|[._])stack$|^@x$';
 
-/** A row shows about so many characters of its text. A later match gets an excerpt. */
-const VISIBLE_CHARS = 60;
+/** On a desktop, a row shows about so many characters of its text. A later match gets an excerpt. */
+const VISIBLE_CHARS = 100;
 const CHARS_BEFORE_MATCH = 40;
 const EXCERPT_CHARS = 200;
 

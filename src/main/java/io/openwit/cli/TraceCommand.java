@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "trace",
         description = {
-            "Prints one trace as a waterfall, and a line for each exception, log and event. It asks a node with storage.",
+            "Prints a trace as a waterfall, then a line for each exception and log. It asks a node with storage.",
             "It shows the first " + TraceCommand.MAX_ROWS + " spans and log records. Exit code 1 if storage has none."
         })
 final class TraceCommand extends AdminClientCommand {
