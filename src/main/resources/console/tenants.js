@@ -1,4 +1,4 @@
-// Who sends how much, and which attributes a tenant's rows have.
+// Who sends how much, which attributes a tenant's rows have, and how many rows each rule matches.
 
 import * as api from './api.js';
 import {h, patch, show} from './dom.js';
@@ -17,8 +17,8 @@ const ORDERS = ['rows_per_second', 'bytes_per_second', 'accepted', 'duplicate', 
 const DECLARABLE = ['string', 'int', 'double', 'bool'];
 
 export function openTenants(root, {tenant, signal = 'logs', by}, visit) {
-  const [list, keys] = [h('', h('p.muted', 'Looking …')), h('')];
-  show(root, heading('Tenants and keys', 'What each tenant has sent to this node since its start.'), list, keys);
+  const [list, rules, keys] = [h('', h('p.muted', 'Looking …')), h(''), h('')];
+  show(root, heading('Tenants and keys', 'What each tenant has sent to this node since its start.'), list, keys, rules);
   if (!visit.flow.has.gateway) {
     show(list, empty('This node has no gateway', 'Open the console of a node that clients send to.'));
     return;
@@ -43,6 +43,13 @@ export function openTenants(root, {tenant, signal = 'logs', by}, visit) {
     },
     error => patch(list, failure(error)),
   );
+  if (visit.flow.viewer.operator) {
+    visit.every(
+      REFRESH_MILLIS,
+      async () => patch(rules, matchesOfRules(await api.get('rules', {}, visit.signal))),
+      error => patch(rules, failure(error)),
+    );
+  }
   if (chosen) {
     visit.every(
       REFRESH_MILLIS,
@@ -120,6 +127,23 @@ function senders(tenants, order, chosen) {
       each => each.tenant,
     ),
     sorted.length > MAX_TENANTS && h('p.muted', `The first ${MAX_TENANTS} of ${format.count(sorted.length)} tenants.`),
+  );
+}
+
+function matchesOfRules({matches}) {
+  return (
+    matches.length > 0 &&
+    panel(
+      'Rules',
+      table(
+        [
+          ['Rule', each => each.rule],
+          ['Condition', each => (each.where ? h('span.id', each.where) : h('span.muted', 'none'))],
+          ['Matched rows', each => (each.rows > 0 ? format.count(each.rows) : badge('0', 'warn')), 'number'],
+        ],
+        matches,
+      ),
+    )
   );
 }
 

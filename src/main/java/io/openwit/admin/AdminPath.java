@@ -137,7 +137,8 @@ public enum AdminPath {
             "The rules for rows that this gateway applies, as YAML.",
             AdminAccessLevel.OPERATOR,
             "",
-            "200 with `yaml`. 403 for a tenant's token. 404 on a node without a gateway."),
+            "200 with `yaml`, and in `matches` the rows that each entry of `parse`, `discard` and `set` has matched."
+                    + " 403 for a tenant's token. 404 on a node without a gateway."),
     TRY_RULES(
             "POST", "/api/rules/try",
             "Applies a draft of rules to one dead letter. Nothing is stored or changed.",

@@ -126,7 +126,7 @@ public final class Gateway implements AutoCloseable {
         pool = new BufferPool(config.maxRequestBytes(), bufferBytes / POOL_SHARE);
         shared = new GatewayDependencies(
                 config, routes, key, clocks, clockSuspect, rules, rejects, telemetry, permits, pool,
-                new BatchOriginGenerator(incarnation), schemas);
+                new BatchOriginGenerator(incarnation), schemas, new RuleWatch(rules, clocks, telemetry));
         IngestNodeDelivery delivery = new IngestNodeDelivery(shared, jitter, virtualThreads);
         for (int i = 0; i < config.limits().workers(); i++) {
             workers.add(new GatewayWorker(shared, delivery));
@@ -150,6 +150,11 @@ public final class Gateway implements AutoCloseable {
     /// The attributes that rows have had, by tenant and signal.
     public SeenAttributeTypes schemas() {
         return schemas;
+    }
+
+    /// The caller lets it look at the workers once in each [RuleWatch#PERIOD].
+    public RuleWatch ruleWatch() {
+        return shared.ruleWatch();
     }
 
     /// Begins the trace of a request. The source passes it on with the request, and ends it with the answer.

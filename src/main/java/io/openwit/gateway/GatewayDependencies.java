@@ -18,4 +18,4 @@ record GatewayDependencies(
         BooleanSupplier clockSuspect,
         RowRuleSupplier rules, RejectedRowSink rejects, Telemetry telemetry, MemoryPermits permits, BufferPool buffers,
         BatchOriginGenerator origins,
-        SeenAttributeTypes schemas) {}
+        SeenAttributeTypes schemas, RuleWatch ruleWatch) {}

@@ -99,6 +99,7 @@ final class GatewayWorker implements Stepper {
         arrived = new MpscAtomicArrayQueue<>(
                 Math.clamp(config.keys().get(GatewaySettings.BUFFER_MESSAGES), 2, Gateway.MAX_QUEUE));
         reader = new RequestToColumnsReader(shared, result);
+        shared.ruleWatch().watch(result.rules());
         rejectedRows = new RejectedRowCopier(config.reader());
         open = new OpenBatches(shared, delivery);
         clearedNanos = shared.clocks().monotonicNanos();
@@ -299,6 +300,7 @@ final class GatewayWorker implements Stepper {
         inProgress.pending().firstRejections(result.firstRejections());
         countLeftOut(inProgress.pending());
         countCorrected(request);
+        shared.ruleWatch().count(request.caller().tenant(), request.signal(), result.rules());
         return new Accepted(0, 0, result.rejected(), result.notice(request.encoding().isText()));
     }
 

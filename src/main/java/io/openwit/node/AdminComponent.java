@@ -151,7 +151,7 @@ final class AdminComponent {
     void show(GatewayComponent own) {
         gateway = Optional.of(own.gateway());
         routes().add(AdminPath.SCHEMAS, new SeenSchemaPage(own.gateway().schemas()::of));
-        rejects.orElseThrow().follow(own.gateway().dryRun(), present, routes());
+        rejects.orElseThrow().follow(own.gateway().dryRun(), own.gateway().ruleWatch(), present, routes());
     }
 
     void show(KafkaComponent source) {

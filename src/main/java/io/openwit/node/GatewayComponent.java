@@ -12,6 +12,7 @@ import io.openwit.base.telemetry.InitialMetricSeries;
 import io.openwit.config.rules.GatewayConfigFactory;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.RejectedRowSink;
+import io.openwit.gateway.RuleWatch;
 import io.openwit.gateway.access.TokenLookup;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.gateway.rules.RowRuleSupplier;
@@ -76,6 +77,7 @@ final class GatewayComponent {
         for (int i = 0; i < workers.size(); i++) {
             working.start("gateway-" + (i + 1), workers.get(i));
         }
+        working.start("rule-watch", Job.every(RuleWatch.PERIOD, wiring.clocks(), gateway.ruleWatch()::look));
         grpc = wiring.get(SourceSettings.GRPC_ENABLED)
                 ? new OtlpGrpcServer(wiring.config(), wiring.tls().server(GrpcSettings.GRPC_TLS), gateway,
                         wiring.telemetry(), wiring.virtualThreads())

@@ -31,6 +31,7 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 
 /// Reads one YAML document and expands `${VAR}` and `${VAR:-default}` in its scalars. `$${` stands for `${`.
+/// As in the OpenTelemetry Collector, `env:` may stand before the name.
 ///
 /// Variables are expanded after the document has been parsed, so that no variable can change its structure.
 public final class YamlReader {
@@ -41,7 +42,7 @@ public final class YamlReader {
     private static final int MAX_CHARACTERS = 8 << 20;
 
     private static final Pattern VARIABLE =
-            Pattern.compile("\\$\\$\\{|\\$\\{([A-Za-z_][A-Za-z0-9_]*)(?::-([^}]*))?}|\\$\\{");
+            Pattern.compile("\\$\\$\\{|\\$\\{(?:env:)?([A-Za-z_][A-Za-z0-9_]*)(?::-([^}]*))?}|\\$\\{");
 
     /// Null if the document must not name a variable.
     private final @Nullable Function<String, @Nullable String> environment;

@@ -322,6 +322,10 @@ public enum Alarm {
             "If the earlier disk can be read, run the `wal replay` command that the alarm names. Then, or to accept the"
                     + " loss, delete the file in `DATA_DIR/losses/outputs` that it names. See"
                     + " docs/recovery.md#a-lost-disk."),
+    PARSE_ZONE("parse-zone", WARNING,
+            "An entry of `normalisation.parse` reads times without a zone as UTC, and they lie a whole zone away from"
+                    + " the observed times of their records. These rows probably get a wrong time.",
+            "Give the entry that the alarm names a `zone`, which may be `UTC`."),
     POSTGRES_INCOMPLETE("postgres-incomplete", WARNING,
             "Postgres lacks batches that the WAL has already dropped, usually because Postgres was restored from an"
                     + " old copy. These batches cannot be looked up.",
@@ -337,6 +341,11 @@ public enum Alarm {
             "The configuration file has changed keys that a running node does not take over. Only the rules for rows,"
                     + " the outputs and `derive` follow the file.",
             "Restart the node, or undo the change of the keys that the alarm names."),
+    RULE_SLOW("rule-slow", WARNING,
+            "Within the last five minutes, the pattern of a rule has taken most of a worker's time for some seconds."
+                    + " Requests of all tenants wait behind it.",
+            "Simplify the pattern of the rule that the alarm names, or apply it to fewer rows. See"
+                    + " docs/reference/rules.md#costly-patterns."),
     STALE_SENDER("stale-sender", CRITICAL,
             "Storage rejects this node's batches, because it knows a later start under the same `node.id`.",
             "Two processes run as the same node. Stop one of them. If this one also has `node-replaced`, act as that"

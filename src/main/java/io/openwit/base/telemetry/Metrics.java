@@ -136,6 +136,10 @@ public final class Metrics {
             "openwit_parse_rows_total", "rows",
             "Log records to which an entry of normalisation.parse has applied, including retries",
             TENANT, new Label("result", "`parsed`, or `unchanged` if the body did not fit"));
+    public final Counter ruleMatches = counter(
+            "openwit_rule_matches_total", "rows",
+            "Rows that an entry of normalisation.parse, discard or set has matched, including retries",
+            new Label("rule", "such as `parse entry 1`, `discard NAME` or `set entry 2`"));
     public final Counter redactions = counter(
             "openwit_redactions_total", "values",
             "Values that normalisation.redact has replaced in requests, including retries",

@@ -45,7 +45,7 @@ final class BenchRowShaping {
     }
 
     static RowRules parse() {
-        ParseRule rule = new ParseRule(1, ALL, RowShaping.Format.JSON, Optional.empty());
+        ParseRule rule = new ParseRule(1, ALL, RowShaping.Format.JSON, Optional.empty(), Optional.empty());
         return of(new RowShaping(List.of(rule), List.of(), List.of()));
     }
 

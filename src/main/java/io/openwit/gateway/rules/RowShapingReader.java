@@ -17,6 +17,8 @@ import io.openwit.wire.rules.RowShaping.Format;
 import io.openwit.wire.rules.RowShaping.ParseRule;
 import io.openwit.wire.rules.RowShaping.Rows;
 import io.openwit.wire.rules.RowShaping.SetRule;
+import java.time.DateTimeException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +30,7 @@ import java.util.function.Function;
 /// Reads one entry of `normalisation.parse`, `discard` or `set`, and notes each mistake with its line.
 final class RowShapingReader {
     static final ConfigValueType<List<ParseRule>> PARSE =
-            listOf(List.of("signal", "where", "format", "pattern"), RowShapingReader::parse);
+            listOf(List.of("signal", "where", "format", "pattern", "zone"), RowShapingReader::parse);
     static final ConfigValueType<List<DiscardRule>> DISCARD =
             listOf(List.of("name", "signal", "where"), RowShapingReader::discard);
     static final ConfigValueType<List<SetRule>> SET =
@@ -88,7 +90,15 @@ final class RowShapingReader {
                 throw new IllegalArgumentException("it needs a group with a name, such as (?P<level>\\w+)");
             }
             return pattern;
-        }));
+        }), form.made(fields, "zone", RowShapingReader::zone));
+    }
+
+    private static ZoneId zone(String written) {
+        try {
+            return ZoneId.of(written).normalized();
+        } catch (DateTimeException e) {
+            throw new IllegalArgumentException("write a region such as Europe/Berlin, or an offset such as +02:00", e);
+        }
     }
 
     private DiscardRule discard() {

@@ -2,6 +2,7 @@ package io.openwit.wire.condition;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.redact.CustomRedactionPattern;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -18,11 +19,14 @@ public final class Condition {
     private final Signal signal;
     private final String text;
     private final Expression root;
+    private final List<CustomRedactionPattern> patterns;
 
     private Condition(Signal signal, String text) {
         this.signal = signal;
         this.text = text;
-        root = new ConditionParser(signal, text).parse();
+        ConditionParser parser = new ConditionParser(signal, text);
+        root = parser.parse();
+        patterns = List.copyOf(parser.patterns);
     }
 
     /// @throws IllegalArgumentException the message names the mistake and its place in the text
@@ -43,6 +47,11 @@ public final class Condition {
             columns.moveTo(row);
             return check.run() == Expression.TRUE;
         };
+    }
+
+    /// Those of `regexp_matches`.
+    public List<CustomRedactionPattern> patterns() {
+        return patterns;
     }
 
     public List<Operand> operands() {

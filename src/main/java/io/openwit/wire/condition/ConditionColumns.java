@@ -5,6 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.ScalarType;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -15,6 +16,9 @@ public final class ConditionColumns {
 
     /// These columns describe how a row is stored, which the gateway does not know when it applies its rules.
     private static final Pattern OF_STORAGE = Pattern.compile(".*_types|metadata_dropped|resource_entity_refs");
+
+    /// The Collector's OTTL writes `span.status.code` for `status_code`.
+    private static final Pattern OTTL_CONTEXT = Pattern.compile("^(?:span|log|datapoint)\\.");
 
     private ConditionColumns() {}
 
@@ -35,8 +39,10 @@ public final class ConditionColumns {
         }
         List<String> known = new ArrayList<>(of(signal).keySet());
         known.addAll(MAPS);
+        String plain = OTTL_CONTEXT.matcher(name).replaceFirst("").replace('.', '_');
+        String nearest = known.stream().filter(each -> (each + '_').startsWith(plain + '_'))
+                .min(Comparator.comparingInt(String::length)).or(() -> NameSuggester.of(plain, known)).orElseThrow();
         return signal.label() + " have no column " + name.replaceAll("\\p{Cntrl}", " ") + "; the nearest known one is "
-                + NameSuggester.of(name, known).orElseThrow()
-                + " (a text needs single quotes, and an attribute is attributes['KEY'])";
+                + nearest + " (a text needs single quotes, and an attribute is attributes['KEY'])";
     }
 }

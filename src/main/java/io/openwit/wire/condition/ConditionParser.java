@@ -4,10 +4,12 @@ import static io.openwit.wire.condition.Comparison.EQUAL;
 import static io.openwit.wire.condition.Comparison.GREATER;
 import static io.openwit.wire.condition.Comparison.LESS;
 
+import com.google.re2j.Pattern;
 import io.openwit.base.keys.NameSuggester;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.ScalarType;
 import io.openwit.wire.condition.ConditionTokens.Kind;
+import io.openwit.wire.redact.CustomRedactionPattern;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +36,9 @@ final class ConditionParser {
     private static final Map<String, Integer> SIGNS = Map.of(
             "=", EQUAL, "==", EQUAL, "<>", LESS | GREATER, "!=", LESS | GREATER,
             "<", LESS, "<=", LESS | EQUAL, ">", GREATER, ">=", GREATER | EQUAL);
+
+    /// The patterns that [#parse] has come across.
+    final List<CustomRedactionPattern> patterns = new ArrayList<>();
 
     private final Signal signal;
     private final Map<String, ScalarType> columns;
@@ -96,7 +101,7 @@ final class ConditionParser {
         Expression call;
         if (function.equals("regexp_matches")) {
             String pattern = tokens.expect(Kind.TEXT, "a regular expression in single quotes");
-            call = made(position, () -> ValueTests.regexp(text, pattern));
+            call = made(position, () -> ValueTests.regexp(text, pattern(pattern)));
         } else {
             Operand part = operand();
             call = made(position, () -> ValueTests.part(text, part, function.equals("starts_with")));
@@ -199,6 +204,15 @@ final class ConditionParser {
         return Math.max(number.precision(), number.scale());
     }
 
+    private Pattern pattern(String written) {
+        try {
+            patterns.add(CustomRedactionPattern.of(written));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("not a valid pattern of RE2: " + e.getMessage(), e);
+        }
+        return patterns.getLast().pattern();
+    }
+
     private Operand column() {
         int position = tokens.position();
         String name = tokens.text();
@@ -216,7 +230,7 @@ final class ConditionParser {
             throw tokens.mistake(position, tokens.isBeforeBracket()
                     ? "a condition has no function " + name + "; the nearest known one is "
                             + NameSuggester.of(name, FUNCTIONS).orElseThrow()
-                    : ConditionColumns.whyNot(signal, name));
+                    : ConditionColumns.whyNot(signal, name + tokens.restOfPath()));
         }
         tokens.advance();
         return new Operand.Column(name, type);

@@ -11,6 +11,8 @@ final class ConditionTokens {
             |(?<NUMBER>(?:\\d++\\.?+\\d*+|\\.\\d++)(?:[eE][+-]?\\d++)?+(?![\\p{L}\\d_.]))\
             |(?<SIGN><>|[!<>=]=|[=<>(),\\[\\]]|-(?!-))""");
 
+    private static final Pattern REST_OF_PATH = Pattern.compile("(?:\\.\\w++)*+");
+
     enum Kind {
         /// In single quotes.
         TEXT,
@@ -60,6 +62,12 @@ final class ConditionTokens {
     /// Whether an opening bracket follows the current token.
     boolean isBeforeBracket() {
         return condition.substring(end).stripLeading().startsWith("(");
+    }
+
+    /// What follows the current token in a path such as `status.code`; otherwise empty.
+    String restOfPath() {
+        Matcher rest = REST_OF_PATH.matcher(condition).region(end, condition.length());
+        return rest.lookingAt() ? rest.group() : "";
     }
 
     /// Passes over the current token if it [#is] this one.

@@ -9,7 +9,6 @@ import com.google.re2j.Pattern;
 import io.openwit.wire.columnar.ScalarType;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.condition.Expression.Leaf;
-import io.openwit.wire.redact.CustomRedactionPattern;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -74,17 +73,11 @@ final class ValueTests {
     }
 
     /// The library gets a string, because it [misreads bytes][io.openwit.wire.redact.PatternInput].
-    static Leaf regexp(Operand text, String written) {
-        Pattern pattern;
-        try {
-            pattern = CustomRedactionPattern.of(written).pattern();
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("not a valid pattern of RE2: " + e.getMessage(), e);
-        }
+    static Leaf regexp(Operand text, Pattern pattern) {
         return new Leaf(texts(text), values -> values[0].isNull()
                 ? Expression.UNKNOWN
                 : Expression.of(pattern.matcher(values[0].string()).find()),
-                true, startOf(written));
+                true, startOf(pattern.pattern()));
     }
 
     /// A text with which all texts begin that a pattern such as `^go_(gc|memstats)` finds; empty for other patterns.

@@ -91,8 +91,7 @@ public final class ImportLineDefaultsAdder {
             hasLevel |= field == LogFieldNames.Field.SEVERITY;
             hasService |= field == LogFieldNames.Field.SERVICE && value == JsonToken.VALUE_STRING;
             if (field == LogFieldNames.Field.TIME && value == JsonToken.START_OBJECT) {
-                int from = (int) json.currentTokenLocation().getCharOffset();
-                hasTime |= isTime(object.substring(from, (int) json.skipChildren().currentLocation().getCharOffset()));
+                timeInParts(object, json);
             } else if (field == LogFieldNames.Field.TIME) {
                 time(object, json);
             } else if (field == LogFieldNames.Field.BODY && !isWrapped && json.getText().startsWith("{\"")) {
@@ -113,11 +112,27 @@ public final class ImportLineDefaultsAdder {
             if (time.nanos() != LogTimeParser.NONE && time.doubt().kind() != ImportTimeWarning.Kind.UNKNOWN_ZONE) {
                 hasTime = true;
                 if (!zone.equals(ZoneOffset.UTC) && time.nanos() != LogTimeParser.ofText(written)) {
-                    out.append(object, copied, (int) json.currentTokenLocation().getCharOffset());
-                    out.append('"').append(Instant.EPOCH.plusNanos(time.nanos())).append('"');
-                    copied = (int) json.currentLocation().getCharOffset();
+                    replace(object, (int) json.currentTokenLocation().getCharOffset(), json, time.nanos());
                 }
             }
+        }
+
+        private void timeInParts(String object, JsonParser json) throws IOException {
+            int from = (int) json.currentTokenLocation().getCharOffset();
+            String written = object.substring(from, (int) json.skipChildren().currentLocation().getCharOffset());
+            long nanos = ofParts(written, zone);
+            if (nanos != LogTimeParser.NONE) {
+                hasTime = true;
+                if (!zone.equals(ZoneOffset.UTC) && nanos != ofParts(written, ZoneOffset.UTC)) {
+                    replace(object, from, json, nanos);
+                }
+            }
+        }
+
+        /// Writes a time in place of the value that the parser has just read.
+        private void replace(String object, int from, JsonParser json, long nanos) {
+            out.append(object, copied, from).append('"').append(Instant.EPOCH.plusNanos(nanos)).append('"');
+            copied = (int) json.currentLocation().getCharOffset();
         }
 
         private void note(ImportTimeWarning another) {
@@ -125,14 +140,15 @@ public final class ImportLineDefaultsAdder {
         }
     }
 
-    private static boolean isTime(String object) {
+    private static long ofParts(String object, ZoneId zone) {
         JsonTokenizer json = JsonTokenizer.ofLogLines();
         json.open(object.getBytes(ISO_8859_1), 0, object.length());
+        LogTimeParser times = new LogTimeParser(json, new JsonToAnyValue(json));
+        times.zone(zone);
         try {
-            return new LogTimeParser(json, new JsonToAnyValue(json)).read(new ByteSink(ByteSink.MAX_BYTES))
-                    != LogTimeParser.NONE;
+            return times.read(new ByteSink(ByteSink.MAX_BYTES));
         } catch (MalformedRequestException _) {
-            return false;
+            return LogTimeParser.NONE;
         }
     }
 

@@ -11,6 +11,7 @@ import io.openwit.wire.loglines.LogFieldNameCache.Key;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.loglines.LogFieldNames.Name;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
+import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +79,9 @@ public final class JsonLogLineReader {
     /// Reads the next lines as bodies of log records, which have values of their own.
     ///
     /// @param filled the fields that take no member
-    void readAsBody(Set<Field> filled) {
+    /// @param zone of the times that name none
+    void readAsBody(Set<Field> filled, ZoneId zone) {
+        fields.times.zone(zone);
         isBody = true;
         fields.closed = filled;
     }

@@ -1,5 +1,8 @@
 package io.openwit.wire.loglines;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.LargeRequestException;
@@ -107,7 +110,7 @@ public final class JsonToAnyValue {
         return false;
     }
 
-    /// Converts an integer that fits in 64 bits to an int, and any other number to a double.
+    /// Converts an integer that fits in 64 bits to an int, a larger one to a string, and any other number to a double.
     private void number(ByteSink out) throws MalformedRequestException {
         long plain = json.plainInteger();
         if (plain >= 0) {
@@ -126,6 +129,12 @@ public final class JsonToAnyValue {
             }
         }
         double special = json.nonFinite();
+        if (special == 0 && json.wholeNext()) {
+            // A double would give two ids the same value.
+            byte[] digits = json.numberText().getBytes(US_ASCII);
+            out.putField(ValueTag.STRING_VALUE, digits, Slice.of(0, digits.length));
+            return;
+        }
         double number = special != 0 ? special : json.number(out);
         out.putFixed64Field(ValueTag.DOUBLE_VALUE, Double.doubleToRawLongBits(number));
     }

@@ -20,10 +20,12 @@ import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping.Format;
 import io.openwit.wire.rules.RowShaping.ParseRule;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,14 @@ public final class LogBodyFieldParser implements LogBodyParser {
 
     /// So many attributes of a record are compared with those of its body.
     private static final int MAX_COMPARED = 64;
+
+    /// Zones differ by multiples of this, and by at most [#MAX_ZONE_SECONDS].
+    private static final long ZONE_STEP_SECONDS = 15 * 60;
+
+    private static final long MAX_ZONE_SECONDS = 14 * 3_600;
+
+    /// A line that is observed within this time after it was written shows its zone.
+    private static final long MAX_DELAY_SECONDS = 60;
 
     private final JsonTokenizer json = JsonTokenizer.ofLogLines();
     private final SecretLogMemberFinder secrets = new SecretLogMemberFinder(json);
@@ -54,7 +64,14 @@ public final class LogBodyFieldParser implements LogBodyParser {
     private boolean hasNewBody;
     private long arrivalNanos;
     private LongPredicate isAccepted = _ -> true;
+    private ZoneId zone = ZoneOffset.UTC;
     private @Nullable LinePrefixParser prefixes;
+    private long observedNanos;
+
+    /// The entries whose zone has been checked in this request, one bit for each. A check reads a body twice more.
+    private long checkedZones;
+
+    private int missingZoneSeconds;
 
     @Override
     public void open(RowRules rules, long nanos, LongPredicate times) {
@@ -63,19 +80,24 @@ public final class LogBodyFieldParser implements LogBodyParser {
         groups.rules(rules);
         arrivalNanos = nanos;
         prefixes = null;
+        checkedZones = 0;
     }
 
     @Override
     public boolean parse(ParseRule rule, ProtobufReader protobuf, long sent, long body)
             throws MalformedRequestException {
+        missingZoneSeconds = 0;
         if (Slice.length(body) > NdjsonTranscoder.MAX_LINE_BYTES) {
             return false;
         }
         findFilled(protobuf, sent);
+        useZone(rule.zone().orElse(ZoneOffset.UTC));
         boolean fits = read(rule, protobuf.bytes(), body);
-        // The readers write the time first.
-        if (fits && found.length() > 0 && found.array()[0] == LogTag.TIME_UNIX_NANO
-                && !isAccepted.test(LittleEndian.getLong(found.array(), 1))) {
+        long time = foundTime();
+        if (time != LogTimeParser.NONE && rule.zone().isEmpty() && (checkedZones >>> rule.number() & 1) == 0) {
+            checkZone(rule, protobuf.bytes(), body, time);
+        }
+        if (fits && time != LogTimeParser.NONE && !isAccepted.test(time)) {
             filled.add(Field.TIME);
             fits = read(rule, protobuf.bytes(), body);
         }
@@ -83,6 +105,40 @@ public final class LogBodyFieldParser implements LogBodyParser {
             join(protobuf, sent);
         }
         return fits;
+    }
+
+    private void useZone(ZoneId next) {
+        if (!next.equals(zone)) {
+            zone = next;
+            prefixes = null;
+        }
+    }
+
+    /// The readers write the time first.
+    private long foundTime() {
+        boolean hasTime = found.length() > 0 && found.array()[0] == LogTag.TIME_UNIX_NANO;
+        return hasTime ? LittleEndian.getLong(found.array(), 1) : LogTimeParser.NONE;
+    }
+
+    /// Sets [#missingZoneSeconds] if a time is a whole zone away from the observed time, and depends on the zone.
+    private void checkZone(ParseRule rule, byte[] bytes, long body, long time) throws MalformedRequestException {
+        long ahead = TimeUnit.NANOSECONDS.toSeconds(time - observedNanos);
+        long offset = Math.floorDiv(ahead + ZONE_STEP_SECONDS / 2, ZONE_STEP_SECONDS) * ZONE_STEP_SECONDS;
+        if (Math.abs(offset) < 3_600 || Math.abs(offset) > MAX_ZONE_SECONDS
+                || Math.abs(ahead - offset) > MAX_DELAY_SECONDS) {
+            return;
+        }
+        checkedZones |= 1L << rule.number();
+        useZone(ZoneOffset.ofTotalSeconds((int) offset));
+        boolean isLocal = read(rule, bytes, body) && foundTime() == time - TimeUnit.SECONDS.toNanos(offset);
+        missingZoneSeconds = isLocal ? (int) offset : 0;
+        useZone(ZoneOffset.UTC);
+        read(rule, bytes, body);
+    }
+
+    @Override
+    public int missingZoneSeconds() {
+        return missingZoneSeconds;
     }
 
     private boolean read(ParseRule rule, byte[] bytes, long body) throws MalformedRequestException {
@@ -97,6 +153,7 @@ public final class LogBodyFieldParser implements LogBodyParser {
 
     private void findFilled(ProtobufReader protobuf, long sent) throws MalformedRequestException {
         filled.clear();
+        observedNanos = arrivalNanos;
         // The members of a `resource` would lose against those of the record's own resource.
         filled.add(Field.RESOURCE);
         int end = Slice.end(sent);
@@ -106,6 +163,9 @@ public final class LogBodyFieldParser implements LogBodyParser {
             Field field = columnOf(ProtobufReader.tag(head));
             if (field != null && !isEmpty(protobuf.bytes(), head, at)) {
                 filled.add(field);
+            } else if (ProtobufReader.tag(head) == LogTag.OBSERVED_TIME_UNIX_NANO
+                    && !isEmpty(protobuf.bytes(), head, at)) {
+                observedNanos = LittleEndian.getLong(protobuf.bytes(), ProtobufReader.behind(head));
             }
         }
         if (filled.contains(Field.SEVERITY)) {
@@ -150,7 +210,7 @@ public final class LogBodyFieldParser implements LogBodyParser {
         if (json.next() != '{') {
             return false;
         }
-        line.readAsBody(filled);
+        line.readAsBody(filled, zone);
         try {
             line.read();
             json.expectEnd();
@@ -168,7 +228,7 @@ public final class LogBodyFieldParser implements LogBodyParser {
 
     private boolean readText(byte[] bytes, long text) throws MalformedRequestException {
         if (prefixes == null) {
-            prefixes = new LinePrefixParser(ZoneOffset.UTC, Instant.EPOCH.plusNanos(arrivalNanos));
+            prefixes = new LinePrefixParser(zone, Instant.EPOCH.plusNanos(arrivalNanos));
         }
         int from = Slice.at(text);
         int end = TextScans.endOfLine(bytes, from, from + Math.min(Slice.length(text), MAX_HEAD_BYTES));

@@ -39,12 +39,13 @@ final class LogLineFieldCollector {
 
     final LogResourceAttributeCollector origin = new LogResourceAttributeCollector();
 
+    final LogTimeParser times;
+
     /// The fields that take no value.
     Set<Field> closed = EnumSet.noneOf(Field.class);
 
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
-    private final LogTimeParser times;
     private final ParsedLogLevel level = new ParsedLogLevel();
     private final ByteSink resource;
 

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// | .NET's JSON, as PowerShell 5 writes it | `/Date(1769868306123)/` |
 /// | object | `{"seconds":1769868306,"nanos":5}`, `{"$date":"2026-01-31T14:05:06Z"}` |
 ///
-/// A time without a zone is in UTC. A time whose zone [TimeZoneNameResolver] does not find is no time.
+/// A time without a zone is in UTC, or in [#zone]. A time whose zone [TimeZoneNameResolver] does not find is no time.
 final class LogTimeParser {
     /// The value is no time.
     static final long NONE = 0;
@@ -84,7 +84,8 @@ final class LogTimeParser {
 
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
-    private final LastMinuteCache minute = new LastMinuteCache();
+    private LastMinuteCache minute = new LastMinuteCache();
+    private ZoneId local = ZoneOffset.UTC;
 
     /// A date and a time as they are written.
     ///
@@ -103,6 +104,14 @@ final class LogTimeParser {
         this.values = values;
     }
 
+    /// Sets the zone of the times that name none.
+    void zone(ZoneId next) {
+        if (!next.equals(local)) {
+            local = next;
+            minute = new LastMinuteCache();
+        }
+    }
+
     /// Reads a value that is valid JSON. The position in the text is undefined afterwards.
     ///
     /// @param scratch holds strings temporarily
@@ -115,7 +124,7 @@ final class LogTimeParser {
     private long read(ByteSink scratch, int depth) throws MalformedRequestException {
         int next = json.next();
         if (next == '"') {
-            return ofText(string(scratch));
+            return ofText(string(scratch), local);
         }
         if (next == '{' && depth < MAX_DEPTH) {
             return ofObject(scratch, depth);
@@ -135,7 +144,7 @@ final class LogTimeParser {
         if (inMinute != NONE || Slice.length(text) > MAX_TEXT_BYTES) {
             return inMinute;
         }
-        long nanos = ofText(LabelFieldWriter.string(from, text));
+        long nanos = ofText(LabelFieldWriter.string(from, text), local);
         minute.remember(nanos);
         return nanos;
     }
@@ -169,13 +178,17 @@ final class LogTimeParser {
             }
         } while (json.take(','));
         if (time == NONE) {
-            return ofText(date + ' ' + zone);
+            return ofText(date + ' ' + zone, local);
         }
         return nanos >= 0 && nanos < SECOND ? time + nanos : time;
     }
 
     /// Converts a text, which is a date and a time, or a number.
     static long ofText(String written) {
+        return ofText(written, ZoneOffset.UTC);
+    }
+
+    private static long ofText(String written, ZoneId local) {
         String text = bare(written);
         long usual = ofUsual(text);
         if (usual != NONE || text.isEmpty()) {
@@ -185,7 +198,7 @@ final class LogTimeParser {
         if (date == null) {
             return ofNumber(text.startsWith("/") ? DOT_NET.matcher(text).replaceFirst("$1") : text);
         }
-        ZoneId zone = TimeZoneNameResolver.find(date.zone, date.time, ZoneOffset.UTC);
+        ZoneId zone = TimeZoneNameResolver.find(date.zone, date.time, local);
         return zone == null ? NONE : date.nanosIn(zone);
     }
 

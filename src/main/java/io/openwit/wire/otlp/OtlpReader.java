@@ -232,6 +232,7 @@ public final class OtlpReader {
         row.hasLostText = false;
         result.rules().clear();
         row.redactor.clear();
+        row.redactor.onPattern(result.rules()::run);
         protobuf.open(body, end, length);
         rows.open(reader, target, result, offset, length);
         try {
@@ -251,6 +252,7 @@ public final class OtlpReader {
                 result.advise("a redacted text was too long, and was truncated");
             }
         } finally {
+            result.rules().run(null);
             rows.close();
             protobuf.close();
         }

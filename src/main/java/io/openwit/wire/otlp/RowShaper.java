@@ -14,6 +14,7 @@ import io.openwit.wire.otlp.shaping.SetRuleEntries;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping;
 import io.openwit.wire.rules.RowShaping.SetRule;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -65,7 +66,14 @@ final class RowShaper {
 
     private long envelope = -1;
 
-    private final long[] discarded;
+    /// The rules in their order, and the rows of the request that each has matched.
+    private final List<RowShaping.Rule> all;
+
+    private final long[] matched;
+
+    /// For each rule of `parse`: its label, or null if it has no pattern.
+    private final @Nullable String[] parseLabels;
+
     private RuleOutcomes outcomes = new RuleOutcomes();
     private long rowNumber;
 
@@ -93,7 +101,10 @@ final class RowShaper {
         sets = conditions(rules.set());
         ofRows = new SetRuleEntries(protobuf, rules.set(), SetRule::attributes);
         ofResources = new SetRuleEntries(protobuf, rules.set(), SetRule::resource);
-        discarded = new long[discards.length];
+        all = rules.all();
+        matched = new long[all.size()];
+        parseLabels = rules.parse().stream().map(rule -> rule.pattern().isPresent() ? rule.label() : null)
+                .toArray(String[]::new);
         UndecodedOperands operands = new UndecodedOperands(signal, sent, row);
         for (int i = 0; i < discards.length; i++) {
             ofEnvelopes |= rules.discard().get(i).rows().where().filter(operands::readsNoRow).isPresent() ? 1L << i : 0;
@@ -106,18 +117,28 @@ final class RowShaper {
 
     private BooleanSupplier[] conditions(List<? extends RowShaping.Rule> ofRules) {
         UndecodedOperands operands = new UndecodedOperands(signal, sent, row);
-        return ofRules.stream().map(rule -> rule.rows().where().map(where -> where.on(operands)).orElse(() -> true))
-                .toArray(BooleanSupplier[]::new);
+        return ofRules.stream().map(rule -> rule.rows().where()
+                .map(where -> where.patterns().isEmpty() ? where.on(operands) : named(rule.label(), where.on(operands)))
+                .orElse(() -> true)).toArray(BooleanSupplier[]::new);
+    }
+
+    private BooleanSupplier named(String rule, BooleanSupplier condition) {
+        return () -> {
+            outcomes.run(rule);
+            boolean isMet = condition.getAsBoolean();
+            outcomes.run(null);
+            return isMet;
+        };
     }
 
     /// Begins a pass over a request.
-    void open(RowRules all, RuleOutcomes counted) throws MalformedRequestException {
+    void open(RowRules ofTenant, RuleOutcomes counted) throws MalformedRequestException {
         if (bodies != null) {
-            bodies.open(all, row.arrivalNanos, row::accepts);
+            bodies.open(ofTenant, row.arrivalNanos, row::accepts);
         }
         outcomes = counted;
         rowNumber = 0;
-        Arrays.fill(discarded, 0);
+        Arrays.fill(matched, 0);
         ofRows.open();
         ofResources.open();
         forgetParsed();
@@ -128,11 +149,19 @@ final class RowShaper {
 
     /// Ends a pass that has read the whole request.
     void finish() {
-        for (int i = 0; i < discarded.length; i++) {
-            if (discarded[i] > 0) {
-                outcomes.countDiscarded(rules.discard().get(i).name(), discarded[i]);
+        for (int i = 0; i < discards.length; i++) {
+            if (matched[parses.length + i] > 0) {
+                outcomes.countDiscarded(rules.discard().get(i).name(), matched[parses.length + i]);
             }
         }
+        for (long left = unconditional; left != 0; left &= left - 1) {
+            matched[firstSet() + Long.numberOfTrailingZeros(left)] = rowNumber - outcomes.discarded();
+        }
+        outcomes.countMatches(all, matched);
+    }
+
+    private int firstSet() {
+        return parses.length + discards.length;
     }
 
     void close() {
@@ -155,13 +184,16 @@ final class RowShaper {
         int discard = row.isRedacted || discards.length == 0 ? -1 : firstDiscard();
         long set = discard < 0 ? unconditional : 0;
         for (int i = 0; i < sets.length && discard < 0; i++) {
-            set |= (set >>> i & 1) != 0 || sets[i].getAsBoolean() ? 1L << i : 0;
+            if ((set >>> i & 1) == 0 && sets[i].getAsBoolean()) {
+                set |= 1L << i;
+                matched[firstSet() + i]++;
+            }
         }
         if (outcomes.wantsNote(rowNumber)) {
             note(parse, sent.message != message, discard, set);
         }
         if (discard >= 0) {
-            discarded[discard]++;
+            matched[parses.length + discard]++;
             seeTimes();
             return DISCARDED;
         }
@@ -214,9 +246,15 @@ final class RowShaper {
             return rule;
         }
         long body = sent.stringOf(sent.content(sent.message, LogTag.BODY));
+        outcomes.run(parseLabels[rule]);
         boolean fits = body != 0 && parser.parse(rules.parse().get(rule), protobuf, sent.message, body);
+        outcomes.run(null);
         outcomes.countBody(fits);
         if (fits) {
+            matched[rule]++;
+            if (parser.missingZoneSeconds() != 0) {
+                outcomes.noteMissingZone(all.get(rule).label(), ZoneOffset.ofTotalSeconds(parser.missingZoneSeconds()));
+            }
             row.hasLostText |= rules.parse().get(rule).pattern().isPresent();
             makeRoom();
             sent.moveTo(noteAppended(parser.appendLogRecord(protobuf)));

@@ -22,6 +22,13 @@ public record CustomRedactionPattern(Pattern pattern) {
     /// each character, the rest of the text counts as a match.
     private static final int MAX_READS = 64;
 
+    /// A search can have a state for each instruction at each character. Counts in `{}` that add more instructions than
+    /// this make a pattern costly.
+    private static final int MAX_CHEAP_REPETITIONS = 150;
+
+    /// A pattern that is tried only at the start, and whose repetitions all have a limit.
+    private static final Pattern READS_ONLY_START = Pattern.compile("^\\^(?:[^|*+,]|,\\d)*$");
+
     /// @throws IllegalArgumentException the message names the mistake
     public static CustomRedactionPattern of(String written) {
         boolean hangsCompiler = IGNORES_CASE.matcher(written).find() && UNFOLDABLE.matcher(written).find();
@@ -52,6 +59,12 @@ public record CustomRedactionPattern(Pattern pattern) {
             atoms += count;
         }
         return groups * atoms;
+    }
+
+    /// Whether a long text can take many times as long as with a usual pattern.
+    public boolean isCostly() {
+        String written = pattern.pattern();
+        return pattern.programSize() - written.length() > MAX_CHEAP_REPETITIONS && !READS_ONLY_START.matches(written);
     }
 
     /// Marks the matches.

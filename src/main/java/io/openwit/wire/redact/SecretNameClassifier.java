@@ -14,7 +14,8 @@ final class SecretNameClassifier {
     /// Last words of variables that describe a secret, such as `PASSWORD_FILE`.
     private static final Pattern DESCRIPTION = Pattern.compile("(?i)id|name|arn|ref|file|path|dir|ur[il]|type|policy"
             + "|algo.*|enc(?:od|rypt).*|hash.+|method|regex|pattern|status|error|reset|ttl|age|date|time.*|expir.*"
-            + "|chang.*|updat.*|creat.*|modif.*|scheme|set|duration|page|link|form|message|msg|strength|rules?");
+            + "|chang.*|updat.*|creat.*|modif.*|scheme|set|duration|page|link|form|message|msg|strength|rules?"
+            + "|service|controller|manager|handler|validator|exception");
 
     /// @param isSuffix whether the word before it decides
     private record Ending(String word, FieldNameRedactionHint hint, boolean isSuffix) {}
@@ -33,7 +34,7 @@ final class SecretNameClassifier {
         endings(FieldNameRedactionHint.TOKEN,
                 "token authorization pass passcode secrets signingkey encryptionkey masterkey appkey");
         endings(FieldNameRedactionHint.SIGNATURE, "signature sig hmac tokens credentials");
-        suffixes("old new current previous confirm confirmation repeat again primary secondary backup");
+        suffixes("old new current previous confirm confirmation repeat again primary secondary backup replica");
         suffixes("value base hash hex raw plain plaintext text string");
         suffixes("prod production live staging dev test");
     }
@@ -111,16 +112,33 @@ final class SecretNameClassifier {
         return text.joinsWords(end - 1) || text.at(end - 1) == '[' ? end - 1 : end;
     }
 
-    /// The hint of a variable with any one word after a secret's name, such as `API_KEY_EU` or `db_password_eu`.
+    /// The hint of a variable with any one word after a secret's name, such as `API_KEY_EU` or `dbPasswordEu`.
     private static FieldNameRedactionHint hintOfVariable(SearchedText text, int end) {
-        int lastWord = text.startOfWord(end, "");
-        Ending before = lastWord < end && text.at(lastWord - 1) == '_' ? endingAt(text, lastWord - 1) : null;
+        int word = text.startOfWord(end, "");
+        if (word < end && text.joinsWords(word - 1)) {
+            FieldNameRedactionHint hint = hintBefore(text, word - 1, word, end);
+            if (hint != FieldNameRedactionHint.NONE) {
+                return hint;
+            }
+        }
+        for (int capital = end - 1; capital > word; capital--) {
+            if (text.isCapital(capital) && !text.isCapital(capital - 1)) {
+                return hintBefore(text, capital, capital, end);
+            }
+        }
+        return FieldNameRedactionHint.NONE;
+    }
+
+    private static FieldNameRedactionHint hintBefore(SearchedText text, int nameEnd, int lastWord, int end) {
+        Ending before = endingAt(text, nameEnd);
         if (before == null || !before.hint.namesSecret() || DESCRIPTION.matcher(text.string(lastWord, end)).matches()) {
             return FieldNameRedactionHint.NONE;
         }
-        boolean isPassword = before.hint == FieldNameRedactionHint.PASSWORD && before.word.startsWith("pass");
-        return isPassword ? FieldNameRedactionHint.TOKEN
-                : text.isCapital(lastWord) ? FieldNameRedactionHint.SIGNATURE : FieldNameRedactionHint.NONE;
+        if (before.hint == FieldNameRedactionHint.PASSWORD) {
+            return before.word.startsWith("pass") ? FieldNameRedactionHint.TOKEN : FieldNameRedactionHint.SIGNATURE;
+        }
+        boolean isInCapitals = text.at(nameEnd) == '_' && text.isCapital(lastWord);
+        return isInCapitals ? FieldNameRedactionHint.SIGNATURE : FieldNameRedactionHint.NONE;
     }
 
     /// Whether a key in a secret's object only says which secret is meant, as in `secret: {secretName: tls}`.

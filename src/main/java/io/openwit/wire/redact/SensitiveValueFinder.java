@@ -3,6 +3,7 @@ package io.openwit.wire.redact;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,8 +20,14 @@ public final class SensitiveValueFinder {
     private final boolean findsSecrets;
     private final List<CustomRedactionPattern> patterns;
     private final List<String> names;
+    private final List<String> labels;
+    private final Consumer<@Nullable String> running;
 
-    public SensitiveValueFinder(Set<SensitiveKind> kinds, SortedMap<String, CustomRedactionPattern> patterns) {
+    /// @param running gets the name of a pattern before its search, and null after it
+    public SensitiveValueFinder(Set<SensitiveKind> kinds, SortedMap<String, CustomRedactionPattern> patterns,
+            Consumer<@Nullable String> running) {
+        this.running = running;
+        labels = patterns.keySet().stream().map(name -> "redact pattern " + name).toList();
         clues = Stream.of(SensitiveValueClue.values()).filter(trigger -> trigger.isFor(kinds))
                 .mapToLong(SensitiveValueClue::end)
                 .sum();
@@ -51,11 +58,13 @@ public final class SensitiveValueFinder {
         }
         for (int i = 0; i < patterns.size(); i++) {
             int kind = names.size() - patterns.size() + i;
+            running.accept(labels.get(i));
             patterns.get(i).mark(original, text, kind);
             boolean hasEscapes = text.length() != original.length();
             if (hasEscapes) {
                 patterns.get(i).mark(text, text, kind);
             }
+            running.accept(null);
         }
         if (findsSecrets && hint.namesSecret()) {
             SecretValueMarker.markWhole(text, hint);

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,7 @@ public final class Redactor {
     /// The hashes that `normalisation.hash` has put into the next text. They must stay as they are.
     private Set<String> spared = new HashSet<>();
 
+    private Consumer<@Nullable String> running = _ -> {};
     private long[] hits = {};
     private long grownBytes;
     private boolean hasCut;
@@ -51,12 +53,18 @@ public final class Redactor {
     public void rules(RedactionRules next) {
         if (!next.equals(rules)) {
             rules = next;
-            finder = next.isOn() ? new SensitiveValueFinder(next.find(), next.patterns()) : null;
+            finder = next.isOn() ? new SensitiveValueFinder(next.find(), next.patterns(), rule -> running.accept(rule))
+                    : null;
             names = finder == null ? List.of() : finder.names();
             masks = names.stream().map(name -> ('<' + name + '>').getBytes(US_ASCII)).toArray(byte[][]::new);
             hits = new long[masks.length];
         }
         clear();
+    }
+
+    /// @param listener gets the name of a pattern before its search, and null after it
+    public void onPattern(Consumer<@Nullable String> listener) {
+        running = listener;
     }
 
     public boolean isOn() {

@@ -3,12 +3,14 @@ package io.openwit.wire.rules;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.condition.Condition;
 import io.openwit.wire.redact.CustomRedactionPattern;
+import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /// The rules that take a row as a whole: `parse`, `discard` and `set`, in this order. They run before the schema and
 /// the rules for keys.
@@ -46,26 +48,51 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
     public sealed interface Rule {
         Rows rows();
 
+        /// Names the entry in metrics and messages.
+        String label();
+
+        default List<CustomRedactionPattern> patterns() {
+            return rows().where().map(Condition::patterns).orElse(List.of());
+        }
+
         /// The fields of the entry in the configuration. Each value is a text, or a map of texts.
         Map<String, Object> written();
     }
 
     /// @param number its place in the list, from 1
     /// @param pattern with named groups; it takes the place of `format`
-    public record ParseRule(int number, Rows rows, Format format, Optional<CustomRedactionPattern> pattern)
+    /// @param zone of the times that name none; empty for UTC
+    public record ParseRule(
+            int number, Rows rows, Format format, Optional<CustomRedactionPattern> pattern, Optional<ZoneId> zone)
             implements
                 Rule {
+        @Override
+        public String label() {
+            return "parse entry " + number;
+        }
+
+        @Override
+        public List<CustomRedactionPattern> patterns() {
+            return Stream.concat(Rule.super.patterns().stream(), pattern.stream()).toList();
+        }
+
         @Override
         public Map<String, Object> written() {
             Map<String, Object> fields = rows.written();
             pattern.ifPresentOrElse(
                     own -> fields.put("pattern", own.pattern().pattern()),
                     () -> fields.put("format", format.name().toLowerCase(Locale.ROOT)));
+            zone.ifPresent(own -> fields.put("zone", own.getId()));
             return fields;
         }
     }
 
     public record DiscardRule(String name, Rows rows) implements Rule {
+        @Override
+        public String label() {
+            return "discard " + name;
+        }
+
         @Override
         public Map<String, Object> written() {
             Map<String, Object> fields = new LinkedHashMap<>(Map.of("name", name));
@@ -79,6 +106,11 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
             int number, Rows rows, SortedMap<String, String> resource, SortedMap<String, String> attributes,
             boolean overwrite) implements Rule {
         @Override
+        public String label() {
+            return "set entry " + number;
+        }
+
+        @Override
         public Map<String, Object> written() {
             Map<String, Object> fields = rows.written();
             fields.put("resource", resource);
@@ -86,6 +118,11 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
             fields.put("overwrite", Boolean.toString(overwrite));
             return fields;
         }
+    }
+
+    /// In the order in which they run.
+    public List<Rule> all() {
+        return Stream.of(parse, discard, set).<Rule>flatMap(List::stream).toList();
     }
 
     /// The rules that can apply to rows of a signal.

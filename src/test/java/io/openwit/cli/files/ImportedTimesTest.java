@@ -81,6 +81,9 @@ final class ImportedTimesTest {
             UTC              | level=info time='2026-01-31 17:00:00 WIB'
             UTC              | {'time':'2026-01-31 11:00:00 UTC+1'}
             Asia/Shanghai    | {'time':'2026-01-31 18:00:00 CST'}
+            Asia/Shanghai    | {'t':{'$date':'2026-01-31T18:00:00'},'msg':'x'}
+            Asia/Shanghai    | {'t':{'$date':'2026-01-31T10:00:00Z'}}
+            Asia/Shanghai    | {'datetime':{'date':'2026-01-31 18:00:00'}}
             Asia/Shanghai    | {'log_processed':{'time':'2026-01-31 18:00:00'}}
             Asia/Shanghai    | 2026-01-31T10:00:01Z stdout F {'time':'2026-01-31 18:00:00'}
             UTC              | 2026-01-31T10:00:00Z stdout F 2026-01-31 18:00:00 CST x

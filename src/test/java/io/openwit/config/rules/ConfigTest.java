@@ -294,6 +294,8 @@ class ConfigTest {
         assertThat(config.get(NodeSettings.NODE_ID_KEY).value()).isEqualTo("n9");
         assertThat(config.get(NodeSettings.DATA_DIR)).isEqualTo(Path.of("/tmp/a/n9"));
         assertThat(config.get(PostgresSettings.POSTGRES)).contains("host=h password=${x}");
+        assertThat(read("node.id: ${env:NODE}-${env:ZONE:-a}", Map.of("NODE", "n9")).get(NodeSettings.NODE_ID_KEY)
+                .value()).isEqualTo("n9-a");
         assertThat(mistakes("node:\n  id: ${NODE}\n", Map.of("NODE", "x\nadmin: {port: 1}")))
                 .hasSize(1)
                 .first()

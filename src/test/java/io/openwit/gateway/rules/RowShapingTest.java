@@ -17,6 +17,7 @@ import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.config.rules.RowRulesReader;
@@ -27,6 +28,10 @@ import io.openwit.wire.columnar.OpenedRows;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -237,6 +242,86 @@ class RowShapingTest {
     }
 
     @Test
+    void aWholeNumberThatDoesNotFitKeepsItsDigits() throws Exception {
+        use(Signal.LOGS, "parse: [{}]");
+
+        assertThat(stored(request("shop", log("""
+                {"id":13835058055282163713,"in":{"a":[-9223372036854775809]},"max":9223372036854775807,"e":1e19}"""))))
+                .extracting("attributes").containsExactly(Map.of("id", "13835058055282163713",
+                        "in", "{\"a\":[\"-9223372036854775809\"]}", "max", "9223372036854775807", "e", "1.0E19"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            format: text                 | %s INFO paid
+            format: text                 | time="%s" level=info
+            format: json                 | {"time":"%s"}
+            format: json                 | {"t":{"$date":"%s"}}
+            pattern: "^at (?P<time>.+)$" | at %s
+            """)
+    void aLocalTimeIsReadInTheZoneOfItsEntry(String reader, String form) throws Exception {
+        use(Signal.LOGS, "parse: [{where: \"attributes['in'] = 'cn'\", zone: Asia/Shanghai, %1$s}, {%1$s}]"
+                .formatted(reader));
+        Instant time = Instant.EPOCH.plusNanos(TIME).minus(Duration.ofHours(9)).truncatedTo(ChronoUnit.SECONDS);
+        String local = form.formatted(clockIn(8, time));
+
+        assertThat(stored(request("shop", log(local, "in", "cn"), log(local), log(local, "in", "cn"),
+                log(form.formatted(time), "in", "cn"))))
+                .extracting(row -> Instant.EPOCH.plusNanos((Long) row.get("time")))
+                .containsExactly(time, time.plus(Duration.ofHours(8)), time, time);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {}          | 8  | %s INFO paid       | +08:00
+            {}          | -5 | {"time":"%s"}      | -05:00
+            {}          | 0  | %s INFO paid       |
+            {}          | -5 | {"time":"%sZ"}     |
+            {zone: UTC} | -5 | %s INFO paid       |
+            """)
+    void aLocalTimeThatIsReadAsUtcRaisesAnAlarm(String entry, int hours, String form, String zone) throws Exception {
+        use(Signal.LOGS, "parse: [" + entry + "]");
+        Instant observed = Instant.EPOCH.plusNanos(TIME).minus(Duration.ofHours(9));
+        Instant written = observed.minusSeconds(2);
+
+        assertThat(stored(request("shop", log(form.formatted(clockIn(hours, written)))
+                .setObservedTimeUnixNano(Instant.EPOCH.until(observed, ChronoUnit.NANOS)))))
+                .extracting(row -> Instant.EPOCH.plusNanos((Long) row.get("time")))
+                .containsExactly(written.plus(Duration.ofHours(hours)));
+        assertThat(source.telemetry.alarms().standing().getOrDefault("parse-zone", ""))
+                .matches(zone == null ? "" : "parse entry 1 .*\\Q" + zone + "\\E.*");
+    }
+
+    @Test
+    void eachRuleHasACountFromZero() throws Exception {
+        use(Signal.LOGS, """
+                parse: [{where: "service_name = 'lb'"}, {format: json}]
+                discard:
+                - {name: health, signal: traces}
+                - {signal: logs, where: "body = 'b'"}
+                - {name: no, signal: logs, where: "false"}
+                set: [{attributes: {a: b}}, {signal: logs, where: "body = 'a'", attributes: {c: d}}]
+                """);
+        Metrics metrics = source.telemetry.metrics();
+
+        source.gateway.ruleWatch().look();
+        assertThat(metrics.ruleMatches.collect().getDataPoints()).hasSize(7);
+        send(request("shop", log("{\"msg\":\"a\"}"), log("b"), log("c")));
+
+        assertThat(source.gateway.ruleWatch().matches()).extracting(each -> each.rule() + ": " + each.rows())
+                .containsExactly("parse entry 1: 0", "parse entry 2: 1", "discard health: 0", "discard entry 2: 1",
+                        "discard no: 0", "set entry 1: 2", "set entry 2: 1");
+        assertThat(metrics.rowsDiscarded.collect().getDataPoints())
+                .extracting(each -> each.getLabels().get("tenant") + " " + each.getLabels().get("rule"))
+                .containsExactlyInAnyOrder("default health", "default entry 2", "default no", "acme entry 2",
+                        "acme no");
+    }
+
+    private static String clockIn(int offsetHours, Instant time) {
+        return DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(time.atOffset(ZoneOffset.ofHours(offsetHours)));
+    }
+
+    @Test
     void aTimeThatTheNodeWouldNotStoreStaysAnAttribute() throws Exception {
         use(Signal.LOGS, "parse: [{}]");
 
@@ -392,6 +477,23 @@ class RowShapingTest {
     }
 
     @ParameterizedTest
+    @CsvSource(delimiter = ';', quoteCharacter = '~', textBlock = """
+            normalisation.discard: [{signal: logs, where: "not regexp_matches(body, '%s') or false"}]
+            normalisation.set: [{signal: logs, where: "regexp_matches(body, '%s')", attributes: {a: b}}]
+            normalisation.parse: [{pattern: '%s(?P<a>b)'}]
+            normalisation.redact.patterns.own: '%s'
+            derive.counts: [{name: n, signal: logs, where: "regexp_matches(body, '%s')"}]
+            outputs: [{name: a, otlp.endpoint: 'http://127.0.0.1:1', select.where.logs: "regexp_matches(body, '%s')"}]
+            """)
+    void aCostlyPatternGetsAWarning(String yaml) throws Exception {
+        for (String pattern : List.of("word.{1,500}7", "^.*a[^b]{300}", "^.{1,500}7", "[0-9a-f]{64}.*a+")) {
+            assertThat(CrossKeyChecks.warnings(config(yaml.formatted(pattern)), Instant.EPOCH))
+                    .filteredOn(warning -> warning.contains("costly") && warning.contains(pattern))
+                    .hasSize(pattern.startsWith("word") || pattern.startsWith("^.*") ? 1 : 0);
+        }
+    }
+
+    @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
             discard: [{signal: logs, where: severty < 9}] | the nearest known one is severity
             discard: [{where: severity < 9}]              | where needs a signal
@@ -400,6 +502,7 @@ class RowShapingTest {
             parse: [{signal: traces}]                     | only the bodies of logs
             parse: [{pattern: '(a)'}]                     | a group with a name
             parse: [{pattern: '(?P<a>.)', format: json}]  | either format or pattern
+            parse: [{zone: Europe/Bonn}]                  | such as Europe/Berlin
             set: [{overwrite: true}]                      | needs resource or attributes
             set: [{resource: {a: {b: c}}}]                | a.b: c
             """)

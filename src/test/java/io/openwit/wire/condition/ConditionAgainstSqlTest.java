@@ -91,7 +91,7 @@ class ConditionAgainstSqlTest {
         DecodedBatchRows rows = DecodedBatchRows.open(new Reading(Signal.LOGS).read(request.build()).seal(), 1 << 24);
         try (Connection duckDb = DriverManager.getConnection("jdbc:duckdb:");
                 PreparedStatement query = duckDb.prepareStatement(
-                        "select body from (select unnest(string_split(?, '~')) as body) where regexp_matches(body, ?)")) {
+                        "from (select unnest(string_split(?, '~')) as body) where regexp_matches(body, ?)")) {
             query.setString(1, String.join("~", DrawnCondition.TEXTS));
             for (int left = Effort.of(500, 20_000); left > 0; left--) {
                 String pattern = new DrawnCondition(Signal.LOGS, random).regexp();

@@ -51,6 +51,14 @@ class ConditionTest {
                 .isInstanceOf(IllegalArgumentException.class).hasMessageContaining(message);
     }
 
+    @ParameterizedTest
+    @CsvSource({"status.code, status_code", "span.status.message, status_message", "span.name, name",
+        "status, status_code"})
+    void aPathOfTheCollectorGetsItsColumnAsTheHint(String path, String column) {
+        assertThatThrownBy(() -> Condition.parse(Signal.TRACES, path + " == 2"))
+                .hasMessageContaining("the nearest known one is " + column + " ");
+    }
+
     @Test
     void theLimitsAre4096CharactersAnd32Levels() {
         IntFunction<String> deep = levels -> "(".repeat(levels) + "severity = 1" + ")".repeat(levels);

@@ -119,6 +119,9 @@ class SecretsInTextsTest {
                 SMTP_PASSWORD_MAIN=«Tr0ub4dor&3»
                 DB_PASSWORD_EU2=«P@ssw0rd»
                 db_password_replica=«Zx9aB8cD7eF6gH5iJ4kL»
+                dbPasswordReplica=«x» db-password-replica=«x» db.password.replica=«x»
+                smtpPasswordMain=«hunter2» db-password-eu=«hunter2» db.password.eu=«hunter2» dbPasswordEU=«hunter2»
+                apiKeyBilling=«Zx9aB8cD7eF6gH5iJ4kL» client-secret-eu=«Zx9aB8cD7eF6gH5iJ4kL»
                 passwordText=«abc»
                 APP_KEY=«base64:bWFkZVVwMW1hZGVVcDJtYWRlVXAz+/8=»
                 credentials=«Zq37abcdef1234567»
@@ -178,6 +181,7 @@ class SecretsInTextsTest {
                 passwd[1234]: password changed; passwd[12]: done; /etc/passwd.old: permission denied
                 Rotated secrets: database-credentials; weak passwords: none found; api_keys=3
                 password_length=12 PASSWORD_FILE=/run/secrets/db1 SECRET_NAME=MyAppSecret2026Prod token_type=bearer
+                passwordFile=/run/db1 password.encoder=pbkdf2 a.PasswordService: user1234 BadPasswordException: user1234
                 password_scheme=pbkdf2_sha256 password_set=2026-12-01T10:00:00Z change_password_duration=123.45ms
                 forgot_password_page=/account/forgot-password {"password_message":"Must be at least 8 characters"}
                 Failed to refresh token: java.net.SocketTimeoutException: Read timed out
@@ -204,7 +208,7 @@ class SecretsInTextsTest {
 
     @Test
     void keysAndArraysOfAttributesFollowTheRulesOfTexts() {
-        SensitiveValueFinder finder = new SensitiveValueFinder(Set.of(SensitiveKind.SECRET), new TreeMap<>());
+        SensitiveValueFinder finder = new SensitiveValueFinder(Set.of(SensitiveKind.SECRET), new TreeMap<>(), _ -> {});
         FieldNameRedactionHint ofPair = SecretNameAsValueDetector.hintOfElement(SearchedText.of("password"), true);
 
         assertAll(() -> assertThat(finder.isSecret(SearchedText.of("email"), ofPair)).isFalse(),

@@ -12,6 +12,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.config.RowRulesYamlWriter;
 import io.openwit.config.rules.GatewayConfigFactory;
 import io.openwit.gateway.DryRun;
+import io.openwit.gateway.RuleWatch;
 import io.openwit.gateway.rules.RowRuleSupplier;
 import io.openwit.gateway.rules.SeenAttributeTypes;
 import java.io.IOException;
@@ -63,10 +64,10 @@ public final class DeadLetterConsolePages {
     /// Uses the rules of the node's gateway from here on, and adds the paths about them.
     ///
     /// @param config returns the configuration with the rules that are in force
-    public void follow(DryRun dryRun, Supplier<Config> config, AdminServer routes) {
-        record InForce(String yaml) {}
+    public void follow(DryRun dryRun, RuleWatch watch, Supplier<Config> config, AdminServer routes) {
+        record InForce(String yaml, List<RuleWatch.RuleRows> matches) {}
         rules = new Rules(dryRun, config, true);
-        routes.add(AdminPath.RULES, _ -> new InForce(RowRulesYamlWriter.of(config.get())));
+        routes.add(AdminPath.RULES, _ -> new InForce(RowRulesYamlWriter.of(config.get()), watch.matches()));
         routes.add(AdminPath.TRY_RULES, request -> withLetter(
                 request, deadLetter -> DeadLetterDryRun.of(deadLetter, request.body(), config.get(), dryRun)));
     }

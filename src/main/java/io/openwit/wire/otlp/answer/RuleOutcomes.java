@@ -1,17 +1,31 @@
 package io.openwit.wire.otlp.answer;
 
+import io.openwit.wire.rules.RowShaping.Rule;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
 
-/// What `parse`, `discard` and `set` have done to the rows of one request. Reused; not thread-safe.
+/// What `parse`, `discard` and `set` have done to the rows of one request. Reused; not thread-safe, except for
+/// [#running].
 public final class RuleOutcomes {
     /// Only the first rows of a request get a note.
     public static final int MAX_NOTED_ROWS = 100;
 
     private final Map<String, Long> discardedByRule = new LinkedHashMap<>();
     private final List<String> notes = new ArrayList<>();
+    private final Map<String, String> missingZones = new LinkedHashMap<>();
+    private final AtomicReference<@Nullable String> running = new AtomicReference<>();
+
+    /// The rules of the request's signal, and the rows that each has matched.
+    private List<Rule> rules = List.of();
+
+    private long[] matched = {};
     private boolean takesNotes;
     private long discarded;
     private long parsed;
@@ -20,6 +34,8 @@ public final class RuleOutcomes {
     public void clear() {
         discardedByRule.clear();
         notes.clear();
+        missingZones.clear();
+        rules = List.of();
         discarded = 0;
         parsed = 0;
         unparsed = 0;
@@ -50,6 +66,38 @@ public final class RuleOutcomes {
         unparsed += fits ? 0 : 1;
     }
 
+    /// @param rows by the place in `all`; borrowed until [#clear]
+    public void countMatches(List<Rule> all, long[] rows) {
+        rules = all;
+        matched = rows;
+    }
+
+    public void forEachRule(ObjLongConsumer<Rule> withRows) {
+        for (int i = 0; i < rules.size(); i++) {
+            withRows.accept(rules.get(i), matched[i]);
+        }
+    }
+
+    /// Notes that an entry of `parse` has read a local time as UTC.
+    public void noteMissingZone(String rule, ZoneOffset likely) {
+        missingZones.put(rule, rule + " reads times without a zone as UTC, but beside their observed times they seem to"
+                + " be in " + likely + ": give the entry a zone, such as zone: Europe/Berlin");
+    }
+
+    public void forEachMissingZone(BiConsumer<String, String> ruleAndAdvice) {
+        missingZones.forEach(ruleAndAdvice);
+    }
+
+    /// Notes the rule whose pattern searches a text from here on; null when the search has ended.
+    public void run(@Nullable String rule) {
+        running.setOpaque(rule);
+    }
+
+    /// The last argument of [#run]. Any thread may ask.
+    public @Nullable String running() {
+        return running.getOpaque();
+    }
+
     public long discarded() {
         return discarded;
     }
@@ -74,6 +122,7 @@ public final class RuleOutcomes {
             all.add("parsed: " + parsed + " of " + rows(parsed + unparsed));
         }
         discardedByRule.forEach((rule, rows) -> all.add("discarded: " + rows(rows) + " by " + rule));
+        all.addAll(missingZones.values());
         all.addAll(notes);
         return all;
     }

@@ -21,6 +21,10 @@ public interface LogBodyParser {
     /// @return false if the body does not fit the rule
     boolean parse(ParseRule rule, ProtobufReader protobuf, long logRecord, long body) throws MalformedRequestException;
 
+    /// The offset of the zone in which the last body of [#parse] seems to be written, although it was read as UTC;
+    /// otherwise 0. Only one body of a request is checked for each rule.
+    int missingZoneSeconds();
+
     /// Appends the LogRecord that the last [#parse] has made to the request, and returns its slice.
     long appendLogRecord(ProtobufReader protobuf) throws MalformedRequestException;
 

@@ -1,0 +1,130 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.rules.RowRuleSupplier;
+import io.openwit.wire.otlp.answer.RuleOutcomes;
+import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.RowShaping;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+
+/// Tells the operator what the rules do: how many rows each matches, which one is slow, and which one lacks a zone.
+/// One thread calls [#look]; the other methods are thread-safe.
+///
+/// Design note: it samples the workers, so that a rule is named while it holds them up, and no row reads a clock.
+public final class RuleWatch {
+    /// The time between two calls of [#look].
+    public static final Duration PERIOD = Duration.ofMillis(250);
+
+    /// A rule is slow if a worker was busy with it in most of so many looks.
+    private static final int LOOKS = 12;
+
+    /// An alarm ends this long after its last cause, or with a change of the rules.
+    private static final Duration ALARM_LIFE = Duration.ofMinutes(5);
+
+    private final RowRuleSupplier rules;
+    private final Clocks clocks;
+    private final Metrics metrics;
+    private final Alarms alarms;
+    private final List<Watched> workers = new CopyOnWriteArrayList<>();
+    private final Map<Raised, Long> lastCauseNanos = new ConcurrentHashMap<>();
+    private AttributeNormalisation inForce = AttributeNormalisation.NONE;
+    private int slot;
+
+    /// @param where empty if the rule has no condition
+    /// @param rows matched since the start
+    public record RuleRows(String rule, String where, long rows) {}
+
+    /// @param seen the rule of each of the last looks; null for none
+    private record Watched(RuleOutcomes worker, @Nullable String[] seen) {}
+
+    private record Raised(Alarm alarm, String rule) {}
+
+    RuleWatch(RowRuleSupplier rules, Clocks clocks, Telemetry telemetry) {
+        this.rules = rules;
+        this.clocks = clocks;
+        metrics = telemetry.metrics();
+        alarms = telemetry.alarms();
+    }
+
+    void watch(RuleOutcomes ofWorker) {
+        workers.add(new Watched(ofWorker, new String[LOOKS]));
+    }
+
+    /// Counts what the rules have done to a request.
+    void count(TenantId tenant, Signal signal, RuleOutcomes outcomes) {
+        outcomes.forEachRule((rule, rows) -> {
+            metrics.ruleMatches.labelValues(rule.label()).inc(rows);
+            if (rule instanceof RowShaping.DiscardRule discard) {
+                metrics.rowsDiscarded.initLabelValues(metrics.tenant(tenant), signal.label(), discard.name());
+            }
+        });
+        outcomes.forEachMissingZone((rule, advice) -> raise(Alarm.PARSE_ZONE, rule, advice));
+    }
+
+    /// The rules of `parse`, `discard` and `set` that are in force, in their order.
+    public List<RuleRows> matches() {
+        return normalisation().shaping().all().stream().map(rule -> new RuleRows(
+                rule.label(), rule.rows().where().map(Object::toString).orElse(""),
+                (long) metrics.ruleMatches.labelValues(rule.label()).get())).toList();
+    }
+
+    public void look() {
+        AttributeNormalisation present = normalisation();
+        boolean hasChanged = present != inForce;
+        if (hasChanged) {
+            inForce = present;
+            createSeries();
+        }
+        long now = clocks.monotonicNanos();
+        lastCauseNanos.forEach((raised, nanos) -> {
+            if ((hasChanged || now - nanos > ALARM_LIFE.toNanos()) && lastCauseNanos.remove(raised, nanos)) {
+                alarms.clear(raised.alarm, raised.rule);
+            }
+        });
+        slot = (slot + 1) % LOOKS;
+        for (Watched watched : workers) {
+            String running = watched.worker.running();
+            watched.seen[slot] = running;
+            if (running != null && Arrays.stream(watched.seen).filter(running::equals).count() > LOOKS / 2) {
+                raise(Alarm.RULE_SLOW, running, "the rule `" + running + "` takes most of a worker's time, so other"
+                        + " requests wait: simplify its pattern");
+            }
+        }
+    }
+
+    /// It is the same for all tenants and signals.
+    private AttributeNormalisation normalisation() {
+        return rules.of(TenantId.DEFAULT, Signal.TRACES).normalisation();
+    }
+
+    private void createSeries() {
+        String tenant = TenantId.DEFAULT.value();
+        inForce.shaping().all().forEach(rule -> metrics.ruleMatches.initLabelValues(rule.label()));
+        for (Signal signal : Signal.values()) {
+            inForce.shaping().of(signal).discard()
+                    .forEach(rule -> metrics.rowsDiscarded.initLabelValues(tenant, signal.label(), rule.name()));
+        }
+        if (!inForce.shaping().parse().isEmpty()) {
+            List.of("parsed", "unchanged").forEach(result -> metrics.bodiesParsed.initLabelValues(tenant, result));
+        }
+        inForce.redaction().find().forEach(kind -> metrics.redactions.initLabelValues(tenant, kind.toString()));
+        inForce.redaction().patterns().keySet().forEach(name -> metrics.redactions.initLabelValues(tenant, name));
+    }
+
+    private void raise(Alarm alarm, String rule, String detail) {
+        alarms.raise(alarm, rule, detail);
+        lastCauseNanos.put(new Raised(alarm, rule), clocks.monotonicNanos());
+    }
+}
