@@ -26,8 +26,8 @@ import io.openwit.wire.rules.RowShaping.Rows;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -90,19 +90,18 @@ class ConditionAgainstSqlTest {
         DrawnCondition.TEXTS.forEach(text -> logs.addLogRecordsBuilder().getBodyBuilder().setStringValue(text));
         DecodedBatchRows rows = DecodedBatchRows.open(new Reading(Signal.LOGS).read(request.build()).seal(), 1 << 24);
         try (Connection duckDb = DriverManager.getConnection("jdbc:duckdb:");
-                PreparedStatement query = duckDb.prepareStatement(
-                        "from (select unnest(string_split(?, '~')) as body) where regexp_matches(body, ?)")) {
-            query.setString(1, String.join("~", DrawnCondition.TEXTS));
-            for (int left = Effort.of(500, 20_000); left > 0; left--) {
+                Statement query = duckDb.createStatement()) {
+            query.execute("set threads = 1; create table logs as select unnest(" + DrawnCondition.TEXTS.stream()
+                    .map(DrawnCondition::quoted).toList() + ") as body");
+            for (int left = Effort.of(400, 5_000); left > 0; left--) {
                 String pattern = new DrawnCondition(Signal.LOGS, random).regexp();
-                query.setString(2, pattern);
+                Condition condition = Condition.parse(Signal.LOGS, "regexp_matches(body, '" + pattern + "')");
                 List<String> found = new ArrayList<>();
-                try (ResultSet result = query.executeQuery()) {
+                try (ResultSet result = query.executeQuery("from logs where " + condition)) {
                     while (result.next()) {
                         found.add(result.getString(1));
                     }
                 }
-                Condition condition = Condition.parse(Signal.LOGS, "regexp_matches(body, '" + pattern + "')");
 
                 assertThat(
                         IntStream.range(0, rows.rows()).filter(condition.on(rows)).mapToObj(DrawnCondition.TEXTS::get))

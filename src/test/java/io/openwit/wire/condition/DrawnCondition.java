@@ -103,7 +103,7 @@ final class DrawnCondition {
         return random.nextBoolean() ? one(NUMBERS) : quoted(one(TEXTS));
     }
 
-    private static String quoted(String text) {
+    static String quoted(String text) {
         return "'" + text.replace("'", "''") + "'";
     }
 
