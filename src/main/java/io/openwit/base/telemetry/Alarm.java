@@ -280,9 +280,10 @@ public enum Alarm {
                     + " deadletter set-aside ID --output NAME` moves it out of the way. See"
                     + " docs/troubleshooting.md#an-output-is-stuck."),
     DERIVE_OVERFLOW("derive-overflow", WARNING,
-            "Rows have got no derived series of their own since the last points. They count in the series with"
-                    + " `otel.metric.overflow=true`.",
-            "Remove the attribute that the alarm names from `by`, or raise `derive.max_series`."),
+            "The derived series have reached a limit, or rows have values that are too long. Rows without a series"
+                    + " count in one with `otel.metric.overflow=true`, which keeps their service and status.",
+            "Give the service that the alarm names fewer span names, remove the named attribute from `by`, or raise"
+                    + " `derive.max_series`."),
     DERIVE_FAILING("derive-failing", WARNING,
             "The node cannot read the WAL for the derived metrics, or cannot save their counts. The WAL keeps the rows"
                     + " until they are counted.",

@@ -14,12 +14,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
 import io.openwit.base.keys.Config;
-import io.openwit.base.keys.NodeSettings;
 import io.openwit.follower.derive.DeriveConfigWarnings;
 import io.openwit.follower.derive.DeriveService;
 import io.openwit.follower.derive.DeriveSettings;
 import io.openwit.follower.derive.HidingRules;
-import io.openwit.gateway.GatewaySettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,14 +43,10 @@ public final class DeriveConfigFactory {
         return last.orElseThrow().getValue();
     }
 
-    /// Requests, outputs and series may take three quarters of the heap, as in [MemoryPlan#holdsOutputs].
     private DeriveService.Wanted read(Config config) {
-        long requests = config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway()
-                ? config.get(GatewaySettings.BUFFER_BYTES)
-                : 0;
         return new DeriveService.Wanted(
                 DeriveSettings.read(config), rules(config), DeriveConfigWarnings.of(config),
-                heapBytes / 4 * 3 - requests - OutputMemoryEstimate.heapBytes(config));
+                MemoryPlan.heapBesideOutputs(config, heapBytes));
     }
 
     private static HidingRules rules(Config config) {

@@ -153,8 +153,12 @@ public record MemoryPlan(
 
     /// Whether a heap has room for the outputs beside the requests.
     static boolean holdsOutputs(Config config, long heapBytes) {
-        long outputs = OutputMemoryEstimate.heapBytes(config);
-        return outputs == 0 || requestBytes(config) + outputs <= heapBytes / 4 * 3;
+        return OutputMemoryEstimate.heapBytes(config) == 0 || heapBesideOutputs(config, heapBytes) >= 0;
+    }
+
+    /// What is left for derived series. They, the requests and the outputs may take three quarters of the heap.
+    static long heapBesideOutputs(Config config, long heapBytes) {
+        return heapBytes / 4 * 3 - requestBytes(config) - OutputMemoryEstimate.heapBytes(config);
     }
 
     /// The smallest heap for this many bytes of unanswered requests.

@@ -109,9 +109,10 @@ public final class OutputService extends RecipientDeliveryService {
                 wiring.directory().path().toAbsolutePath(), wiring.get(ArchiveSettings.ARCHIVE_ENABLED), isRepaired,
                 wiring.telemetry().alarms());
         watch.start("output-watch", Job.every(LOOK, wiring.clocks(), () -> {
+            // Derived series with values that new rules hide must end before a new output opens.
+            otherChanges.run();
             outputs.follow(configured.get());
             files.look(outputs.directories());
-            otherChanges.run();
         }));
     }
 
