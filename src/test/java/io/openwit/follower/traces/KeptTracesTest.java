@@ -40,6 +40,7 @@ class KeptTracesTest {
     private final TestClocks clocks = new TestClocks(Reading.ARRIVAL);
     private final MemoryKeptTraces store = new MemoryKeptTraces(clocks);
     private final Random random = new Random(Effort.SEED);
+    private int maxIds = MAX_IDS;
     private SamplingNode one;
     private SamplingNode other;
 
@@ -91,24 +92,35 @@ class KeptTracesTest {
     }
 
     @Test
-    void theSentSpansEqualTheModelThroughCrashesOutagesAndRenamesWithClocksThatDiffer() throws Exception {
-        Set<String> due = simulate(Fault.CRASH, Fault.RENAME, Fault.EDIT);
+    void theSentSpansEqualTheModelThroughCrashesAndOutages() throws Exception {
+        assertSentExactly(simulate(Fault.CRASH));
+    }
 
-        assertThat(sent()).as("seed %d", Effort.SEED).isEqualTo(due);
+    /// After a change of both name and condition, an output loads the ids of its whole backlog at once.
+    @Test
+    void theSentSpansEqualTheModelThroughRenamesAndEdits() throws Exception {
+        maxIds = 10 * MAX_IDS;
+
+        assertSentExactly(simulate(Fault.CRASH, Fault.RENAME, Fault.EDIT));
+    }
+
+    private void assertSentExactly(Set<String> due) {
+        assertThat(Sets.difference(due, sent())).as("missing with seed %d", Effort.SEED).isEmpty();
+        assertThat(Sets.difference(sent(), due)).as("not due with seed %d", Effort.SEED).isEmpty();
     }
 
     @Test
     void noKeptTraceLacksASpanAlsoIfNodesAndPostgresAreAwayForLong() throws Exception {
         Set<String> due = simulate(Fault.CRASH, Fault.LONG_CRASH);
 
-        assertThat(sent()).as("seed %d", Effort.SEED).containsAll(due);
+        assertThat(Sets.difference(due, sent())).as("missing with seed %d", Effort.SEED).isEmpty();
     }
 
     @Test
     void noKeptTraceLacksASpanAlsoIfClocksStep() throws Exception {
         Set<String> due = simulate(Fault.values());
 
-        assertThat(sent()).as("seed %d", Effort.SEED).containsAll(due);
+        assertThat(Sets.difference(due, sent())).as("missing with seed %d", Effort.SEED).isEmpty();
     }
 
     private enum Fault {
@@ -190,8 +202,8 @@ class KeptTracesTest {
         close();
         store.lose();
         Path fresh = directory.resolve("new");
-        one = new SamplingNode(fresh, "n1", store, MAX_IDS, clocks, Duration.ofSeconds(oneAhead));
-        other = new SamplingNode(fresh, "n2", store, MAX_IDS, clocks, Duration.ofSeconds(otherAhead));
+        one = new SamplingNode(fresh, "n1", store, maxIds, clocks, Duration.ofSeconds(oneAhead));
+        other = new SamplingNode(fresh, "n2", store, maxIds, clocks, Duration.ofSeconds(otherAhead));
         pass(2);
     }
 
