@@ -208,11 +208,12 @@ public final class DrainState {
     }
 
     private DesiredState planned(DesiredState before) {
-        IngestRoutingExclusions plan = RoutingPlanner.plan(view.get());
-        if (plan.equals(IngestRoutingExclusions.NONE) || (before.own() && !plan.draining().contains(node))) {
+        IngestRoutingExclusions exclusions = RoutingPlanner.plan(view.get());
+        if (exclusions.equals(IngestRoutingExclusions.NONE)
+                || (before.own() && !exclusions.draining().contains(node))) {
             return before;
         }
-        return new DesiredState(before.order().updatedBy(plan.order(node)), false);
+        return new DesiredState(before.order().updatedBy(exclusions.order(node)), false);
     }
 
     /// Does nothing if a command came in between.

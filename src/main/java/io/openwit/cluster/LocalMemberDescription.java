@@ -61,9 +61,9 @@ public final class LocalMemberDescription {
     }
 
     private Member member(Map<String, String> ports, MemberState state, int capacity, int waiting,
-            IngestRoutingExclusions plan) {
+            IngestRoutingExclusions exclusions) {
         return new Member(
-                config.get(NodeSettings.NODE_ID_KEY), own.epoch(), roles(), ports, state, capacity, waiting, plan,
+                config.get(NodeSettings.NODE_ID_KEY), own.epoch(), roles(), ports, state, capacity, waiting, exclusions,
                 Membership.PROTOCOL, Release.version());
     }
 

@@ -16,7 +16,7 @@ public final class LocalMemberState {
     private final List<IntSupplier> queues = new CopyOnWriteArrayList<>();
     private final List<DoubleSupplier> buffers = new CopyOnWriteArrayList<>();
     private final List<Consumer<Boolean>> readinessListeners = new CopyOnWriteArrayList<>();
-    private volatile Supplier<IngestRoutingExclusions> plan = () -> IngestRoutingExclusions.NONE;
+    private volatile Supplier<IngestRoutingExclusions> exclusions = () -> IngestRoutingExclusions.NONE;
     private volatile long epoch;
 
     /// Joining, ready or leaving, without regard to drains. Changed under the lock of `this`.
@@ -45,7 +45,7 @@ public final class LocalMemberState {
 
     /// Announces the plan of the control plane in this process from here on.
     public void announcePlan(Supplier<IngestRoutingExclusions> ofControlPlane) {
-        plan = ofControlPlane;
+        exclusions = ofControlPlane;
     }
 
     /// Sets the epoch of this start, which is higher than that of any earlier start of the node.
@@ -98,6 +98,6 @@ public final class LocalMemberState {
     }
 
     IngestRoutingExclusions plan() {
-        return plan.get();
+        return exclusions.get();
     }
 }

@@ -19,7 +19,7 @@ public final class ReplacedProcessWatch implements OnDemandStepper {
     /// The pause of a node without a cluster and with its own Postgres. Only storage can know its successor.
     private static final Rest REST_ALONE = new Rest(ReplacedProcessCheck.ASK_STORAGE_NANOS);
 
-    private final ReplacedProcessGuard fencing;
+    private final ReplacedProcessGuard processGuard;
     private final boolean isAlone;
     private final Supplier<Optional<String>> successor;
     private final LongSupplier askedNanos;
@@ -34,20 +34,20 @@ public final class ReplacedProcessWatch implements OnDemandStepper {
     /// @param askedNanos when Postgres was last asked for a successor, by the monotonic clock
     /// @param onReplaced called once, with the words of `successor`
     public ReplacedProcessWatch(
-            ReplacedProcessGuard fencing,
+            ReplacedProcessGuard processGuard,
             boolean isAlone,
             Supplier<Optional<String>> successor,
             LongSupplier askedNanos,
             Consumer<String> onReplaced,
             Clocks clocks) {
-        this.fencing = fencing;
+        this.processGuard = processGuard;
         this.isAlone = isAlone;
         this.successor = successor;
         this.askedNanos = askedNanos;
         this.onReplaced = onReplaced;
         this.clocks = clocks;
         steppedNanos = clocks.monotonicNanos();
-        fencing.confirm(steppedNanos);
+        processGuard.confirm(steppedNanos);
     }
 
     @Override
@@ -66,7 +66,7 @@ public final class ReplacedProcessWatch implements OnDemandStepper {
         Optional<String> found = successor.get();
         if (found.isPresent()) {
             isReplaced = true;
-            fencing.end(found.get());
+            processGuard.end(found.get());
             onReplaced.accept(found.get());
             return false;
         }
@@ -75,7 +75,7 @@ public final class ReplacedProcessWatch implements OnDemandStepper {
         }
         if (!isHeld) {
             // Not the present time, because the process may have been paused in this step.
-            fencing.confirm(now);
+            processGuard.confirm(now);
         }
         return false;
     }

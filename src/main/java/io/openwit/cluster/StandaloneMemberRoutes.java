@@ -48,7 +48,7 @@ public final class StandaloneMemberRoutes implements Stepper {
     private final Connector connector;
     private final Supplier<ClusterView> cluster;
     private final IngestNodeRouteUpdater routes;
-    private final UnreachableMemberAlarm unreached;
+    private final UnreachableMemberAlarm unreachableAlarm;
     private final Map<NodeId, PeerIngestConnection> peers = new HashMap<>();
 
     /// What [#routes] sees in this step.
@@ -70,7 +70,7 @@ public final class StandaloneMemberRoutes implements Stepper {
         this.own = own;
         this.connector = connector;
         this.cluster = cluster;
-        unreached = new UnreachableMemberAlarm(telemetry.alarms());
+        unreachableAlarm = new UnreachableMemberAlarm(telemetry.alarms());
         routes = new IngestNodeRouteUpdater(this::open, () -> corrected, clocks, telemetry);
         step();
     }
@@ -86,7 +86,7 @@ public final class StandaloneMemberRoutes implements Stepper {
 
     /// Whether this member sends no rows to a node because of how the two are set up.
     public boolean isOutOfReach(NodeId node) {
-        return unreached.contains(node);
+        return unreachableAlarm.contains(node);
     }
 
     @Override
@@ -109,7 +109,7 @@ public final class StandaloneMemberRoutes implements Stepper {
         members.sort(Comparator.comparing(seen -> seen.member().node()));
         corrected = new ClusterView(members);
         routes.step();
-        unreached.report(working);
+        unreachableAlarm.report(working);
         hasTriedAll = !working.containsValue(Reach.UNKNOWN);
         return false;
     }
@@ -157,9 +157,9 @@ public final class StandaloneMemberRoutes implements Stepper {
         return new SeenMember(with(member, Map.of(RoutingPlanner.PORT_NAME, own.server().toString()), state), true, 0);
     }
 
-    private boolean anyTakesRows(List<SeenMember> others, IngestRoutingExclusions plan) {
+    private boolean anyTakesRows(List<SeenMember> others, IngestRoutingExclusions exclusions) {
         Set<NodeId> failing = Maps.filterValues(peers, PeerIngestConnection::isFailing).keySet();
-        return RoutingPlanner.fitness(new ClusterView(others), plan, failing).containsValue(Fitness.FREE);
+        return RoutingPlanner.fitness(new ClusterView(others), exclusions, failing).containsValue(Fitness.FREE);
     }
 
     private static Member with(Member member, Map<String, String> ports, MemberState state) {

@@ -81,8 +81,8 @@ public final class Gateway implements AutoCloseable {
     private final long incarnation;
 
     private final AtomicLong requests = new AtomicLong();
-    private final ExpectedRetries unacknowledged;
-    private final PoisonRequestTracker failed;
+    private final ExpectedRetries expectedRetries;
+    private final PoisonRequestTracker poisonRequests;
     private final MemoryPermits permits;
     private final BufferPool pool;
     private final SeenAttributeTypes schemas = new SeenAttributeTypes();
@@ -114,8 +114,8 @@ public final class Gateway implements AutoCloseable {
         this.telemetry = telemetry;
         metrics = telemetry.metrics();
         incarnation = random.nextLong();
-        unacknowledged = new ExpectedRetries(clocks, metrics);
-        failed = new PoisonRequestTracker(rejects);
+        expectedRetries = new ExpectedRetries(clocks, metrics);
+        poisonRequests = new PoisonRequestTracker(rejects);
         dryRun = new DryRun(config, clocks, clockSuspect, rules, schemas);
         ConfigValues keys = config.keys();
         authenticator = new Authenticator(tokens, keys);
@@ -287,15 +287,15 @@ public final class Gateway implements AutoCloseable {
         // The Kafka source counts the failures of its records itself.
         boolean isRecord = request.record() != null;
         long content = isRecord ? 0 : PoisonRequestTracker.contentOf(request.body());
-        boolean again = !isRecord && failed.hasFailed(content);
-        RequestDedupNamer identity = new RequestDedupNamer(ownName, unacknowledged);
-        PendingRequest pending = new PendingRequest(again ? request.alone() : request, identity, again, onDecoded);
+        boolean again = !isRecord && poisonRequests.hasFailed(content);
+        RequestDedupNamer namer = new RequestDedupNamer(ownName, expectedRetries);
+        PendingRequest pending = new PendingRequest(again ? request.alone() : request, namer, again, onDecoded);
         if (!pickWorker(request).offer(pending)) {
             return refused(request, "overload", permits.throttled("the workers' queues are full"));
         }
         CompletableFuture<Outcome> answer = isRecord
                 ? pending.outcome()
-                : pending.outcome().thenCompose(outcome -> failed.answer(request, content, again, outcome));
+                : pending.outcome().thenCompose(outcome -> poisonRequests.answer(request, content, again, outcome));
         return new PendingAnswer(answer, pending);
     }
 

@@ -441,10 +441,10 @@ final class GatewayWorker implements Stepper {
 
     /// Counts the rows of a request that was decoded, but has found no room for the copy of its rejected rows.
     private void countWithoutRoom(ExportRequest request) {
-        TenantRowCounter account = metrics.balances.account(request.caller().tenant());
+        TenantRowCounter rowCounter = metrics.balances.account(request.caller().tenant());
         long rows = result.received();
-        account.received(request.signal(), request.source(), rows);
-        account.refused(request.signal(), request.source(), rows);
+        rowCounter.received(request.signal(), request.source(), rows);
+        rowCounter.refused(request.signal(), request.source(), rows);
     }
 
     /// Counts the rejected and the discarded rows; the others are counted with their parts. They are in flight until
@@ -462,15 +462,15 @@ final class GatewayWorker implements Stepper {
         }
         Map<String, Long> byRule = result.rules().discardedByRule();
         ExportRequest request = pending.request();
-        TenantRowCounter account = metrics.balances.account(request.caller().tenant());
-        account.received(request.signal(), request.source(), rows);
+        TenantRowCounter rowCounter = metrics.balances.account(request.caller().tenant());
+        rowCounter.received(request.signal(), request.source(), rows);
         pending.beforeAnswer(outcome -> {
             switch (outcome) {
                 case Accepted _,Rejected _ -> {
-                    byReason.forEach((reason, count) -> account.rejected(request.signal(), reason, count));
-                    byRule.forEach((rule, count) -> account.discarded(request.signal(), rule, count));
+                    byReason.forEach((reason, count) -> rowCounter.rejected(request.signal(), reason, count));
+                    byRule.forEach((rule, count) -> rowCounter.discarded(request.signal(), rule, count));
                 }
-                case Throttled _,Unavailable _ -> account.refused(request.signal(), request.source(), rows);
+                case Throttled _,Unavailable _ -> rowCounter.refused(request.signal(), request.source(), rows);
             }
         });
     }

@@ -135,12 +135,12 @@ final class IngestNodeDelivery {
     /// Counts the rows of a batch by their outcome, then answers its requests.
     void settle(Key key, List<Part> parts, Outcome ofBatch) {
         Outcome outcome = ofEach(parts, ofBatch);
-        TenantRowCounter account = metrics.balances.account(key.tenant());
+        TenantRowCounter rowCounter = metrics.balances.account(key.tenant());
         int rows = OpenBatch.rowsOf(parts);
         switch (outcome) {
-            case Accepted accepted -> account.accepted(key.signal(), key.source(), rows, accepted);
-            case Rejected rejected -> account.rejected(key.signal(), rejected.refusal().label(), rows);
-            case Throttled _,Unavailable _ -> account.refused(key.signal(), key.source(), rows);
+            case Accepted accepted -> rowCounter.accepted(key.signal(), key.source(), rows, accepted);
+            case Rejected rejected -> rowCounter.rejected(key.signal(), rejected.refusal().label(), rows);
+            case Throttled _,Unavailable _ -> rowCounter.refused(key.signal(), key.source(), rows);
         }
         OpenBatch.answer(parts, outcome);
     }

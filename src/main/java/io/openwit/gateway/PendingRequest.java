@@ -21,7 +21,7 @@ final class PendingRequest {
             new Throttled(false, Duration.ofSeconds(10), "there is no room for dead letters");
 
     private final ExportRequest request;
-    private final RequestDedupNamer identity;
+    private final RequestDedupNamer namer;
     private final boolean keepsBody;
     private final LongConsumer onDecoded;
     private final CompletableFuture<Outcome> answer = new CompletableFuture<>();
@@ -40,9 +40,9 @@ final class PendingRequest {
 
     /// @param keepsBody whether the bytes of the body are needed until the request is answered
     /// @param onDecoded told the number of rows when the request has been decoded
-    PendingRequest(ExportRequest request, RequestDedupNamer identity, boolean keepsBody, LongConsumer onDecoded) {
+    PendingRequest(ExportRequest request, RequestDedupNamer namer, boolean keepsBody, LongConsumer onDecoded) {
         this.request = request;
-        this.identity = identity;
+        this.namer = namer;
         this.keepsBody = keepsBody;
         this.onDecoded = onDecoded;
     }
@@ -56,7 +56,7 @@ final class PendingRequest {
     }
 
     RequestDedupNamer identity() {
-        return identity;
+        return namer;
     }
 
     /// Tells how many rows were decoded, including those that are rejected. Called once, by the worker.
@@ -95,7 +95,7 @@ final class PendingRequest {
         Supplier<CompletableFuture<Boolean>> keep;
         synchronized (this) {
             worst = worst == null ? outcome : worse(worst, outcome);
-            identity.partEnded(outcome);
+            namer.partEnded(outcome);
             awaited--;
             if (awaited > 0) {
                 return;
@@ -112,7 +112,7 @@ final class PendingRequest {
 
     private void complete(Outcome result) {
         beforeAnswer.accept(result);
-        identity.answered(result);
+        namer.answered(result);
         answer.complete(result);
     }
 

@@ -35,7 +35,7 @@ final class RequestDedupNamer {
     private static final FingerprintKey CONTENT_KEY = new FingerprintKey(0, 1);
 
     private final RequestDedupName newName;
-    private final ExpectedRetries unacknowledged;
+    private final ExpectedRetries expectedRetries;
 
     /// Set if only their name identifies the rows.
     private @Nullable Named named;
@@ -51,9 +51,9 @@ final class RequestDedupNamer {
     private record Named(RequestDedupName content, RequestDedupName name, boolean haveTimes) {}
 
     /// @param newName unique; the names of its pieces, fewer than 2^20, are unique too
-    RequestDedupNamer(RequestDedupName newName, ExpectedRetries unacknowledged) {
+    RequestDedupNamer(RequestDedupName newName, ExpectedRetries expectedRetries) {
         this.newName = newName;
-        this.unacknowledged = unacknowledged;
+        this.expectedRetries = expectedRetries;
     }
 
     /// Returns the name of the request's rows. Called once, when they have been read, unless their content identifies
@@ -98,7 +98,7 @@ final class RequestDedupNamer {
     }
 
     private synchronized RequestDedupName inheritedOrNew(RequestDedupName content, boolean haveTimes) {
-        RequestDedupName inherited = unacknowledged.take(content);
+        RequestDedupName inherited = expectedRetries.take(content);
         RequestDedupName name = inherited == null ? newName : inherited;
         named = new Named(content, name, haveTimes);
         mayBeTaken = inherited != null;
@@ -139,7 +139,7 @@ final class RequestDedupNamer {
     private void remember() {
         if (named != null && !isRemembered) {
             isRemembered = true;
-            unacknowledged.add(named.content, named.name);
+            expectedRetries.add(named.content, named.name);
         }
     }
 }

@@ -169,16 +169,17 @@ final class AdminComponent {
                 hasStorage,
                 quotas,
                 tenant -> gateway.map(own -> own.connections(tenant)).orElse(0L));
-        FlowSampler watch = new FlowSampler(parts, cluster.state()::state, wiring.clocks(), wiring.telemetry());
+        FlowSampler sampler = new FlowSampler(parts, cluster.state()::state, wiring.clocks(), wiring.telemetry());
         boolean hasHttpTls = wiring.tls().server(HttpSettings.HTTP_TLS).isPresent();
-        routes().add(AdminPath.FLOW, new FlowPage(watch, wiring.config(), started, hasHttpTls, () -> status(cluster)));
-        routes().add(AdminPath.FLOW_HISTORY, new FlowHistoryPage(watch));
+        routes().add(AdminPath.FLOW,
+                new FlowPage(sampler, wiring.config(), started, hasHttpTls, () -> status(cluster)));
+        routes().add(AdminPath.FLOW_HISTORY, new FlowHistoryPage(sampler));
         routes().add(AdminPath.FLOW_NODES, new ClusterFlowPage(otherNodes(postgres), wiring.clocks()));
         if (parts.hasGateway()) {
-            routes().add(AdminPath.TENANTS, new TenantTrafficPage(watch));
+            routes().add(AdminPath.TENANTS, new TenantTrafficPage(sampler));
         }
         StepperThreads.Group thread = wiring.threads();
-        thread.start("flow-watch", watch.job());
+        thread.start("flow-watch", sampler.job());
         return thread;
     }
 

@@ -41,7 +41,7 @@ final class EmbeddedPostgresStarter {
 
     private final Wiring wiring;
     private final Path directory;
-    private final PostgresEpochFile note;
+    private final PostgresEpochFile epochFile;
     private final boolean isNew;
 
     /// A thread that needs the database before [#begin] begins the start itself, instead of waiting for ever.
@@ -69,11 +69,11 @@ final class EmbeddedPostgresStarter {
     EmbeddedPostgresStarter(Wiring wiring) {
         this.wiring = wiring;
         directory = wiring.directory().resolve("postgres");
-        note = new PostgresEpochFile(new FileSystemDisk(), directory, Release.version(),
+        epochFile = new PostgresEpochFile(new FileSystemDisk(), directory, Release.version(),
                 wiring.get(NodeSettings.NODE_ID_KEY));
         isNew = !EmbeddedPostgresServer.hasData(directory);
         // Time counts as progress, so a stop waits for the start until its deadline.
-        wiring.stopWatch().watch("the start of the embedded Postgres", () -> thread != null && isStarting(),
+        wiring.shutdownDeadline().watch("the start of the embedded Postgres", () -> thread != null && isStarting(),
                 wiring.clocks()::monotonicNanos, this::abandon);
     }
 
@@ -156,12 +156,12 @@ final class EmbeddedPostgresStarter {
 
     /// No epoch of the node in Postgres is higher than this one. Empty if only Postgres can tell.
     OptionalLong epochBound() {
-        return isNew ? OptionalLong.of(0) : note.read();
+        return isNew ? OptionalLong.of(0) : epochFile.read();
     }
 
     /// Call this before Postgres is told the epoch.
     void noteEpoch(long epoch) throws IOException {
-        note.write(epoch);
+        epochFile.write(epoch);
     }
 
     /// Waits until Postgres runs.
@@ -183,7 +183,7 @@ final class EmbeddedPostgresStarter {
 
     /// Lets the start go on until the deadline of the stop, so that the next start need not repeat its work.
     void stop() throws IOException {
-        awaitThread(wiring.stopWatch().timeToFlush());
+        awaitThread(wiring.shutdownDeadline().timeToFlush());
         abandon();
         awaitThread(ABANDONING);
         MetadataDatabase connected = opened;

@@ -64,7 +64,7 @@ final class FollowerWiring {
     private final PostgresComponent metadata;
     private final StorageHandoffService.Target target;
     private final Optional<ObjectStore> ofArchive;
-    private final Optional<WalCopyService.Surroundings> ofCopy;
+    private final Optional<WalCopyService.Context> ofCopy;
 
     /// The followers of an open WAL.
     ///
@@ -94,7 +94,7 @@ final class FollowerWiring {
         Supplier<OptionalLong> oldestStaging =
                 () -> storage.map(own -> own.store().catalogue.oldestOpenedNanos()).orElse(OptionalLong.empty());
         ofCopy = buckets.open(ErasureBucket.Kind.COPY, objects::open)
-                .map(store -> new WalCopyService.Surroundings(store, oldestStaging));
+                .map(store -> new WalCopyService.Context(store, oldestStaging));
         if (ofCopy.isPresent() && storage.isPresent() && !LakeConfigCheck.isOn(wiring.config())) {
             LOG.warning("storage is on the disk of the WAL, so processing.wal.copy.url saves only the rows of the last"
                     + " processing.wal.copy.keep_seconds; set lake.warehouse or archive.url to save the others");
@@ -174,7 +174,7 @@ final class FollowerWiring {
         erasure.erasures().cutAt(ofWal);
         erasure.erasures().add(ofWal);
         return new Open(
-                new FollowerLifecycle(all, wiring.stopWatch(), wiring.clocks()), deadLetters::kinds,
+                new FollowerLifecycle(all, wiring.shutdownDeadline(), wiring.clocks()), deadLetters::kinds,
                 metastore::replacedBy, metastore::askedNanos);
     }
 }

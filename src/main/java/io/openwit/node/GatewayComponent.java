@@ -122,7 +122,7 @@ final class GatewayComponent {
 
     /// Accepts no further requests, answers those in flight, and ends the workers.
     void stop() {
-        Duration drain = wiring.stopWatch().timeToFlush();
+        Duration drain = wiring.shutdownDeadline().timeToFlush();
         List<Thread> closing = new ArrayList<>();
         if (grpc != null) {
             closing.add(Thread.ofPlatform().name("stop-grpc").start(() -> close(grpc, drain)));
@@ -136,7 +136,7 @@ final class GatewayComponent {
             }
             accessCheck.stop();
             gateway.close();
-            while (!gateway.idle() && wiring.stopWatch().timeToFlush().isPositive()) {
+            while (!gateway.idle() && wiring.shutdownDeadline().timeToFlush().isPositive()) {
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
             }
         } catch (InterruptedException e) {

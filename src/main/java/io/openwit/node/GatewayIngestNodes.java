@@ -62,17 +62,17 @@ record GatewayIngestNodes(
             return new GatewayIngestNodes(
                     () -> routes, own.fingerprintKey(), clockSuspect, node -> !node.equals(own.node()), () -> {});
         }
-        IngestConnections links = new IngestConnections(wiring);
+        IngestConnections connections = new IngestConnections(wiring);
         HostPort address =
                 HostPort.parse(Objects.requireNonNull(wiring.ports().addresses().get(RoutingPlanner.PORT_NAME)));
         StandaloneMemberRoutes routes = new StandaloneMemberRoutes(
                 new StandaloneMemberRoutes.Own(own.node(), address, new LocalIngestConnection(own),
                         own.fencing()::hasEnded),
-                links, cluster.get(), wiring.clocks(), wiring.telemetry());
-        links.follow(routes);
-        links.await(routes::hasTriedAll, FIRST_CONNECTIONS.toMillis());
+                connections, cluster.get(), wiring.clocks(), wiring.telemetry());
+        connections.follow(routes);
+        connections.await(routes::hasTriedAll, FIRST_CONNECTIONS.toMillis());
         return new GatewayIngestNodes(routes::current, own.fingerprintKey(), clockSuspect, routes::isOutOfReach,
-                links::close);
+                connections::close);
     }
 
     /// Connects, and waits until an ingest node has told the key.
@@ -84,41 +84,41 @@ record GatewayIngestNodes(
         if (listed.isEmpty() && cluster.isEmpty()) {
             throw CommandException.usage("gateway.ingest_nodes is required, because this node belongs to no cluster");
         }
-        IngestConnections links = new IngestConnections(wiring);
-        links.checkToken();
+        IngestConnections connections = new IngestConnections(wiring);
+        connections.checkToken();
         if (listed.isEmpty()) {
             IngestNodeRouteUpdater routes =
-                    new IngestNodeRouteUpdater(links, cluster.get(), wiring.clocks(), wiring.telemetry());
-            links.follow(routes);
-            return await(links, routes::current, () -> Optional.ofNullable(routes.key()), " of the cluster");
+                    new IngestNodeRouteUpdater(connections, cluster.get(), wiring.clocks(), wiring.telemetry());
+            connections.follow(routes);
+            return await(connections, routes::current, () -> Optional.ofNullable(routes.key()), " of the cluster");
         }
         try {
-            List<IngestClient> clients = listed.stream().map(links::open).toList();
+            List<IngestClient> clients = listed.stream().map(connections::open).toList();
             IngestNodeRoutes routes =
                     IngestNodeRoutes.fixed(new RoutingTable(listed.stream().map(HostPort::toString).toList()), clients);
             return await(
-                    links, () -> routes,
+                    connections, () -> routes,
                     () -> clients.stream().flatMap(its -> its.fingerprintKey().stream()).findFirst(),
                     ": nodes=" + clients.size());
         } catch (RuntimeException e) {
-            links.close();
+            connections.close();
             throw e;
         }
     }
 
     /// Waits as long as it takes for routes and for the key.
     private static GatewayIngestNodes await(
-            IngestConnections links, Supplier<@Nullable IngestNodeRoutes> routes,
+            IngestConnections connections, Supplier<@Nullable IngestNodeRoutes> routes,
             Supplier<Optional<FingerprintKey>> key,
             String which)
             throws InterruptedException {
         BooleanSupplier isKnown = () -> routes.get() != null && key.get().isPresent();
-        if (!links.await(isKnown, SILENT_WAIT.toMillis())) {
+        if (!connections.await(isKnown, SILENT_WAIT.toMillis())) {
             LOG.warning("the gateway waits for an ingest node" + which);
-            links.await(isKnown, Long.MAX_VALUE);
+            connections.await(isKnown, Long.MAX_VALUE);
         }
         return new GatewayIngestNodes(
                 () -> Objects.requireNonNull(routes.get()), key.get().orElseThrow(), () -> false, _ -> false,
-                links::close);
+                connections::close);
     }
 }

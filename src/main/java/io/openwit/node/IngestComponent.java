@@ -40,7 +40,7 @@ final class IngestComponent {
 
     private final Wiring wiring;
     private final PostgresComponent metadata;
-    private final FollowerWiring list;
+    private final FollowerWiring followerWiring;
     private final IngestNode node;
     private final FollowerWiring.Open followers;
     private final IngestServer bulk;
@@ -51,13 +51,13 @@ final class IngestComponent {
     ///
     /// @param metadata the caller stops it, after this component
     IngestComponent(
-            Wiring wiring, MemoryPlan memory, PostgresComponent metadata, FollowerWiring list,
+            Wiring wiring, MemoryPlan memory, PostgresComponent metadata, FollowerWiring followerWiring,
             Predicate<String> gateways,
             ErasureComponent erasure)
             throws IOException, CommandException, InterruptedException {
         this.wiring = wiring;
         this.metadata = metadata;
-        this.list = list;
+        this.followerWiring = followerWiring;
         Disk disk = new FileSystemDisk();
         ErasureRunner erasures = erasure.erasures();
         IngestConfig config = IngestSettings.read(
@@ -65,13 +65,14 @@ final class IngestComponent {
                 memory.tailBytes());
         boolean hadWal = Wal.isIn(disk, config.walDirectory());
         // A restored directory can have a cut of a later start, below which new batches would count as erased.
-        long epochFloor = Math.max(list.lastEpoch(config.node(), hadWal), erasures.lastEpochOf(config.node()));
+        long epochFloor =
+                Math.max(followerWiring.lastEpoch(config.node(), hadWal), erasures.lastEpochOf(config.node()));
         if (!hadWal) {
             IngestNode.adoptKey(config, disk, metadata.sharedKey());
         }
         node = WalOpener.open(wiring, config, disk, epochFloor, erasures);
         TaskMailbox writer = new TaskMailbox("the writer of the WAL", node.writeLoop());
-        followers = list.open(node, config, hadWal, writer, erasure);
+        followers = followerWiring.open(node, config, hadWal, writer, erasure);
         bulk = new IngestServer(
                 new HostPort(wiring.get(IngestLinkSettings.INGEST_BIND), wiring.get(IngestLinkSettings.INGEST_PORT)),
                 wiring.tls().server(IngestLinkSettings.INGEST_TLS),
@@ -119,7 +120,7 @@ final class IngestComponent {
                 node.node(),
                 node.epoch(),
                 new ReplacedProcessCheck.Sources(
-                        members, followers.replacedBy(), () -> list.epochsInStorage(node.node())),
+                        members, followers.replacedBy(), () -> followerWiring.epochsInStorage(node.node())),
                 wiring.directory().resolve("wal"),
                 leave,
                 wiring.clocks(),
@@ -146,9 +147,9 @@ final class IngestComponent {
     void closeArrowApi() {
         ofPort.stop();
         // A gateway that hangs never confirms the end of its connection.
-        ShutdownDeadline.Peer gateways = wiring.stopWatch()
+        ShutdownDeadline.Peer gateways = wiring.shutdownDeadline()
                 .watch("gateways", () -> node.waiting() == 0, () -> node.wal().durable().bytes(), bulk::close);
-        bulk.close(wiring.stopWatch().timeToFlush());
+        bulk.close(wiring.shutdownDeadline().timeToFlush());
         gateways.forget();
     }
 

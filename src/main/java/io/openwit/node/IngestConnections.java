@@ -111,7 +111,7 @@ final class IngestConnections implements IngestNodeRouteUpdater.Connector {
                     address.host(), address.port(), IngestConnections.this::token, wiring.tls().toIngestNodes(), node);
             client = new IngestClient(
                     config, wiring.clocks(), wiring.telemetry(), wiring.virtualThreads(), wiring.random());
-            peer = wiring.stopWatch()
+            peer = wiring.shutdownDeadline()
                     .watch("ingest node " + address, client::isAwaited, client::acceptedBatches, client::close);
             open.add(this);
             opened++;

@@ -55,8 +55,8 @@ public final class NodeRuntime {
     private final Config config;
     private final Consumer<String> fatal;
     private final ListenAddresses ports = new ListenAddresses();
-    private final ShutdownSteps goodbyes = new ShutdownSteps();
-    private final ShutdownSteps stops = new ShutdownSteps();
+    private final ShutdownSteps announcementSteps = new ShutdownSteps();
+    private final ShutdownSteps shutdownSteps = new ShutdownSteps();
 
     private @Nullable Telemetry telemetry;
     private volatile BooleanSupplier isReady = () -> false;
@@ -77,10 +77,10 @@ public final class NodeRuntime {
     /// @throws InterruptedException the node was asked to stop while it waited for another node
     public void start() throws CommandException, IOException, InterruptedException {
         SystemClocks clocks = new SystemClocks();
-        ProbeComponent.open(config, () -> isReady.getAsBoolean(), clocks, ports, stops);
+        ProbeComponent.open(config, () -> isReady.getAsBoolean(), clocks, ports, shutdownSteps);
         ArrowCodecFactory.checkInstalled();
         DataDirectory directory = DataDirectory.open(config.get(NodeSettings.DATA_DIR));
-        stops.add("directory", directory::close);
+        shutdownSteps.add("directory", directory::close);
         RestoredBackupPreparer.prepare(new FileSystemDisk(), directory.path());
         StoredNodeId.write(directory.path(), config.get(NodeSettings.NODE_ID_KEY));
         Telemetry counting = new Telemetry(clocks, OpenTelemetry.noop());
@@ -92,9 +92,9 @@ public final class NodeRuntime {
                 "memory: {0}{1}",
                 new Object[] {memory, memory.fits() ? "" : "; the sum exceeds the ceiling (memory.max_memory_gb)"});
         ExecutorService virtualThreads = Executors.newVirtualThreadPerTaskExecutor();
-        stops.add("tasks", virtualThreads::shutdownNow);
+        shutdownSteps.add("tasks", virtualThreads::shutdownNow);
         StepperThreads loops = new StepperThreads(counting, LOOP_PAUSE, fatal);
-        stops.add("remaining loops", loops::endRemaining);
+        shutdownSteps.add("remaining loops", loops::endRemaining);
         ShutdownDeadline deadline = watchStop(clocks, loops);
         NodeTls tls = CertificateLoader.open(config, clocks, counting);
         Wiring wiring = new Wiring(
@@ -109,7 +109,7 @@ public final class NodeRuntime {
                 tls,
                 deadline,
                 fatal);
-        TracingComponent.open(wiring).ifPresent(export -> stops.add("tracing", export::close));
+        TracingComponent.open(wiring).ifPresent(export -> shutdownSteps.add("tracing", export::close));
         wiring.loops().start("certificates", tls.certificates());
         HeapShrinker.ofThisJvm().ifPresent(
                 heap -> wiring.loops().start("heap-return", Job.every(HeapShrinker.PERIOD, clocks, heap::check)));
@@ -118,7 +118,7 @@ public final class NodeRuntime {
                 () -> counting.metrics().diskFreeBytes.set(new FileSystemDisk().usableBytes(directory.path()))));
         counting.metrics().buildInfo.addLabelValues(Release.version(), wiring.role().label());
         startAudit(wiring);
-        Startup startup = new Startup(wiring, memory, goodbyes, stops);
+        Startup startup = new Startup(wiring, memory, announcementSteps, shutdownSteps);
         isReady = startup::isReady;
         startup.run();
         followerLag = startup.followerLag();
@@ -138,13 +138,13 @@ public final class NodeRuntime {
         }
     }
 
-    /// The time of the stop begins after the goodbyes, and so after `shutdown.delay_ms`.
+    /// The time of the stop begins after the announcement, and so after `shutdown.delay_ms`.
     private ShutdownDeadline watchStop(SystemClocks clocks, StepperThreads loops) {
         ShutdownDeadline watch = new ShutdownDeadline(
                 Duration.ofMillis(config.get(ProcessSettings.SHUTDOWN_MS)),
                 Duration.ofMillis(config.get(ProcessSettings.SHUTDOWN_STALL_MS)),
                 clocks);
-        goodbyes.add("stop watch", () -> {
+        announcementSteps.add("stop watch", () -> {
             watch.begin();
             loops.start("stop-watch", watch);
         });
@@ -157,7 +157,7 @@ public final class NodeRuntime {
                 new AuditLogWriter(wiring.directory().path(), wiring.telemetry(), AuditLogWriter.MAX_BYTES);
         StepperThreads.Group thread = wiring.threads();
         thread.start("audit", audit);
-        stops.add("audit", () -> {
+        shutdownSteps.add("audit", () -> {
             if (thread.stop()) {
                 wiring.telemetry().audit().summarise();
                 audit.step();
@@ -219,7 +219,7 @@ public final class NodeRuntime {
     /// Stops all started components in reverse order. A component that fails to stop is logged, and the others are
     /// stopped all the same. Call this after [#start] has returned or thrown. A second call does nothing.
     public synchronized void stop() {
-        goodbyes.run();
-        stops.run();
+        announcementSteps.run();
+        shutdownSteps.run();
     }
 }

@@ -45,7 +45,7 @@ public final class PostgresComponent {
         database = embedded == null ? external(wiring) : embedded.database();
         batches = new BatchTables(database, wiring.get(PostgresSettings.METADATA_DAYS), maxBytes);
         queries = new PostgresStartupQueries(database, wiring.telemetry().alarms());
-        wiring.stopWatch().watch(
+        wiring.shutdownDeadline().watch(
                 "Postgres", () -> database.calls().isWaiting(), () -> database.calls().answers(),
                 () -> database.calls().abort());
     }

@@ -19,7 +19,8 @@ final class ProbeComponent {
     private ProbeComponent() {}
 
     /// Does nothing unless `admin.probes.enabled` is true.
-    static void open(Config config, BooleanSupplier isReady, Clocks clocks, ListenAddresses ports, ShutdownSteps stops)
+    static void open(Config config, BooleanSupplier isReady, Clocks clocks, ListenAddresses ports,
+            ShutdownSteps shutdownSteps)
             throws CommandException {
         if (!config.get(AdminSettings.PROBES_ENABLED)) {
             return;
@@ -29,7 +30,7 @@ final class ProbeComponent {
         ports.open("probes", AdminSettings.PROBES_PORT, host, port, () -> {
             HealthProbeServer server = new HealthProbeServer(host, port, isReady, clocks);
             Thread thread = Thread.ofPlatform().name("probes").daemon().start(server);
-            stops.add("probes", () -> stop(server, thread));
+            shutdownSteps.add("probes", () -> stop(server, thread));
             return server.port();
         });
     }

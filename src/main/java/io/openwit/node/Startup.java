@@ -36,8 +36,8 @@ import java.util.function.Supplier;
 final class Startup {
     private final Wiring wiring;
     private final MemoryPlan memory;
-    private final ShutdownSteps goodbyes;
-    private final ShutdownSteps stops;
+    private final ShutdownSteps announcementSteps;
+    private final ShutdownSteps shutdownSteps;
     private final ReloadedConfig reloaded;
     private final SourceTokenChecker credentials;
     private final Optional<TokenLookup> clients;
@@ -53,13 +53,13 @@ final class Startup {
 
     /// Reads the configuration file again, the tokens files, and the erasures of earlier starts.
     ///
-    /// @param goodbyes run before all of `stops`, and announce the stop
-    Startup(Wiring wiring, MemoryPlan memory, ShutdownSteps goodbyes, ShutdownSteps stops)
+    /// @param announcementSteps run before all of `shutdownSteps`, and announce the stop
+    Startup(Wiring wiring, MemoryPlan memory, ShutdownSteps announcementSteps, ShutdownSteps shutdownSteps)
             throws CommandException, IOException {
         this.wiring = wiring;
         this.memory = memory;
-        this.goodbyes = goodbyes;
-        this.stops = stops;
+        this.announcementSteps = announcementSteps;
+        this.shutdownSteps = shutdownSteps;
         reloaded = new ReloadedConfig(wiring.config(), wiring.telemetry());
         try {
             reloaded.watch(wiring.clocks()).ifPresent(file -> wiring.loops().start("config-file", file));
@@ -74,7 +74,7 @@ final class Startup {
         buckets = new BucketErasureCoordinator(wiring, erasure.erasures());
         admin = new AdminComponent(wiring, reloaded::config);
         objects = new ObjectStoreComponent(wiring);
-        stops.add("objects", objects::stop);
+        shutdownSteps.add("objects", objects::stop);
     }
 
     /// Returns when the node is ready.
@@ -88,7 +88,7 @@ final class Startup {
         };
         cluster.drain().awaitFirstStep();
         cluster.state().becomeReady();
-        goodbyes.add("readiness", () -> leave(cluster));
+        announcementSteps.add("readiness", () -> leave(cluster));
     }
 
     /// Whether the node takes work. Thread-safe, and never blocks.
@@ -130,7 +130,7 @@ final class Startup {
         IngestComponent ingest = startIngest(cluster, metadata, storage);
         RejectedInputRecorder rejected = openRejectedInput();
         showAdminPages(cluster);
-        stops.add("refused input", rejected::stop);
+        shutdownSteps.add("refused input", rejected::stop);
         // This port closes after the gateway, so the other members have time to learn of the stop.
         openArrowApi(ingest);
         GatewayComponent gateway =
@@ -148,10 +148,10 @@ final class Startup {
     private ClusterComponent gatewayNode() throws CommandException, IOException, InterruptedException {
         ClusterComponent cluster = joinCluster();
         cluster.refuseSecondNode();
-        stops.add("drain", cluster.follow(Optional.empty())::stop);
+        shutdownSteps.add("drain", cluster.follow(Optional.empty())::stop);
         RejectedInputRecorder rejected = openRejectedInput();
         showAdminPages(cluster);
-        stops.add("refused input", rejected::stop);
+        shutdownSteps.add("refused input", rejected::stop);
         GatewayComponent gateway = startGateway(GatewayIngestNodes.open(wiring, cluster.members()), cluster, rejected);
         cluster.drain().waitFor(() -> gateway.gateway().waiting() == 0);
         openClientSources(cluster, gateway, rejected);
@@ -177,7 +177,7 @@ final class Startup {
         ClusterComponent cluster = joinCluster();
         startStorage(cluster, Optional.empty()).openSql();
         cluster.refuseSecondNode();
-        stops.add("drain", cluster.follow(Optional.empty())::stop);
+        shutdownSteps.add("drain", cluster.follow(Optional.empty())::stop);
         showAdminPages(cluster);
         replacePredecessor(cluster);
         return cluster;
@@ -187,7 +187,7 @@ final class Startup {
         PostgresComponent metadata = beginMetadata();
         ClusterComponent cluster = joinCluster();
         cluster.refuseSecondNode();
-        stops.add("drain", cluster.follow(Optional.of(metadata))::stop);
+        shutdownSteps.add("drain", cluster.follow(Optional.of(metadata))::stop);
         showAdminPages(cluster);
         if (cluster.canLead()) {
             metadata.awaitPostgres();
@@ -199,15 +199,15 @@ final class Startup {
 
     private PostgresComponent beginMetadata() throws CommandException {
         PostgresComponent metadata = new PostgresComponent(wiring);
-        stops.add("metadata", metadata::stop);
+        shutdownSteps.add("metadata", metadata::stop);
         postgres = Optional.of(metadata);
         return metadata;
     }
 
     private ClusterComponent joinCluster() throws CommandException, IOException {
         ClusterComponent cluster = new ClusterComponent(wiring);
-        goodbyes.add("cluster", cluster::announceStop);
-        stops.add("cluster", cluster::stop);
+        announcementSteps.add("cluster", cluster::announceStop);
+        shutdownSteps.add("cluster", cluster::stop);
         state = cluster.state()::state;
         openAdmin(cluster);
         return cluster;
@@ -233,11 +233,11 @@ final class Startup {
         }
         Lake lake = LakeOpener.open(wiring, objects, postgres.orElseThrow());
         LakeThreads threads = new LakeThreads(wiring, lake);
-        stops.add("lake", threads::stop);
+        shutdownSteps.add("lake", threads::stop);
         buckets.turnOn(ErasureBucket.Kind.LAKE, lake.objects());
         threads.start();
         StorageComponent storage = openStorage(cluster, ownToken, Optional.of(lake));
-        stops.add("lake-maintenance", threads.maintainWith(storage.store(), erasure::add)::run);
+        shutdownSteps.add("lake-maintenance", threads.maintainWith(storage.store(), erasure::add)::run);
         admin.show(storage.node(), lake);
         return storage;
     }
@@ -245,7 +245,7 @@ final class Startup {
     private StorageComponent openStorage(ClusterComponent cluster, Optional<String> ownToken, Optional<Lake> lake)
             throws CommandException, IOException {
         StorageComponent storage = new StorageComponent(wiring, memory, lake, credentials.ofSenders(ownToken), erasure);
-        stops.add("storage", storage::stop);
+        shutdownSteps.add("storage", storage::stop);
         admin.show(storage.node(), cluster);
         return storage;
     }
@@ -259,7 +259,7 @@ final class Startup {
                 wiring, reloaded::config, metadata, storage, buckets, objects, cluster::liveIngestNodes);
         buckets.obeyNotes();
         IngestComponent ingest = new IngestComponent(wiring, memory, metadata, followers, gateways, erasure);
-        stops.add("ingest node", ingest::stop);
+        shutdownSteps.add("ingest node", ingest::stop);
         metadata.noteEpoch(ingest.node().epoch());
         followerLag = ingest.followers()::lagBytes;
         admin.show(ingest);
@@ -268,7 +268,7 @@ final class Startup {
         cluster.drain().onChange(ingest.node()::drain);
         cluster.drain().waitFor(() -> ingest.node().waiting() == 0 && ingest.followers().areDrained());
         cluster.drain().nameLaggards(() -> ingest.followers().collect(FollowerService::laggards));
-        stops.add("drain", cluster.follow(Optional.of(metadata))::stop);
+        shutdownSteps.add("drain", cluster.follow(Optional.of(metadata))::stop);
         return ingest;
     }
 
@@ -282,7 +282,7 @@ final class Startup {
 
     /// The admin port opens before the start waits for anything, so that it shows the metrics and the alarms meanwhile.
     private void openAdmin(ClusterComponent cluster) throws CommandException {
-        stops.add("admin address", admin::close);
+        shutdownSteps.add("admin address", admin::close);
         admin.open(credentials, cluster);
     }
 
@@ -291,20 +291,20 @@ final class Startup {
     private void showAdminPages(ClusterComponent cluster) throws IOException {
         buckets.endRestore();
         erasure.start();
-        stops.add("erasures", erasure::stop);
-        stops.add("flow", admin.watchFlow(cluster, postgres, quotas)::stop);
+        shutdownSteps.add("erasures", erasure::stop);
+        shutdownSteps.add("flow", admin.watchFlow(cluster, postgres, quotas)::stop);
         erasure.pages().addTo(admin.routes());
         admin.endStart(cluster);
-        stops.add("admin pages", admin::close);
+        shutdownSteps.add("admin pages", admin::close);
     }
 
     private GatewayComponent startGateway(GatewayIngestNodes nodes, ClusterComponent cluster,
             RejectedInputRecorder rejected)
             throws CommandException {
         // Steps run in reverse order, so the connections close after the gateway, and also if its start fails.
-        stops.add("gateway", nodes.closing()::run);
+        shutdownSteps.add("gateway", nodes.closing()::run);
         GatewayComponent gateway = new GatewayComponent(wiring, clients, quotas, reloaded, rejected, nodes);
-        stops.add("gateway", gateway::stop);
+        shutdownSteps.add("gateway", gateway::stop);
         rejected.redriveThrough(gateway.gateway());
         admin.show(gateway);
         cluster.state().countWaiting(gateway.gateway()::waiting);
@@ -316,7 +316,7 @@ final class Startup {
 
     private void openArrowApi(IngestComponent ingest) throws CommandException {
         ingest.openArrowApi();
-        stops.add("Arrow API", ingest::closeArrowApi);
+        shutdownSteps.add("Arrow API", ingest::closeArrowApi);
     }
 
     /// @return empty if this node reads no Kafka
@@ -329,7 +329,7 @@ final class Startup {
         }
         DrainState drain = cluster.drain();
         KafkaComponent source = new KafkaComponent(wiring, gateway.gateway(), rejected.records(), drain.drains());
-        stops.add("kafka", source::stop);
+        shutdownSteps.add("kafka", source::stop);
         admin.show(source);
         drain.onChange(source::drain);
         // An operator may have changed the drain meanwhile.
@@ -339,7 +339,7 @@ final class Startup {
 
     private void startControl(ClusterComponent cluster) {
         if (cluster.canLead()) {
-            stops.add("control plane", cluster.startControl());
+            shutdownSteps.add("control plane", cluster.startControl());
         }
     }
 
@@ -349,6 +349,6 @@ final class Startup {
             // The partitions go to other members of the group. Here their records would wait for ever.
             kafka.ifPresent(source -> wiring.virtualThreads().execute(source::stop));
         });
-        stops.add("successor", watch::stop);
+        shutdownSteps.add("successor", watch::stop);
     }
 }

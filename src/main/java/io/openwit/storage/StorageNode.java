@@ -69,7 +69,7 @@ public final class StorageNode implements AutoCloseable {
     private final TaskMailbox housekeeper;
     private final StorageOnDisk store;
     private final Optional<LakeParts> inLake;
-    private final OtherStorageEndpointsFile shared;
+    private final OtherStorageEndpointsFile otherEndpoints;
     private final StorageFlightServers servers;
     private final Executor executor;
 
@@ -127,9 +127,9 @@ public final class StorageNode implements AutoCloseable {
             stagingWriter = new StagingWriter(store, random);
             opened.push(stagingWriter);
             inLake.ifPresent(its -> its.watch.afterEachReport(stagingWriter::checkSettledInLake));
-            shared = new OtherStorageEndpointsFile(store);
+            otherEndpoints = new OtherStorageEndpointsFile(store);
             IncomingBatchValidator check = new IncomingBatchValidator(allocator, config.limits().batchBytes());
-            servers = new StorageFlightServers(store, tokens, check, stagingWriter, shared);
+            servers = new StorageFlightServers(store, tokens, check, stagingWriter, otherEndpoints);
             ConversionTarget conversion =
                     inLake.isPresent() ? inLake.get().publisher : new LocalParquetConversion(store);
             converter = new ParquetConverter(store, conversion, converted -> {
@@ -268,7 +268,7 @@ public final class StorageNode implements AutoCloseable {
 
     /// HOST:PORT of the other endpoints that the senders of this storage have.
     public List<String> otherEndpoints() {
-        return shared.otherEndpoints();
+        return otherEndpoints.otherEndpoints();
     }
 
     /// Call this before the steppers and the Flight servers start.

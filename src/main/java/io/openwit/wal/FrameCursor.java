@@ -34,7 +34,7 @@ final class FrameCursor implements Closeable {
     /// The segment and the file that are being read. Both are null between two segments.
     private @Nullable Segment segment;
 
-    private @Nullable FrameIterator walk;
+    private @Nullable FrameIterator iterator;
     private FollowerCursor.LossListener onLoss = (_, _) -> {};
     private @Nullable WalGroupHeader group;
 
@@ -80,7 +80,7 @@ final class FrameCursor implements Closeable {
     }
 
     private void move(long newPosition, @Nullable FrameBookmark mark) throws IOException {
-        FrameIterator in = walk;
+        FrameIterator in = iterator;
         Segment at = segment;
         long before = position;
         position = newPosition;
@@ -124,7 +124,7 @@ final class FrameCursor implements Closeable {
     Frame next(Predicate<Frame> wanted) throws IOException {
         try {
             while (true) {
-                FrameIterator in = walk;
+                FrameIterator in = iterator;
                 Segment at = segment;
                 if (in == null || at == null) {
                     if (!enter()) {
@@ -238,10 +238,10 @@ final class FrameCursor implements Closeable {
                 return "the file belongs to another segment";
             }
             segment = candidate;
-            walk = new FrameIterator(in);
+            iterator = new FrameIterator(in);
             if (!in.header().heads()) {
                 in.prefer(loan);
-                find(walk, candidate);
+                find(iterator, candidate);
             }
             return null;
         } catch (NoSuchFileException _) {
@@ -252,8 +252,8 @@ final class FrameCursor implements Closeable {
     }
 
     private void leave() throws IOException {
-        FrameIterator in = walk;
-        walk = null;
+        FrameIterator in = iterator;
+        iterator = null;
         segment = null;
         group = null;
         if (in != null) {
@@ -397,7 +397,7 @@ final class FrameCursor implements Closeable {
         if (head.rowBytes() == 0) {
             return NO_ROWS;
         }
-        FrameIterator in = walk;
+        FrameIterator in = iterator;
         if (in != null && of.equals(segment)) {
             return rows(in.reader(), of, head);
         }
@@ -419,7 +419,7 @@ final class FrameCursor implements Closeable {
     /// memory.
     void leaveRows() {
         loan.keep();
-        FrameIterator in = walk;
+        FrameIterator in = iterator;
         if (in != null) {
             in.reader().leaveBuffer();
         } else {

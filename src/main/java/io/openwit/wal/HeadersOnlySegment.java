@@ -19,17 +19,17 @@ final class HeadersOnlySegment {
     /// Damaged parts of the segment file are left out and reported.
     ///
     /// @return size of the heads file in bytes
-    static long write(Disk disk, Path directory, Segment segment, DamagedWalRanges quarantine) throws IOException {
+    static long write(Disk disk, Path directory, Segment segment, DamagedWalRanges damagedRanges) throws IOException {
         Path made = directory.resolve("heads.tmp");
         try (DiskFile out = disk.create(made)) {
             // The draft can be taken only once. If writing it fails, the next attempt reads the segment.
-            HeadsFileBuilder draft = segment.takeDraft();
-            if (draft != null && !disk.exists(segment.path())) {
-                draft.giveUp(); // reading the segment reports what is lost
+            HeadsFileBuilder headsBuilder = segment.takeDraft();
+            if (headsBuilder != null && !disk.exists(segment.path())) {
+                headsBuilder.giveUp(); // reading the segment reports what is lost
             }
-            SegmentHeader.Summary summary = draft == null || draft.givenUp()
-                    ? copy(disk, segment, out, quarantine)
-                    : draft.write(out, segment.end());
+            SegmentHeader.Summary summary = headsBuilder == null || headsBuilder.givenUp()
+                    ? copy(disk, segment, out, damagedRanges)
+                    : headsBuilder.write(out, segment.end());
             out.write(new ByteBuffer[] {segment.header().asHeads(summary).encode()}, 1, 0);
             out.force();
             disk.rename(made, segment.headsPath());
@@ -40,14 +40,14 @@ final class HeadersOnlySegment {
     }
 
     /// Copies the heads out of a segment file.
-    private static SegmentHeader.Summary copy(Disk disk, Segment segment, DiskFile out, DamagedWalRanges quarantine)
+    private static SegmentHeader.Summary copy(Disk disk, Segment segment, DiskFile out, DamagedWalRanges damagedRanges)
             throws IOException {
         DirectIoAppender groups = new DirectIoAppender(out, SegmentHeader.BLOCK_BYTES);
         // The offset is not needed, because the groups come in order and without gaps.
         WalGroupWriter.Target target = (pieces, count, _) -> groups.append(pieces, count);
         HeadersOnlySegmentWriter heads =
                 new HeadersOnlySegmentWriter(new WalGroupWriter(), target, segment.header().nonce());
-        FrameIterator.Skipped damage = (from, to, what) -> quarantine.add(
+        FrameIterator.Skipped damage = (from, to, what) -> damagedRanges.add(
                 segment.first() + from, segment.first() + to, segment.path() + ": " + what + " at offset " + from);
         long limit = segment.end() - segment.first();
         try (FrameIterator in = FrameIterator.overHeads(disk, segment.path())) {

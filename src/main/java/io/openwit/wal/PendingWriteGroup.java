@@ -33,9 +33,9 @@ final class PendingWriteGroup {
     /// @return the draft of the segment's heads file
     HeadsFileBuilder moveTo(long segmentNonce) {
         nonce = segmentNonce;
-        HeadsFileBuilder draft = new HeadsFileBuilder(headsWriter, nonce, headsMemory);
-        heads = draft;
-        return draft;
+        HeadsFileBuilder headsBuilder = new HeadsFileBuilder(headsWriter, nonce, headsMemory);
+        heads = headsBuilder;
+        return headsBuilder;
     }
 
     /// Begins an empty group, and drops what is laid out.

@@ -17,7 +17,7 @@ final class Segment {
     private volatile long roomBytes;
 
     /// The heads file in the making. Owned by the writer while the segment is open, then by the housekeeper.
-    private @Nullable HeadsFileBuilder draft;
+    private @Nullable HeadsFileBuilder headsBuilder;
 
     /// From the heads file, or counted in the segment file; [SegmentHeader.Summary#NONE] while neither has happened.
     private volatile SegmentHeader.Summary summary;
@@ -34,14 +34,14 @@ final class Segment {
     }
 
     void begin(HeadsFileBuilder newDraft) {
-        draft = newDraft;
+        headsBuilder = newDraft;
     }
 
     /// Returns the draft once; null if there is none or it was taken before.
     @Nullable
     HeadsFileBuilder takeDraft() {
-        HeadsFileBuilder taken = draft;
-        draft = null;
+        HeadsFileBuilder taken = headsBuilder;
+        headsBuilder = null;
         return taken;
     }
 

@@ -15,7 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class Segments {
     private final WalConfig config;
     private final Disk disk;
-    private final DamagedWalRanges quarantine;
+    private final DamagedWalRanges damagedRanges;
     private final WalTailCache tail;
     private final WalClock clock;
 
@@ -36,10 +36,10 @@ final class Segments {
 
     private volatile ErasedTenants erased = ErasedTenants.NOTHING;
 
-    Segments(WalConfig config, Disk disk, DamagedWalRanges quarantine, WalTailCache tail, WalClock clock) {
+    Segments(WalConfig config, Disk disk, DamagedWalRanges damagedRanges, WalTailCache tail, WalClock clock) {
         this.config = config;
         this.disk = disk;
-        this.quarantine = quarantine;
+        this.damagedRanges = damagedRanges;
         this.tail = tail;
         this.clock = clock;
     }
@@ -61,7 +61,7 @@ final class Segments {
     }
 
     DamagedWalRanges quarantine() {
-        return quarantine;
+        return damagedRanges;
     }
 
     /// The open followers. Only [FollowerCursorRegistry] changes them.

@@ -131,12 +131,12 @@ public final class Wal implements AutoCloseable {
             throws IOException {
         this.lock = lock;
         WalTailCache tail = new WalTailCache(config.tailBytes(), config.segmentBytes(), telemetry.metrics());
-        DamagedWalRanges quarantine = new DamagedWalRanges(disk, config.directory(), telemetry);
+        DamagedWalRanges damagedRanges = new DamagedWalRanges(disk, config.directory(), telemetry);
         spares = new SpareSegments(disk, config, telemetry);
-        WalRecovery found = new WalRecovery(disk, config, quarantine, telemetry);
+        WalRecovery found = new WalRecovery(disk, config, damagedRanges, telemetry);
         found.run();
         clock = new WalClock(clocks, telemetry.alarms(), found.lastStamp);
-        segments = new Segments(config, disk, quarantine, tail, clock);
+        segments = new Segments(config, disk, damagedRanges, tail, clock);
         for (Segment segment : found.segments.values()) {
             segments.add(segment);
             if (segment.hasRows()) {

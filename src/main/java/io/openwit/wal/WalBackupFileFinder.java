@@ -77,11 +77,11 @@ public final class WalBackupFileFinder {
 
     /// Empty if the segment has been recycled. The result means nothing if it is recycled during the call.
     public Optional<Extent> extent(long number) throws IOException {
-        try (FrameIterator walk = FrameIterator.overHeads(disk, segment(number))) {
-            long first = walk.reader().header().first();
+        try (FrameIterator iterator = FrameIterator.overHeads(disk, segment(number))) {
+            long first = iterator.reader().header().first();
             SegmentHeader next = headerOf(number + 1);
-            long end = next == null ? endOfGroups(walk) : WalGroupHeader.aligned(next.previousEnd() - first);
-            long bytes = Math.min(Math.max(end, SegmentHeader.BLOCK_BYTES), walk.reader().size());
+            long end = next == null ? endOfGroups(iterator) : WalGroupHeader.aligned(next.previousEnd() - first);
+            long bytes = Math.min(Math.max(end, SegmentHeader.BLOCK_BYTES), iterator.reader().size());
             return Optional.of(new Extent(bytes, first + bytes));
         } catch (DamagedSegmentException _) {
             return wholeFile(number);
@@ -95,12 +95,13 @@ public final class WalBackupFileFinder {
     /// @param from the length of an earlier extent, which is skipped
     /// @throws DamagedFileException names the original
     public void verify(Path original, Path copy, long from) throws IOException {
-        try (FrameIterator walk = new FrameIterator(WalGroupReader.open(disk, copy, WalGroupReader.CHUNK_WITH_ROWS))) {
-            long limit = walk.reader().size();
-            walk.moveTo(Math.max(from, SegmentHeader.BLOCK_BYTES));
-            for (long at = walk.nextGroupAt(); at < limit; at = walk.nextGroupAt()) {
-                WalGroupHeader group = walk.nextGroup(limit);
-                if (group == null || !walk.reader().payloadIsWhole(at, group, limit)) {
+        try (FrameIterator iterator =
+                new FrameIterator(WalGroupReader.open(disk, copy, WalGroupReader.CHUNK_WITH_ROWS))) {
+            long limit = iterator.reader().size();
+            iterator.moveTo(Math.max(from, SegmentHeader.BLOCK_BYTES));
+            for (long at = iterator.nextGroupAt(); at < limit; at = iterator.nextGroupAt()) {
+                WalGroupHeader group = iterator.nextGroup(limit);
+                if (group == null || !iterator.reader().payloadIsWhole(at, group, limit)) {
                     throw new DamagedFileException(original + " is damaged at " + at + ": no whole group");
                 }
             }
@@ -122,15 +123,15 @@ public final class WalBackupFileFinder {
 
     /// A group is written only when the one before it is complete, so only the last group can be unfinished. Damage
     /// before that group stays in the copy, whose node reports it.
-    private static long endOfGroups(FrameIterator walk) throws IOException {
-        long limit = walk.reader().size();
-        WalGroupHeader last = walk.eachGroup(limit, FrameIterator.Skipped.UNREPORTED, _ -> {});
+    private static long endOfGroups(FrameIterator iterator) throws IOException {
+        long limit = iterator.reader().size();
+        WalGroupHeader last = iterator.eachGroup(limit, FrameIterator.Skipped.UNREPORTED, _ -> {});
         if (last == null) {
             return SegmentHeader.BLOCK_BYTES;
         }
-        long at = last.first() - walk.reader().header().first();
+        long at = last.first() - iterator.reader().header().first();
         long end = WalGroupHeader.aligned(at + WalGroupHeader.BYTES + last.length());
-        return walk.reader().payloadIsWhole(at, last, limit) ? end : at;
+        return iterator.reader().payloadIsWhole(at, last, limit) ? end : at;
     }
 
     private Optional<Extent> wholeFile(long number) throws IOException {

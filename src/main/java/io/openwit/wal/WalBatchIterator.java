@@ -34,13 +34,13 @@ final class WalBatchIterator implements WalVerifier.Visit, SegmentVerifier.Visit
     }
 
     @Override
-    public Optional<WalVerifier.SegmentReport> read(SegmentVerifier walk) throws IOException {
-        header = walk.header();
+    public Optional<WalVerifier.SegmentReport> read(SegmentVerifier verifier) throws IOException {
+        header = verifier.header();
         if (oldest < 0) {
-            oldest = walk.header().first();
+            oldest = verifier.header().first();
         }
-        boolean isWanted = !walk.endsBefore(from) && walk.header().first() < to && !reader.enough();
-        return isWanted ? Optional.of(walk.run(this, false)) : Optional.empty();
+        boolean isWanted = !verifier.endsBefore(from) && verifier.header().first() < to && !reader.enough();
+        return isWanted ? Optional.of(verifier.run(this, false)) : Optional.empty();
     }
 
     @Override

@@ -31,7 +31,7 @@ final class WalRecovery {
     private final Disk disk;
     private final Path directory;
     private final NodeId node;
-    private final DamagedWalRanges quarantine;
+    private final DamagedWalRanges damagedRanges;
     private final Telemetry telemetry;
 
     /// By number. All of them are closed.
@@ -62,11 +62,11 @@ final class WalRecovery {
         }
     }
 
-    WalRecovery(Disk disk, WalConfig config, DamagedWalRanges quarantine, Telemetry telemetry) {
+    WalRecovery(Disk disk, WalConfig config, DamagedWalRanges damagedRanges, Telemetry telemetry) {
         this.disk = disk;
         directory = config.directory();
         node = config.node();
-        this.quarantine = quarantine;
+        this.damagedRanges = damagedRanges;
         this.telemetry = telemetry;
     }
 
@@ -141,7 +141,7 @@ final class WalRecovery {
         for (long bytes : unreadable.headMap(segments.firstKey()).values()) {
             from = Math.max(0, from - Math.max(1, bytes));
         }
-        quarantine.add(
+        damagedRanges.add(
                 Math.min(from, Math.max(0, to - 1)),
                 Math.max(1, to),
                 directory + ": the headers of the first segments are damaged: "
@@ -157,7 +157,7 @@ final class WalRecovery {
             lastEpoch++;
         }
         if (end > from) {
-            quarantine.add(
+            damagedRanges.add(
                     from, end, directory + ": the headers of the last segments are damaged: " + unreadable.keySet());
         }
     }
@@ -175,7 +175,7 @@ final class WalRecovery {
             }
         }
         if (!follows) {
-            quarantine.add(
+            damagedRanges.add(
                     segment.end(),
                     Math.max(segment.end() + 1, next.first()),
                     directory + ": segments " + Segment.fileName(segment.number() + 1) + " to "
@@ -197,29 +197,29 @@ final class WalRecovery {
 
     /// Reads all groups of a segment to find its end.
     private void scan(Segment segment) throws IOException {
-        try (FrameIterator walk =
+        try (FrameIterator iterator =
                 new FrameIterator(WalGroupReader.open(disk, segment.path(), WalGroupReader.CHUNK_WITH_ROWS))) {
-            WalGroupReader in = walk.reader();
+            WalGroupReader in = iterator.reader();
             long limit = in.size();
             WalGroupHeader last = null;
-            while (walk.nextGroupAt() < limit) {
-                long at = walk.nextGroupAt();
-                WalGroupHeader group = walk.nextGroup(limit);
+            while (iterator.nextGroupAt() < limit) {
+                long at = iterator.nextGroupAt();
+                WalGroupHeader group = iterator.nextGroup(limit);
                 if (group != null && in.payloadIsWhole(at, group, limit)) {
                     last = group;
                     continue;
                 }
-                long next = walk.passOver(at, limit);
+                long next = iterator.passOver(at, limit);
                 if (next == limit) {
-                    walk.moveTo(endOfLost(in, at, group));
+                    iterator.moveTo(endOfLost(in, at, group));
                     break;
                 }
-                quarantine.add(
+                damagedRanges.add(
                         segment.first() + at,
                         segment.first() + next,
                         segment.path() + ": no whole group at offset " + at + ", and a whole one at " + next);
             }
-            segment.moveEnd(segment.first() + Math.min(walk.nextGroupAt(), limit));
+            segment.moveEnd(segment.first() + Math.min(iterator.nextGroupAt(), limit));
             if (last != null) {
                 lastStamp = new Stamp(last.arrival(), last.logAge());
                 lastCrc = last.crc();
@@ -283,13 +283,13 @@ final class WalRecovery {
             if (!segment.hasRows()) {
                 return;
             }
-            try (FrameIterator walk = FrameIterator.overHeads(disk, segment.path())) {
+            try (FrameIterator iterator = FrameIterator.overHeads(disk, segment.path())) {
                 long limit = segment.end() - segment.first();
-                WalGroupHeader last = walk.eachGroup(limit, FrameIterator.Skipped.UNREPORTED, _ -> {});
+                WalGroupHeader last = iterator.eachGroup(limit, FrameIterator.Skipped.UNREPORTED, _ -> {});
                 if (last != null) {
                     lastStamp = later(last);
-                    walk.moveTo(last.first() - segment.first());
-                    keepFrames(walk, limit);
+                    iterator.moveTo(last.first() - segment.first());
+                    keepFrames(iterator, limit);
                     force(segment);
                     return;
                 }
@@ -316,11 +316,11 @@ final class WalRecovery {
 
     /// Keeps the frames of the next group in memory. Damaged frames are left out: the followers will find and report
     /// them.
-    private void keepFrames(FrameIterator walk, long limit) throws IOException {
-        walk.nextGroup(limit);
-        while (walk.hasFrames()) {
-            FrameHeader head = walk.nextFrame(limit, WalGroupReader::copyOf);
-            ByteBuffer rows = head == null ? null : walk.reader().rowsOf(head, limit);
+    private void keepFrames(FrameIterator iterator, long limit) throws IOException {
+        iterator.nextGroup(limit);
+        while (iterator.hasFrames()) {
+            FrameHeader head = iterator.nextFrame(limit, WalGroupReader::copyOf);
+            ByteBuffer rows = head == null ? null : iterator.reader().rowsOf(head, limit);
             if (head != null && rows != null) {
                 doubtful.add(new Recovered(head, WalGroupReader.copyOf(rows)));
             }

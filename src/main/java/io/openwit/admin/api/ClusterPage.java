@@ -62,20 +62,20 @@ public record ClusterPage(
 
     private Members members() {
         ClusterView seen = view.get();
-        IngestRoutingExclusions plan = RoutingPlanner.plan(seen);
+        IngestRoutingExclusions exclusions = RoutingPlanner.plan(seen);
         Optional<String> leader = seen.alive().stream()
-                .filter(member -> plan.term() > 0 && member.plan().equals(plan))
+                .filter(member -> exclusions.term() > 0 && member.plan().equals(exclusions))
                 .map(member -> member.node().value())
                 .findFirst();
         // Gateways may know more: they also avoid nodes that fail their requests.
-        Map<NodeId, RoutingPlanner.Fitness> usable = RoutingPlanner.fitness(seen, plan, Set.of());
+        Map<NodeId, RoutingPlanner.Fitness> usable = RoutingPlanner.fitness(seen, exclusions, Set.of());
         usable.keySet().removeIf(outOfReach);
         List<String> working = RoutingPlanner.table(usable).map(RoutingTable::nodes).orElse(List.of());
-        return new Members(node.value(), leader.orElse(null), plan.term(),
-                seen.members().stream().map(member -> shown(member, plan, working)).toList());
+        return new Members(node.value(), leader.orElse(null), exclusions.term(),
+                seen.members().stream().map(member -> shown(member, exclusions, working)).toList());
     }
 
-    private static String state(SeenMember seen, IngestRoutingExclusions plan) {
+    private static String state(SeenMember seen, IngestRoutingExclusions exclusions) {
         Member member = seen.member();
         if (!seen.alive()) {
             return member.state() == MemberState.LEAVING ? "stopped" : "lost";
@@ -86,20 +86,20 @@ public record ClusterPage(
         if (member.state() != MemberState.READY) {
             return member.state().label();
         }
-        if (plan.draining().contains(member.node())) {
+        if (exclusions.draining().contains(member.node())) {
             return "draining";
         }
-        return plan.overloaded().contains(member.node()) ? "overloaded" : "ready";
+        return exclusions.overloaded().contains(member.node()) ? "overloaded" : "ready";
     }
 
-    private Shown shown(SeenMember seen, IngestRoutingExclusions plan, List<String> working) {
+    private Shown shown(SeenMember seen, IngestRoutingExclusions exclusions, List<String> working) {
         Member member = seen.member();
         double sharePercent = working.contains(member.node().value()) ? 100.0 / working.size() : 0;
         List<String> awaited = member.node().equals(node) ? drain.waitsFor() : List.of();
         return new Shown(
                 member.node().value(),
                 member.roles().stream().sorted().map(MemberRole::label).toList(),
-                state(seen, plan),
+                state(seen, exclusions),
                 seen.alive(),
                 Member.IDLE - member.capacity(),
                 member.waiting(),

@@ -22,40 +22,40 @@ record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
         }
         int mismatches = 0;
         for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
-            ArchiveBackupLister snapshot = new ArchiveBackupLister(disk, directory);
-            if (!snapshot.isDayUnchanged()) {
+            ArchiveBackupLister lister = new ArchiveBackupLister(disk, directory);
+            if (!lister.isDayUnchanged()) {
                 continue;
             }
             // Only the open day depends on the state. After a merge or an erasure it needs a later one.
-            Optional<LocalDate> open = snapshot.openDay();
-            if (open.isPresent() && !takeDay(snapshot, open.get())) {
-                if (!snapshot.isDayUnchanged() || ++mismatches < MAX_MISMATCHES) {
+            Optional<LocalDate> open = lister.openDay();
+            if (open.isPresent() && !takeDay(lister, open.get())) {
+                if (!lister.isDayUnchanged() || ++mismatches < MAX_MISMATCHES) {
                     continue;
                 }
-                takeDamaged(snapshot.folder(open.get()));
+                takeDamaged(lister.folder(open.get()));
             }
-            takeRest(snapshot);
+            takeRest(lister);
             return;
         }
         throw BackupFileCollector.restless(directory);
     }
 
-    private void takeRest(ArchiveBackupLister snapshot) throws IOException {
-        for (LocalDate day : snapshot.closedDays()) {
-            if (!takeDay(snapshot, day)) {
-                takeDamaged(snapshot.folder(day));
+    private void takeRest(ArchiveBackupLister lister) throws IOException {
+        for (LocalDate day : lister.closedDays()) {
+            if (!takeDay(lister, day)) {
+                takeDamaged(lister.folder(day));
             }
         }
-        if (snapshot.state().isPresent()) {
-            collector.writePosition(snapshot.stateFile(), snapshot.state().get());
+        if (lister.state().isPresent()) {
+            collector.writePosition(lister.stateFile(), lister.state().get());
         }
         collector.takeTree(directory, path -> ArchiveBackupLister.isPlain(String.valueOf(path.getFileName())));
     }
 
     /// @return false if the files of the day do not match its catalogue; none of them is taken then
-    private boolean takeDay(ArchiveBackupLister snapshot, LocalDate day) throws IOException {
+    private boolean takeDay(ArchiveBackupLister lister, LocalDate day) throws IOException {
         Map<Path, Long> taken = new HashMap<>();
-        Optional<Map<Path, Long>> listed = takeListed(snapshot, day, taken);
+        Optional<Map<Path, Long>> listed = takeListed(lister, day, taken);
         if (listed.isPresent() && listed.get().equals(taken)) {
             return true;
         }
@@ -75,26 +75,26 @@ record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
     ///
     /// @param taken receives the files that exist, with their lengths
     /// @return as [ArchiveBackupLister#files]
-    private Optional<Map<Path, Long>> takeListed(ArchiveBackupLister snapshot, LocalDate day, Map<Path, Long> taken)
+    private Optional<Map<Path, Long>> takeListed(ArchiveBackupLister lister, LocalDate day, Map<Path, Long> taken)
             throws IOException {
-        Optional<Map<Path, Long>> listed = snapshot.files(day);
+        Optional<Map<Path, Long>> listed = lister.files(day);
         for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
             keepOnly(listed.orElse(Map.of()), taken);
             for (Map.Entry<Path, Long> file : listed.orElse(Map.of()).entrySet()) {
                 Path path = file.getKey();
                 boolean isStream = ArchiveBackupLister.isStream(path);
-                CopiedFileVerifier check = isStream ? snapshot::verifyStream : CopiedFileVerifier.NONE;
+                CopiedFileVerifier check = isStream ? lister::verifyStream : CopiedFileVerifier.NONE;
                 if (!taken.containsKey(path) && collector.takePrefix(path, file.getValue(), isStream, check)) {
                     taken.put(path, file.getValue());
                 }
             }
-            Optional<Map<Path, Long>> again = snapshot.files(day);
+            Optional<Map<Path, Long>> again = lister.files(day);
             if (again.equals(listed)) {
                 return listed;
             }
             listed = again;
         }
-        throw BackupFileCollector.restless(snapshot.folder(day));
+        throw BackupFileCollector.restless(lister.folder(day));
     }
 
     private void keepOnly(Map<Path, Long> wanted, Map<Path, Long> taken) throws IOException {

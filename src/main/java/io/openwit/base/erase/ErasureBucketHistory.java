@@ -110,8 +110,8 @@ public final class ErasureBucketHistory {
     }
 
     /// Notes that the erasers of this process reach a recorded bucket.
-    public void turnOn(ErasureBucket bucket, BucketErasureRecords notes) {
-        turnedOn.put(bucket, notes);
+    public void turnOn(ErasureBucket bucket, BucketErasureRecords records) {
+        turnedOn.put(bucket, records);
     }
 
     public Collection<BucketErasureRecords> notes() {

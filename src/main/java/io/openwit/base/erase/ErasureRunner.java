@@ -180,13 +180,13 @@ public final class ErasureRunner implements ErasedTenants, OnDemandStepper {
         if (watchId.isEmpty() || order.cuts.isEmpty()) {
             return order(order);
         }
-        ErasureCutGuard watch = watches.get(order.tenant);
-        if (watch == null || !watch.id.equals(watchId)) {
+        ErasureCutGuard guard = watches.get(order.tenant);
+        if (guard == null || !guard.id.equals(watchId)) {
             throw new IOException("storage cannot tell whether it has later rows of the tenant, probably because it"
                     + " has restarted since the command began; it has erased nothing");
         }
-        synchronized (watch) {
-            watch.refuseIfPassed(order.cuts);
+        synchronized (guard) {
+            guard.refuseIfPassed(order.cuts);
             return order(order);
         }
     }
@@ -333,12 +333,12 @@ public final class ErasureRunner implements ErasedTenants, OnDemandStepper {
 
     @Override
     public boolean mayStage(TenantId tenant, BatchId batch) {
-        ErasureCutGuard watch = watches.get(tenant);
-        if (watch == null) {
+        ErasureCutGuard guard = watches.get(tenant);
+        if (guard == null) {
             return !isLeavingStorage(tenant);
         }
-        synchronized (watch) {
-            watch.note(batch);
+        synchronized (guard) {
+            guard.note(batch);
             return !isLeavingStorage(tenant);
         }
     }

@@ -50,9 +50,9 @@ final class S3ErrorTranslator {
     }
 
     /// @param failure the beginning of the message
-    static IOException ofAnswer(String failure, BucketConfig config, S3Exception e, S3CredentialsProvider keys) {
+    static IOException ofAnswer(String failure, BucketConfig config, S3Exception e, S3CredentialsProvider credentials) {
         String code = codeOf(e);
-        String answer = failure + "the store answers " + line(keys.hiddenIn(words(e))) + through(config);
+        String answer = failure + "the store answers " + line(credentials.hiddenIn(words(e))) + through(config);
         Optional<String> advice = switch (code) {
             case "NoSuchBucket", "InvalidBucketName" -> Optional.of("create the bucket, or correct its name");
             case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken" ->

@@ -56,7 +56,7 @@ final class S3ObjectStore implements ObjectStore {
     private @Nullable S3Client client;
 
     /// Null until the client is made.
-    private volatile @Nullable S3CredentialsProvider keys;
+    private volatile @Nullable S3CredentialsProvider credentials;
 
     S3ObjectStore(BucketConfig config) {
         this.config = config;
@@ -191,7 +191,7 @@ final class S3ObjectStore implements ObjectStore {
             if (e instanceof NoSuchKeyException && (done.equals("read") || done.equals("deleted"))) {
                 throw new NoSuchFileException(url.toString());
             }
-            throw S3ErrorTranslator.ofAnswer(failure, config, e, Objects.requireNonNull(keys));
+            throw S3ErrorTranslator.ofAnswer(failure, config, e, Objects.requireNonNull(credentials));
         } catch (SdkException | UncheckedIOException | IllegalArgumentException | IllegalStateException e) {
             throw S3ErrorTranslator.withoutAnswer(failure, config, e);
         }
@@ -200,14 +200,14 @@ final class S3ObjectStore implements ObjectStore {
     private synchronized S3Client client() {
         if (client == null) {
             AwsSdkConnections.install();
-            keys = new S3CredentialsProvider(config.credentialsFile());
+            credentials = new S3CredentialsProvider(config.credentialsFile());
             S3ClientBuilder builder = S3Client.builder()
                     .overrideConfiguration(all -> all.apiCallTimeout(CALL_TIMEOUT).retryStrategy(RetryMode.STANDARD)
                             .addExecutionInterceptor(new S3ErrorTranslator.ForeignText()))
                     // Several stores with the API of S3 do not understand chunks with signatures.
                     .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
                     .forcePathStyle(config.pathStyle())
-                    .credentialsProvider(keys);
+                    .credentialsProvider(credentials);
             config.endpoint().ifPresent(endpoint -> pointTo(endpoint, builder));
             config.region().map(Region::of)
                     .or(() -> config.endpoint().map(_ -> Region.US_EAST_1))

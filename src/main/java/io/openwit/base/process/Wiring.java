@@ -36,7 +36,7 @@ public record Wiring(
         StepperThreads loops,
         ListenAddresses ports,
         NodeTls tls,
-        ShutdownDeadline stopWatch,
+        ShutdownDeadline shutdownDeadline,
         Consumer<String> fatal) {
     public <T> T get(ConfigKey<T> key) {
         return config.get(key);
@@ -70,6 +70,6 @@ public record Wiring(
 
     /// How long a thread may take to end. It shrinks while the node stops.
     public Duration stopTimeout() {
-        return stopWatch.timeToClose();
+        return shutdownDeadline.timeToClose();
     }
 }

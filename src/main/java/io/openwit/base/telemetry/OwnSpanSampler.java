@@ -74,7 +74,7 @@ public final class OwnSpanSampler {
     private volatile double ratio;
 
     /// Null if the operator has chosen the ratio.
-    private volatile @Nullable SelfTracingRateLimiter budget;
+    private volatile @Nullable SelfTracingRateLimiter rateLimiter;
 
     OwnSpanSampler(Clocks clocks) {
         this.clocks = clocks;
@@ -90,7 +90,7 @@ public final class OwnSpanSampler {
 
     /// As [#sendTo], with every request that fits into the [SelfTracingRateLimiter].
     void sendWithinBudgetTo(OpenTelemetry receiver) {
-        budget = new SelfTracingRateLimiter(clocks);
+        rateLimiter = new SelfTracingRateLimiter(clocks);
         sendTo(receiver, 1);
     }
 
@@ -107,7 +107,7 @@ public final class OwnSpanSampler {
         if (!isOn() || ThreadLocalRandom.current().nextDouble() >= ratio || header.apply(OWN_HEADER) != null) {
             return RequestTrace.NONE;
         }
-        SelfTracingRateLimiter limit = budget;
+        SelfTracingRateLimiter limit = rateLimiter;
         if (limit != null && !limit.take()) {
             return RequestTrace.NONE;
         }

@@ -14,7 +14,7 @@ import javax.net.ssl.SSLSession;
 final class HandshakeListener {
     private final String port;
     private final Audit audit;
-    private final ClientCertificateRechecker certified;
+    private final ClientCertificateRechecker rechecker;
 
     /// A connection of a Netty server or of a Jetty server.
     interface Link {
@@ -28,10 +28,10 @@ final class HandshakeListener {
     }
 
     /// @param port such as `grpc`
-    HandshakeListener(String port, Audit audit, ClientCertificateRechecker certified) {
+    HandshakeListener(String port, Audit audit, ClientCertificateRechecker rechecker) {
         this.port = port;
         this.audit = audit;
-        this.certified = certified;
+        this.rechecker = rechecker;
     }
 
     /// A handshake has failed. Clients that have just gone, such as probes of a load balancer, are ignored.
@@ -52,7 +52,7 @@ final class HandshakeListener {
         if (chain.isEmpty()) {
             return true;
         }
-        Optional<String> refusal = certified.refusal(chain);
+        Optional<String> refusal = rechecker.refusal(chain);
         if (refusal.isPresent()) {
             refused(link.client(), refusal.get());
             return false;
@@ -61,8 +61,8 @@ final class HandshakeListener {
             audit.accessRefused(port, String.valueOf(link.client()), reason + "; its connection was closed");
             link.cut();
         });
-        certified.add(client);
-        link.whenClosed(() -> certified.remove(client));
+        rechecker.add(client);
+        link.whenClosed(() -> rechecker.remove(client));
         return true;
     }
 

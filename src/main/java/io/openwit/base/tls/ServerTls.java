@@ -72,7 +72,7 @@ public final class ServerTls {
 
     private final SSLContext context;
     private final ClientCertificates clients;
-    private final ClientCertificateRechecker certified;
+    private final ClientCertificateRechecker rechecker;
 
     /// What a port does about certificates of its clients. A certificate of an unknown CA always ends the handshake.
     public enum ClientCertificates {
@@ -87,10 +87,10 @@ public final class ServerTls {
     private record Found(Optional<String> name) {}
 
     /// @param context takes new certificates over by itself
-    ServerTls(SSLContext context, ClientCertificates clients, ClientCertificateRechecker certified) {
+    ServerTls(SSLContext context, ClientCertificates clients, ClientCertificateRechecker rechecker) {
         this.context = context;
         this.clients = clients;
-        this.certified = certified;
+        this.rechecker = rechecker;
     }
 
     SSLContext context() {
@@ -105,7 +105,7 @@ public final class ServerTls {
     ///
     /// @param portName the name of the port in the audit file, which gets the refused handshakes
     public ServerCredentials forGrpc(String portName, Audit audit) {
-        HandshakeListener handshakes = new HandshakeListener(portName, audit, certified);
+        HandshakeListener handshakes = new HandshakeListener(portName, audit, rechecker);
         // gRPC's public interfaces show only connections whose handshake has succeeded.
         return GrpcServerLimits.atFirstBytes(
                 NettySslContextServerCredentials.create(netty(Http2SecurityUtil.CIPHERS, ClientTls.HTTP2)),
@@ -126,7 +126,7 @@ public final class ServerTls {
                 .filter(WEAK_CIPHERS.asMatchPredicate().negate())
                 .toList();
         SslContext settings = netty(ciphers, HTTP);
-        HandshakeListener handshakes = new HandshakeListener(portName, audit, certified);
+        HandshakeListener handshakes = new HandshakeListener(portName, audit, rechecker);
         return channel -> {
             HandshakeTasks tasks = new HandshakeTasks(channel, computations);
             SslHandler tls = settings.newHandler(channel.alloc(), tasks);
@@ -159,7 +159,7 @@ public final class ServerTls {
         SslConnectionFactory encrypted = new SslConnectionFactory(settings, next);
         // It would refuse clients that name the server differently than its certificate does.
         encrypted.setEnsureSecureRequestCustomizer(false);
-        encrypted.addBean(new WatchedJettyTls(new HandshakeListener(portName, audit, certified)));
+        encrypted.addBean(new WatchedJettyTls(new HandshakeListener(portName, audit, rechecker)));
         return encrypted;
     }
 

@@ -52,7 +52,7 @@ public final class ImportFileReader {
         void warn(long line, String what);
 
         /// Notes how certain the time of a row is.
-        void doubt(long line, ImportTimeWarning doubt);
+        void doubt(long line, ImportTimeWarning timeWarning);
     }
 
     private ImportFileReader(InputStream plain, String name, Instant written, Options options, Target target) {

@@ -156,10 +156,10 @@ public final class ImportUploader implements ImportFileReader.Target {
     }
 
     @Override
-    public void doubt(long line, ImportTimeWarning doubt) {
-        boolean hasRoom = doubts.size() < MAX_MESSAGES || doubt.kind() != ImportTimeWarning.Kind.UNKNOWN_ZONE;
-        if (doubt.kind() != ImportTimeWarning.Kind.NONE && hasRoom && doubts.add(doubt)) {
-            messages.accept(file + ':' + line + ": " + doubt.warning());
+    public void doubt(long line, ImportTimeWarning timeWarning) {
+        boolean hasRoom = doubts.size() < MAX_MESSAGES || timeWarning.kind() != ImportTimeWarning.Kind.UNKNOWN_ZONE;
+        if (timeWarning.kind() != ImportTimeWarning.Kind.NONE && hasRoom && doubts.add(timeWarning)) {
+            messages.accept(file + ':' + line + ": " + timeWarning.warning());
         }
     }
 

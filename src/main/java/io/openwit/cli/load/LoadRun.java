@@ -197,7 +197,7 @@ public final class LoadRun implements AutoCloseable {
         throwFailure();
         boolean over = finished();
         Map<Signal, LoadGeneratorReport.SignalReport> signals = new LinkedHashMap<>();
-        tallies.forEach((signal, tally) -> signals.put(signal, tally.report()));
+        tallies.forEach((signal, tracker) -> signals.put(signal, tracker.report()));
         return new LoadGeneratorReport(
                 options.runId(),
                 options.target.uri().toString(),
@@ -313,26 +313,26 @@ public final class LoadRun implements AutoCloseable {
             long began = options.rowsPerSecond > 0 ? due : clocks.monotonicNanos();
             Signal signal = options.signals.get((int) (number % options.signals.size()));
             int request = (int) inSignal;
-            LoadResultTracker tally = Objects.requireNonNull(tallies.get(signal));
+            LoadResultTracker tracker = Objects.requireNonNull(tallies.get(signal));
             generator.write(signal, (long) request * options.rowsPerRequest, options.rowsPerRequest);
             ByteBuffer body = ByteBuffer.wrap(generator.array(), generator.offset(), generator.length());
             ClientExportRequest export =
                     new ClientExportRequest(signal, options.tenantOf(inSignal), body, options.gzip);
-            tally.begun(request);
-            switch (sendUntilAnswered(export, tally)) {
+            tracker.begun(request);
+            switch (sendUntilAnswered(export, tracker)) {
                 case ClientSendResult.Acknowledged acknowledged -> {
                     latencies.record(clocks.monotonicNanos() - began);
-                    tally.acknowledged(request, acknowledged.rejected(), generator.length());
+                    tracker.acknowledged(request, acknowledged.rejected(), generator.length());
                     if (acknowledged.rejected() > 0) {
                         refusal(signal.label() + " rejected " + acknowledged.rejected() + " rows: "
                                 + acknowledged.why());
                     }
                     if (isSentTwice(number)) {
-                        sendAgain(export, tally);
+                        sendAgain(export, tracker);
                     }
                 }
                 case ClientSendResult.Rejected refused -> {
-                    tally.refused(request);
+                    tracker.refused(request);
                     refusal(signal.label() + " rejected: " + refused.why());
                 }
                 case ClientSendResult.Again _ -> {
@@ -342,9 +342,9 @@ public final class LoadRun implements AutoCloseable {
         }
 
         /// Sends an acknowledged request a second time. The result does not change the first acknowledgement.
-        private void sendAgain(ClientExportRequest export, LoadResultTracker tally) throws InterruptedException {
-            switch (sendUntilAnswered(export, tally)) {
-                case ClientSendResult.Acknowledged acknowledged -> tally.duplicateAcknowledged();
+        private void sendAgain(ClientExportRequest export, LoadResultTracker tracker) throws InterruptedException {
+            switch (sendUntilAnswered(export, tracker)) {
+                case ClientSendResult.Acknowledged acknowledged -> tracker.duplicateAcknowledged();
                 case ClientSendResult.Rejected refused ->
                     refusal(export.signal().label() + " rejected when sent twice: " + refused.why());
                 case ClientSendResult.Again _ -> {
@@ -353,19 +353,19 @@ public final class LoadRun implements AutoCloseable {
         }
 
         /// Sends a request until it has a final answer, or the run ends.
-        private ClientSendResult sendUntilAnswered(ClientExportRequest export, LoadResultTracker tally)
+        private ClientSendResult sendUntilAnswered(ClientExportRequest export, LoadResultTracker tracker)
                 throws InterruptedException {
             for (int failures = 0;; failures++) {
                 long timeout =
                         Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout.toNanos());
-                tally.bytesSent.addAndGet(export.body().remaining());
+                tracker.bytesSent.addAndGet(export.body().remaining());
                 ClientSendResult answer = sender.send(export, timeout);
                 if (!(answer instanceof ClientSendResult.Again again)) {
                     return answer;
                 }
                 if (again.throttled()) {
                     lastDelay = again.why();
-                    tally.requestsThrottled.incrementAndGet();
+                    tracker.requestsThrottled.incrementAndGet();
                 } else {
                     lastUnanswered = again.why();
                 }
@@ -377,7 +377,7 @@ public final class LoadRun implements AutoCloseable {
                 if (!waitUntil(clocks.monotonicNanos() + wait, false)) {
                     return again;
                 }
-                tally.requestsRetried.incrementAndGet();
+                tracker.requestsRetried.incrementAndGet();
             }
         }
 

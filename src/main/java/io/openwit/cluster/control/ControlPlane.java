@@ -48,7 +48,7 @@ public final class ControlPlane {
     private final String start;
     private final ControlPlaneStore store;
     private final Supplier<ClusterView> view;
-    private final NodeOverloadWatch loads;
+    private final NodeOverloadWatch overloadWatch;
     private final Duration lease;
     private final Duration lookInterval;
     private final Clocks clocks;
@@ -61,7 +61,7 @@ public final class ControlPlane {
     private long lookedNanos;
 
     /// Guarded by `this`.
-    private IngestRoutingExclusions plan = IngestRoutingExclusions.NONE;
+    private IngestRoutingExclusions exclusions = IngestRoutingExclusions.NONE;
 
     /// The term of the lease; 0 without one. Guarded by `this`.
     private long term;
@@ -88,7 +88,7 @@ public final class ControlPlane {
         this.lookInterval = lookInterval;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        loads = new NodeOverloadWatch(thresholds, telemetry.alarms());
+        overloadWatch = new NodeOverloadWatch(thresholds, telemetry.alarms());
         lookedNanos = clocks.monotonicNanos() - lookInterval.toNanos();
     }
 
@@ -111,7 +111,7 @@ public final class ControlPlane {
         if (isLeading()) {
             look();
         } else {
-            loads.stop();
+            overloadWatch.stop();
         }
     }
 
@@ -163,7 +163,7 @@ public final class ControlPlane {
         long now = clocks.monotonicNanos();
         if (now - lookedNanos >= lookInterval.toNanos()) {
             lookedNanos = now;
-            overloaded = loads.look(seen, draining);
+            overloaded = overloadWatch.look(seen, draining);
         }
         Set<NodeId> drained = limited(draining, MAX_NODES);
         Set<NodeId> full = new TreeSet<>(overloaded);
@@ -193,8 +193,9 @@ public final class ControlPlane {
         if (!isLeading()) {
             return;
         }
-        if (!plan.equals(new IngestRoutingExclusions(term, plan.revision(), drained, full, timed))) {
-            plan = new IngestRoutingExclusions(term, plan.term() == term ? plan.revision() + 1 : 1, drained, full,
+        if (!exclusions.equals(new IngestRoutingExclusions(term, exclusions.revision(), drained, full, timed))) {
+            exclusions = new IngestRoutingExclusions(term, exclusions.term() == term ? exclusions.revision() + 1 : 1,
+                    drained, full,
                     timed);
         }
         telemetry.metrics().nodesLeftOut.labelValues("draining").set(drained.size());
@@ -208,12 +209,12 @@ public final class ControlPlane {
         if (term != 0 && !isLeading()) {
             end();
         }
-        return plan;
+        return exclusions;
     }
 
     private void end() {
         term = 0;
-        plan = IngestRoutingExclusions.NONE;
+        exclusions = IngestRoutingExclusions.NONE;
         telemetry.metrics().controlLeading.set(0);
         telemetry.metrics().nodesLeftOut.clear();
     }
@@ -225,7 +226,7 @@ public final class ControlPlane {
             led = term != 0;
             end();
         }
-        loads.stop();
+        overloadWatch.stop();
         if (led) {
             try {
                 store.release(start);

@@ -38,7 +38,7 @@ public interface ControlPlaneStore {
     DrainCommandRecord drain(NodeId node, boolean wanted, DrainCommandRecord after) throws IOException;
 
     /// Records an earlier order again, unless the store has a later one.
-    void restore(NodeId node, DrainCommandRecord order) throws IOException;
+    void restore(NodeId node, DrainCommandRecord command) throws IOException;
 
     /// The order that counts for a node. Restores it if the store has lost it, and says the opposite.
     ///
@@ -46,10 +46,10 @@ public interface ControlPlaneStore {
     default DrainCommandRecord reconcile(NodeId node, DrainCommandRecord remembered,
             Map<NodeId, DrainCommandRecord> stored)
             throws IOException {
-        DrainCommandRecord order = remembered.updatedBy(Optional.ofNullable(stored.get(node)));
-        if (order.drains() != stored.getOrDefault(node, DrainCommandRecord.NONE).drains()) {
-            restore(node, order);
+        DrainCommandRecord command = remembered.updatedBy(Optional.ofNullable(stored.get(node)));
+        if (command.drains() != stored.getOrDefault(node, DrainCommandRecord.NONE).drains()) {
+            restore(node, command);
         }
-        return order;
+        return command;
     }
 }

@@ -98,30 +98,30 @@ public final class PostgresControlPlaneStore implements ControlPlaneStore {
             long now = lock(connection);
             long last = Math.max(after.micros(),
                     read(connection, true).getOrDefault(node, DrainCommandRecord.NONE).micros());
-            DrainCommandRecord order = new DrainCommandRecord(wanted, Math.max(now, last + 1));
-            write(connection, node, order);
-            return order;
+            DrainCommandRecord command = new DrainCommandRecord(wanted, Math.max(now, last + 1));
+            write(connection, node, command);
+            return command;
         });
     }
 
     @Override
-    public void restore(NodeId node, DrainCommandRecord order) throws IOException {
+    public void restore(NodeId node, DrainCommandRecord command) throws IOException {
         boolean isTimed = prepareUndrains();
         boolean isRestored = database.changeAndAsk(connection -> {
             lock(connection);
-            if (read(connection, isTimed).getOrDefault(node, DrainCommandRecord.NONE).micros() >= order.micros()) {
+            if (read(connection, isTimed).getOrDefault(node, DrainCommandRecord.NONE).micros() >= command.micros()) {
                 return false;
             }
             if (isTimed) {
-                write(connection, node, order);
+                write(connection, node, command);
             } else {
-                writeUntimed(connection, node, order.drains());
+                writeUntimed(connection, node, command.drains());
             }
             return true;
         });
         if (isRestored) {
             LOG.warning("Postgres had lost an order of an operator, which is written again: order="
-                    + (order.drains() ? "drain" : "undrain") + " node=" + node + " given=" + time(order));
+                    + (command.drains() ? "drain" : "undrain") + " node=" + node + " given=" + time(command));
         }
     }
 
@@ -183,13 +183,13 @@ public final class PostgresControlPlaneStore implements ControlPlaneStore {
     }
 
     /// Replaces the earlier orders of the node.
-    private static void write(Connection connection, NodeId node, DrainCommandRecord order) throws SQLException {
+    private static void write(Connection connection, NodeId node, DrainCommandRecord command) throws SQLException {
         for (String sql : List.of(
                 "delete from " + DRAINS + " where node = ? and since < ?",
                 "delete from " + UNDRAINS + " where node = ? and since < ?",
-                "insert into " + (order.drains() ? DRAINS : UNDRAINS)
+                "insert into " + (command.drains() ? DRAINS : UNDRAINS)
                         + " (node, since) values (?, ?) on conflict do nothing")) {
-            SqlWithParameters.of(connection, sql, node.value(), time(order)).update();
+            SqlWithParameters.of(connection, sql, node.value(), time(command)).update();
         }
     }
 
@@ -206,7 +206,7 @@ public final class PostgresControlPlaneStore implements ControlPlaneStore {
         return time.getEpochSecond() * 1_000_000 + time.getNano() / 1_000;
     }
 
-    private static OffsetDateTime time(DrainCommandRecord order) {
-        return Instant.EPOCH.plus(order.micros(), ChronoUnit.MICROS).atOffset(ZoneOffset.UTC);
+    private static OffsetDateTime time(DrainCommandRecord command) {
+        return Instant.EPOCH.plus(command.micros(), ChronoUnit.MICROS).atOffset(ZoneOffset.UTC);
     }
 }

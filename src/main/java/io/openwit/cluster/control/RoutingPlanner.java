@@ -48,18 +48,19 @@ public final class RoutingPlanner {
     /// The fitness of each ingest node, by name.
     ///
     /// @param failing nodes that do not answer the requests of this gateway
-    public static Map<NodeId, Fitness> fitness(ClusterView view, IngestRoutingExclusions plan, Set<NodeId> failing) {
+    public static Map<NodeId, Fitness> fitness(
+            ClusterView view, IngestRoutingExclusions exclusions, Set<NodeId> failing) {
         Map<NodeId, Fitness> nodes = new TreeMap<>();
         for (SeenMember seen : view.members()) {
             Member member = seen.member();
             if (member.roles().contains(MemberRole.INGEST) && member.ports().containsKey(PORT_NAME)) {
-                nodes.put(member.node(), fitness(seen, plan, failing));
+                nodes.put(member.node(), fitness(seen, exclusions, failing));
             }
         }
         return nodes;
     }
 
-    private static Fitness fitness(SeenMember seen, IngestRoutingExclusions plan, Set<NodeId> failing) {
+    private static Fitness fitness(SeenMember seen, IngestRoutingExclusions exclusions, Set<NodeId> failing) {
         Member member = seen.member();
         NodeId node = member.node();
         if (member.state() == MemberState.JOINING || member.state() == MemberState.LEAVING) {
@@ -68,13 +69,13 @@ public final class RoutingPlanner {
         if (!seen.alive()) {
             return failing.contains(node) ? Fitness.FAILING : Fitness.LOST;
         }
-        if (member.state() == MemberState.DRAINING || plan.draining().contains(node)) {
+        if (member.state() == MemberState.DRAINING || exclusions.draining().contains(node)) {
             return Fitness.DRAINING;
         }
         if (failing.contains(node)) {
             return Fitness.FAILING;
         }
-        return member.capacity() == 0 || plan.overloaded().contains(node) ? Fitness.FULL : Fitness.FREE;
+        return member.capacity() == 0 || exclusions.overloaded().contains(node) ? Fitness.FULL : Fitness.FREE;
     }
 
     /// The table with the fittest nodes, which all have equal weights.
@@ -105,6 +106,7 @@ public final class RoutingPlanner {
     ///
     /// An earlier leader may still announce an older plan, because it has not noticed the new one.
     public static IngestRoutingExclusions plan(ClusterView view) {
-        return view.alive().stream().map(Member::plan).max(Comparator.naturalOrder()).orElse(IngestRoutingExclusions.NONE);
+        return view.alive().stream().map(Member::plan).max(Comparator.naturalOrder())
+                .orElse(IngestRoutingExclusions.NONE);
     }
 }

@@ -54,7 +54,7 @@ final class GossipTransport implements Transport, Stepper {
     private final long run;
     private final AtomicLong counter = new AtomicLong();
     private final Supplier<GossipSecret> secret;
-    private final PacketAuthenticator check;
+    private final PacketAuthenticator authenticator;
     private final HostResolver hosts;
     private final Clocks clocks;
     private final Function<Message, Optional<Message>> inspect;
@@ -73,14 +73,14 @@ final class GossipTransport implements Transport, Stepper {
             HostPort advertised,
             long run,
             Supplier<GossipSecret> secret,
-            PacketAuthenticator check,
+            PacketAuthenticator authenticator,
             HostResolver hosts,
             Clocks clocks,
             Function<Message, Optional<Message>> inspect)
             throws IOException {
         this.run = run;
         this.secret = secret;
-        this.check = check;
+        this.authenticator = authenticator;
         this.hosts = hosts;
         this.clocks = clocks;
         this.inspect = inspect;
@@ -190,7 +190,8 @@ final class GossipTransport implements Transport, Stepper {
                 packets++;
                 byte[] bytes = new byte[buffer.flip().remaining()];
                 buffer.get(bytes);
-                check.accept(bytes, from).flatMap(packet -> read(packet, from)).flatMap(inspect).ifPresent(this::pass);
+                authenticator.accept(bytes, from).flatMap(packet -> read(packet, from)).flatMap(inspect)
+                        .ifPresent(this::pass);
             }
             return packets > 0;
         } catch (ClosedChannelException e) {
@@ -205,13 +206,13 @@ final class GossipTransport implements Transport, Stepper {
             Message message = GossipMessageCodec.decode(packet.content());
             // A seed may be asked by another name than its own. Only this message goes to seeds.
             if (!packet.to().equals(address) && !MembershipProtocolImpl.SYNC.equals(message.qualifier())) {
-                check.reject(Rejection.MISDIRECTED, from);
+                authenticator.reject(Rejection.MISDIRECTED, from);
                 return Optional.empty();
             }
             return Optional.of(message);
         } catch (ProtocolException e) {
             LOG.log(Level.FINE, "a node of another release has sent an unknown message", e);
-            check.reject(Rejection.MALFORMED, from);
+            authenticator.reject(Rejection.MALFORMED, from);
             return Optional.empty();
         }
     }

@@ -20,7 +20,7 @@ final class IsolatedNodeWatch {
 
     private final String address;
     private final SeedAddresses seeds;
-    private final MemberDiscovery search;
+    private final MemberDiscovery discovery;
     private final Supplier<Optional<String>> rejection;
     private final Clocks clocks;
     private final Alarms alarms;
@@ -32,13 +32,13 @@ final class IsolatedNodeWatch {
     IsolatedNodeWatch(
             String address,
             SeedAddresses seeds,
-            MemberDiscovery search,
+            MemberDiscovery discovery,
             Supplier<Optional<String>> rejection,
             Clocks clocks,
             Alarms alarms) {
         this.address = address;
         this.seeds = seeds;
-        this.search = search;
+        this.discovery = discovery;
         this.rejection = rejection;
         this.clocks = clocks;
         this.alarms = alarms;
@@ -48,7 +48,7 @@ final class IsolatedNodeWatch {
     void look() {
         long now = clocks.monotonicNanos();
         List<String> foreign = seeds.foreign();
-        boolean isAlone = search.isAlone() && !foreign.isEmpty();
+        boolean isAlone = discovery.isAlone() && !foreign.isEmpty();
         if (!isAlone) {
             alarms.clear(Alarm.NODE_ALONE);
         } else if (!wasAlone) {
@@ -65,7 +65,7 @@ final class IsolatedNodeWatch {
         if (addresses.isEmpty()) {
             return "the name of seed " + seed + " does not resolve";
         }
-        Optional<String> advertised = addresses.stream().flatMap(each -> search.answerer(each).stream()).findFirst();
+        Optional<String> advertised = addresses.stream().flatMap(each -> discovery.answerer(each).stream()).findFirst();
         if (advertised.isPresent()) {
             return "seed " + seed + " answers, but not at its networking.advertise_address, " + advertised.get();
         }
@@ -78,7 +78,7 @@ final class IsolatedNodeWatch {
     private String cause(List<String> foreign) {
         boolean isAnySilent = foreign.stream()
                 .flatMap(seed -> seeds.foreignAddresses(seed).stream())
-                .anyMatch(each -> search.answerer(each).isEmpty());
+                .anyMatch(each -> discovery.answerer(each).isEmpty());
         return rejection.get()
                 .map(words -> "; " + words)
                 .orElse(isAnySilent

@@ -91,16 +91,17 @@ final class MemberCodec {
         return Arrays.copyOf(out.array(), out.position());
     }
 
-    private static void put(ByteBuffer out, IngestRoutingExclusions plan) {
-        out.put(PLAN).putShort((short) (2 * Long.BYTES)).putLong(plan.term()).putLong(plan.revision());
-        Stream.concat(plan.draining().stream(), plan.orders().keySet().stream()).distinct().sorted().forEach(node -> {
-            DrainCommandRecord order = plan.order(node).orElseThrow();
-            put(out, order.drains() ? PLAN_DRAINING : PLAN_UNDRAINED, node.value());
-            if (order.isTimed()) {
-                out.put(PLAN_ORDER_TIME).putShort((short) Long.BYTES).putLong(order.micros());
-            }
-        });
-        plan.overloaded().stream().map(NodeId::value).sorted().forEach(node -> put(out, PLAN_OVERLOADED, node));
+    private static void put(ByteBuffer out, IngestRoutingExclusions exclusions) {
+        out.put(PLAN).putShort((short) (2 * Long.BYTES)).putLong(exclusions.term()).putLong(exclusions.revision());
+        Stream.concat(exclusions.draining().stream(), exclusions.orders().keySet().stream()).distinct().sorted()
+                .forEach(node -> {
+                    DrainCommandRecord command = exclusions.order(node).orElseThrow();
+                    put(out, command.drains() ? PLAN_DRAINING : PLAN_UNDRAINED, node.value());
+                    if (command.isTimed()) {
+                        out.put(PLAN_ORDER_TIME).putShort((short) Long.BYTES).putLong(command.micros());
+                    }
+                });
+        exclusions.overloaded().stream().map(NodeId::value).sorted().forEach(node -> put(out, PLAN_OVERLOADED, node));
     }
 
     private static void put(ByteBuffer out, byte tag, String text) {
@@ -152,9 +153,10 @@ final class MemberCodec {
                 in.get(value);
                 field(tag, value);
             }
-            IngestRoutingExclusions plan = new IngestRoutingExclusions(term, revision, draining, overloaded, orders);
+            IngestRoutingExclusions exclusions =
+                    new IngestRoutingExclusions(term, revision, draining, overloaded, orders);
             return new Member(
-                    new NodeId(node), epoch, roles, ports, state, capacity, waiting, plan, version, program);
+                    new NodeId(node), epoch, roles, ports, state, capacity, waiting, exclusions, version, program);
         }
 
         private void field(byte tag, byte[] value) {

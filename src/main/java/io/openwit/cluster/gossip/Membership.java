@@ -76,7 +76,7 @@ public final class Membership {
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
 
     private final SeedAddresses seeds;
-    private final MemberDiscovery search;
+    private final MemberDiscovery discovery;
     private final IsolatedNodeWatch isolationWatch;
     private final String start;
     private volatile Member self;
@@ -106,20 +106,21 @@ public final class Membership {
         long run = random.nextLong();
         start = self.node() + "." + self.epoch() + "." + Long.toHexString(run);
         members = new KnownMembers(clocks, telemetry.metrics());
-        PacketAuthenticator check = new PacketAuthenticator(secret, clocks, telemetry);
-        transport = new GossipTransport(listen, advertised, run, secret, check, hosts, clocks, this::inspect);
+        PacketAuthenticator authenticator = new PacketAuthenticator(secret, clocks, telemetry);
+        transport = new GossipTransport(listen, advertised, run, secret, authenticator, hosts, clocks, this::inspect);
         String address = transport.address();
         seeds = new SeedAddresses(seedNames.stream().filter(seed -> !seed.equals(address)).toList(), hosts,
                 this::hurry);
-        search = new MemberDiscovery(
+        discovery = new MemberDiscovery(
                 new io.scalecube.cluster.Member(start, null, address, NAMESPACE), seeds, addresses,
                 (to, message) -> transport.send(to, message).subscribe(), clocks);
-        isolationWatch = new IsolatedNodeWatch(address, seeds, search, check::mismatch, clocks, telemetry.alarms());
+        isolationWatch =
+                new IsolatedNodeWatch(address, seeds, discovery, authenticator::mismatch, clocks, telemetry.alarms());
         members.alive(self, start, address);
     }
 
     private void hurry() {
-        search.hurry();
+        discovery.hurry();
         transport.wake();
     }
 
@@ -128,7 +129,7 @@ public final class Membership {
         if (sender != null) {
             members.heard(sender);
         }
-        return search.inspect(message).flatMap(leaveMessages::filter);
+        return discovery.inspect(message).flatMap(leaveMessages::filter);
     }
 
     /// Receives packets, and looks for members. One thread steps it until [#leave] has returned.
@@ -143,12 +144,12 @@ public final class Membership {
 
     /// Adds the addresses that [#knownAddresses] gave in an earlier start. They are asked as the seeds are.
     public void lookFor(List<String> remembered) {
-        remembered.reversed().forEach(search::lookFor);
+        remembered.reversed().forEach(discovery::lookFor);
     }
 
     /// The gossip addresses of other members, also of former ones; 64 at most.
     public List<String> knownAddresses() {
-        return search.known();
+        return discovery.known();
     }
 
     /// Asks the seeds for the other members. Does not wait for their answers: a seed that is down is asked again.
@@ -186,7 +187,7 @@ public final class Membership {
     /// @param limit for the case that no seed answers, as when this is the first node of a cluster
     public void awaitMembers(Duration limit) throws InterruptedException {
         long end = clocks.monotonicNanos() + limit.toNanos();
-        while (clocks.monotonicNanos() - end < 0 && !search.isComplete()) {
+        while (clocks.monotonicNanos() - end < 0 && !discovery.isComplete()) {
             long soon = clocks.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(ANSWER_TIMEOUT_MILLIS);
             if ((!others.isEmpty() || seeds.foreign().isEmpty()) && soon - end < 0) {
                 end = soon;
@@ -242,7 +243,7 @@ public final class Membership {
     private final class Receiver implements Stepper {
         @Override
         public boolean step() {
-            boolean hasAsked = isSearching && search.step();
+            boolean hasAsked = isSearching && discovery.step();
             if (hasAsked) {
                 isolationWatch.look();
             }
@@ -301,7 +302,7 @@ public final class Membership {
             String id = event.member().id();
             others.remove(id);
             addresses.remove(id);
-            search.lookFor(event.member().address());
+            discovery.lookFor(event.member().address());
             members.lost(id, why);
         }
     }

@@ -25,7 +25,7 @@ public final class ArchiveBackupLister {
     private final Path directory;
     private final ArchiveReader reader;
     private final Optional<FollowerPositionFile.Value> state;
-    private final ArchiveCheckpoint note;
+    private final ArchiveCheckpoint checkpoint;
     private final List<LocalDate> days;
 
     /// Reads the state, and then lists the days. The two fit together if [#isDayUnchanged] holds afterwards.
@@ -34,7 +34,7 @@ public final class ArchiveBackupLister {
         this.directory = directory;
         reader = new ArchiveReader(disk, directory);
         state = reader.state();
-        note = ArchiveCheckpoint.of(state);
+        checkpoint = ArchiveCheckpoint.of(state);
         days = reader.days();
     }
 
@@ -60,16 +60,16 @@ public final class ArchiveBackupLister {
 
     /// The day to which the archive wrote at this cut.
     public Optional<LocalDate> openDay() {
-        return Optional.ofNullable(note.day());
+        return Optional.ofNullable(checkpoint.day());
     }
 
     public List<LocalDate> closedDays() {
-        return days.stream().filter(day -> !day.equals(note.day())).toList();
+        return days.stream().filter(day -> !day.equals(checkpoint.day())).toList();
     }
 
     /// Whether the archive still writes to the [#openDay].
     public boolean isDayUnchanged() throws IOException {
-        return Objects.equals(reader.presentDay().orElse(null), note.day());
+        return Objects.equals(reader.presentDay().orElse(null), checkpoint.day());
     }
 
     public Path folder(LocalDate day) {
@@ -80,8 +80,8 @@ public final class ArchiveBackupLister {
     ///
     /// @return empty if the day has been deleted, or if its catalogue does not describe it
     public Optional<Map<Path, Long>> files(LocalDate day) throws IOException {
-        boolean isOpen = day.equals(note.day());
-        if (isOpen && note.catalogueBytes() == 0) {
+        boolean isOpen = day.equals(checkpoint.day());
+        if (isOpen && checkpoint.catalogueBytes() == 0) {
             return Optional.of(Map.of());
         }
         Path path = folder(day).resolve(ArchiveCatalogueFormat.NAME);
@@ -89,8 +89,9 @@ public final class ArchiveBackupLister {
         Map<Path, Long> files = new TreeMap<>();
         try (DiskFile file = disk.openForReading(path)) {
             long bytes =
-                    ArchiveCatalogueReader.read(file, isOpen ? note.catalogueBytes() : file.size(), catalogue::add);
-            boolean isWhole = isOpen ? bytes == note.catalogueBytes() : reader.isCatalogueWhole(day);
+                    ArchiveCatalogueReader.read(file, isOpen ? checkpoint.catalogueBytes() : file.size(),
+                            catalogue::add);
+            boolean isWhole = isOpen ? bytes == checkpoint.catalogueBytes() : reader.isCatalogueWhole(day);
             if (!isWhole || !DamagedArchiveFileMarker.noted(disk, folder(day)).isEmpty()) {
                 return Optional.empty();
             }
@@ -108,13 +109,13 @@ public final class ArchiveBackupLister {
     /// @throws DamagedFileException names the original
     public void verifyStream(Path original, Path copy, long from) throws IOException {
         Signal signal = ArchiveDayPaths.keyOf(requireNonNull(original.getParent())).signal();
-        ArchiveFileVerifier check = new ArchiveFileVerifier(disk, copy, signal, from, disk.size(copy));
+        ArchiveFileVerifier verifier = new ArchiveFileVerifier(disk, copy, signal, from, disk.size(copy));
         try {
-            while (!check.isDone()) {
-                check.checkPiece();
+            while (!verifier.isDone()) {
+                verifier.checkPiece();
             }
         } catch (MalformedBatchException e) {
-            throw new DamagedFileException(original + " is damaged at " + check.position() + ": " + e.getMessage());
+            throw new DamagedFileException(original + " is damaged at " + verifier.position() + ": " + e.getMessage());
         }
     }
 }

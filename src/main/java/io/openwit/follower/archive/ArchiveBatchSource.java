@@ -75,7 +75,7 @@ public record ArchiveBatchSource(ArchiveReader reader, ArchiveSelection selectio
     /// @return false if a file is missing and the day has to be read again
     private boolean restore(ArchiveReader.Day day, BatchIdSet passed, boolean isLast, Resend resend)
             throws IOException, InterruptedException {
-        try (ArchiveReadFileCache streams = new ArchiveReadFileCache(reader.disk())) {
+        try (ArchiveReadFileCache fileCache = new ArchiveReadFileCache(reader.disk())) {
             for (Placed next : inOrderOfArrival(day)) {
                 // The archive can contain a batch twice if its state was lost after a crash.
                 if (passed.contains(next.batch.id())) {
@@ -83,7 +83,7 @@ public record ArchiveBatchSource(ArchiveReader reader, ArchiveSelection selectio
                 }
                 CataloguedArchiveFile file = next.file;
                 if (to.selection().takes(file.tenant(), file.signal()) && scope.takes(file.tenant(), next.batch)
-                        && !offer(file, next.batch, streams, isLast, resend)) {
+                        && !offer(file, next.batch, fileCache, isLast, resend)) {
                     return false;
                 }
                 passed.add(next.batch.id());
@@ -102,12 +102,12 @@ public record ArchiveBatchSource(ArchiveReader reader, ArchiveSelection selectio
     }
 
     /// @return false if the file is missing, unless that counts as damage
-    private boolean offer(CataloguedArchiveFile file, Archived batch, ArchiveReadFileCache streams, boolean isLast,
+    private boolean offer(CataloguedArchiveFile file, Archived batch, ArchiveReadFileCache fileCache, boolean isLast,
             Resend resend)
             throws IOException, InterruptedException {
         ArchiveStreamReader stream = null;
         try {
-            stream = resend.isAnswered(batch.id()) ? null : streams.of(file.path());
+            stream = resend.isAnswered(batch.id()) ? null : fileCache.of(file.path());
         } catch (NoSuchFileException _) {
             if (!isLast) {
                 return false;
@@ -117,7 +117,7 @@ public record ArchiveBatchSource(ArchiveReader reader, ArchiveSelection selectio
         try {
             if (resend.wants(batch.id()) && stream != null) {
                 send(resend, to, file.tenant(), file.signal(),
-                        streams.cutter.read(file.signal(), file.batches(), batch, stream::noted));
+                        fileCache.splitter.read(file.signal(), file.batches(), batch, stream::noted));
             }
         } catch (MalformedBatchException e) {
             resend.damaged(lineOf(ArchiveDamage.of(file, batch, e.getMessage() + "; not sent")));

@@ -257,13 +257,13 @@ public final class ArchiveCatalogueTailReader {
 
     /// The bytes of batches from several streams, one batch after the other. Owned by one thread.
     private static final class ArchivedBatchBytes extends BulkReadInputStream {
-        private final ArchiveReadFileCache streams;
+        private final ArchiveReadFileCache fileCache;
         private final List<Located> batches;
         private int index;
         private long at;
 
         ArchivedBatchBytes(Disk disk, List<Located> batches) {
-            streams = new ArchiveReadFileCache(disk);
+            fileCache = new ArchiveReadFileCache(disk);
             this.batches = batches;
         }
 
@@ -274,7 +274,7 @@ public final class ArchiveCatalogueTailReader {
             }
             Located batch = batches.get(index);
             int count = (int) Math.min(length, batch.entry().length() - at);
-            DiskFile file = streams.of(batch.file()).file();
+            DiskFile file = fileCache.of(batch.file()).file();
             if (file.read(ByteBuffer.wrap(into, offset, count), batch.offset() + at) < count) {
                 throw new IOException(batch.file() + " ends within batch " + batch.entry().id());
             }
@@ -288,7 +288,7 @@ public final class ArchiveCatalogueTailReader {
 
         @Override
         public void close() throws IOException {
-            streams.close();
+            fileCache.close();
         }
     }
 }

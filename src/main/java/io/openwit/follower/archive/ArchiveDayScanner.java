@@ -156,22 +156,24 @@ final class ArchiveDayScanner {
                         path, at, -1, e.getMessage() + "; the remaining " + (end - at) + " bytes are lost"));
                 return false;
             }
-            ArchivedBatchHeader note = found.note();
-            if (last != null && last.node().equals(note.id().node()) && note.id().compareTo(last) > 0) {
+            ArchivedBatchHeader archivedHeader = found.note();
+            if (last != null && last.node().equals(archivedHeader.id().node())
+                    && archivedHeader.id().compareTo(last) > 0) {
                 cuts.put(path, at);
                 return false;
             }
-            int length = found.noteBytes() + note.bytes();
+            int length = found.noteBytes() + archivedHeader.bytes();
             List<Archived> batches = List.of(found.entry(file, at));
             try {
                 Optional<JoinedBatchHeader> joined = JoinedBatchHeader.read(
                         stream.bytes(at + found.noteBytes(),
-                                Math.min(note.bytes(), BatchMetadataMessage.MAX_LIST_BYTES)))
-                        .filter(list -> list.total(note.bytes()).equals(note));
+                                Math.min(archivedHeader.bytes(), BatchMetadataMessage.MAX_LIST_BYTES)))
+                        .filter(list -> list.total(archivedHeader.bytes()).equals(archivedHeader));
                 batches = joined.isPresent() ? joined.get().entries(file, at, length) : batches;
                 found.check(stream, at, piece);
             } catch (MalformedBatchException e) {
-                ArchiveDamage damage = new ArchiveDamage(path, at, note.rows(), String.valueOf(e.getMessage()));
+                ArchiveDamage damage =
+                        new ArchiveDamage(path, at, archivedHeader.rows(), String.valueOf(e.getMessage()));
                 if (!marked && at + length == end) {
                     // This may be the end of a file that was never forced.
                     giveUp(damage);

@@ -91,7 +91,7 @@ final class ArchiveDayWriter implements Closeable {
     private final Set<UnfinishedArchiveStream> dirty = new LinkedHashSet<>();
 
     private final Set<Path> directoriesToSync = new LinkedHashSet<>();
-    private final ArchiveStreamAppender writes;
+    private final ArchiveStreamAppender appender;
     private final ArchiveSmallBatchJoiner small =
             new ArchiveSmallBatchJoiner((key, members, rows) -> append(key, members, rows, OptionalInt.empty()));
 
@@ -103,7 +103,7 @@ final class ArchiveDayWriter implements Closeable {
     /// nothing else is truncated, because the forced lengths are unknown. A stream that does not end with a complete
     /// batch is then not continued.
     ///
-    /// @param writes borrowed until the day is closed; all days share its memory
+    /// @param appender borrowed until the day is closed; all days share its memory
     /// @param sureBytes forced length of the catalogue; [#ALL] for a day that was closed earlier
     /// @param last batches of this node after this one are read from the WAL again; null if unknown
     /// @param forcedAtOnce whether the whole file system may be forced at once, which also reports errors in other
@@ -112,7 +112,7 @@ final class ArchiveDayWriter implements Closeable {
     static ArchiveDayWriter open(
             ArchiveConfig config,
             Disk disk,
-            ArchiveStreamAppender writes,
+            ArchiveStreamAppender appender,
             LocalDate date,
             long sureBytes,
             @Nullable BatchId last,
@@ -131,7 +131,7 @@ final class ArchiveDayWriter implements Closeable {
             ArchiveCatalogueRebuilder.run(disk, dir, last, damage);
         }
         DiskFile catalogue = disk.exists(path) ? disk.open(path) : disk.create(path);
-        ArchiveDayWriter day = new ArchiveDayWriter(config, disk, writes, date, dir, catalogue);
+        ArchiveDayWriter day = new ArchiveDayWriter(config, disk, appender, date, dir, catalogue);
         try {
             day.volume = forcedAtOnce ? disk.volume(dir).orElse(null) : null;
             ArchiveDayRecovery recovery = new ArchiveDayRecovery(disk, dir, catalogue, damage);
@@ -147,9 +147,9 @@ final class ArchiveDayWriter implements Closeable {
     }
 
     private ArchiveDayWriter(
-            ArchiveConfig config, Disk disk, ArchiveStreamAppender writes, LocalDate date, Path dir,
+            ArchiveConfig config, Disk disk, ArchiveStreamAppender appender, LocalDate date, Path dir,
             DiskFile catalogue) {
-        this.writes = writes;
+        this.appender = appender;
         this.config = config;
         this.disk = disk;
         this.date = date;
@@ -187,14 +187,14 @@ final class ArchiveDayWriter implements Closeable {
         ByteBuffer second = members.size() == 1
                 ? ArchivedBatchOrigin.message(key.signal(), members.getFirst().origin())
                 : joined.message(key.signal());
-        ArchivedBatchHeader note = joined.total(second.remaining() + rows.remaining());
+        ArchivedBatchHeader archivedHeader = joined.total(second.remaining() + rows.remaining());
         byte[] first = rowsCrc32c.isPresent()
-                ? note.message(key.signal(), second, rowsCrc32c.getAsInt())
-                : note.message(key.signal(), second, rows);
-        UnfinishedArchiveStream stream = stream(key, note.id());
+                ? archivedHeader.message(key.signal(), second, rowsCrc32c.getAsInt())
+                : archivedHeader.message(key.signal(), second, rows);
+        UnfinishedArchiveStream stream = stream(key, archivedHeader.id());
         long offset = stream.length;
         write(stream, ByteBuffer.wrap(first), second, rows.duplicate());
-        joined.entries(stream.file, offset, first.length + note.bytes()).forEach(this::add);
+        joined.entries(stream.file, offset, first.length + archivedHeader.bytes()).forEach(this::add);
         appendedBytes += stream.length - offset;
         if (stream.length >= config.fileBytes()) {
             end(stream);
@@ -254,7 +254,7 @@ final class ArchiveDayWriter implements Closeable {
     /// Forces the streams. The catalogue is written and forced separately afterwards. That force also fails if the file
     /// system has become read-only, which forcing the whole file system does not report.
     private void forceStreams() throws IOException {
-        writes.finish();
+        appender.finish();
         FileSystemVolume all = volume;
         if (all != null && dirty.size() > MOST_SINGLE_FORCES) {
             try {
@@ -297,7 +297,7 @@ final class ArchiveDayWriter implements Closeable {
     /// Closes the files. Unforced data is truncated at the next start.
     @Override
     public void close() throws IOException {
-        writes.discard();
+        appender.discard();
         IOException failed = null;
         try (catalogue; FileSystemVolume _ = volume) {
             for (UnfinishedArchiveStream stream : List.copyOf(opened)) {
@@ -370,7 +370,7 @@ final class ArchiveDayWriter implements Closeable {
         if (dirty.add(stream)) {
             checkLength(stream.path, stream.length);
         }
-        writes.append(stream, bytes);
+        appender.append(stream, bytes);
     }
 
     private void makeRoom() throws IOException {

@@ -271,9 +271,9 @@ public final class ArchiveReader {
 
     DayState dayState(LocalDate date) throws IOException {
         // The note is read before the catalogue, so that the catalogue contains at least what the note covers.
-        ArchiveCheckpoint note = ArchiveCheckpoint.of(state());
-        long sure = date.equals(note.day()) ? note.catalogueBytes() : 0;
-        return new DayState(dir.resolve(ArchiveDayPaths.folderOf(date)), isOpen(date, note), sure);
+        ArchiveCheckpoint checkpoint = ArchiveCheckpoint.of(state());
+        long sure = date.equals(checkpoint.day()) ? checkpoint.catalogueBytes() : 0;
+        return new DayState(dir.resolve(ArchiveDayPaths.folderOf(date)), isOpen(date, checkpoint), sure);
     }
 
     private ArchiveDayCatalogue.Read catalogue(DayState dayState, Predicate<Key> withBatches) throws IOException {
@@ -297,8 +297,8 @@ public final class ArchiveReader {
 
     /// Whether the day may still be written to. Days before the one in the node's note are closed. Without a note, only
     /// the last day can be open.
-    private boolean isOpen(LocalDate date, ArchiveCheckpoint note) throws IOException {
-        LocalDate noted = note.day();
+    private boolean isOpen(LocalDate date, ArchiveCheckpoint checkpoint) throws IOException {
+        LocalDate noted = checkpoint.day();
         return noted == null ? days().stream().noneMatch(date::isBefore) : !date.isBefore(noted);
     }
 

@@ -29,7 +29,7 @@ final class ArchiveSmallBatchJoiner {
     static final int MAX_HELD_BYTES = 4 << 20;
 
     private final SequencedMap<Key, List<Held>> held = new LinkedHashMap<>();
-    private final SealedBatchDecoder opener = new SealedBatchDecoder(MAX_OPENED_BYTES);
+    private final SealedBatchDecoder decoder = new SealedBatchDecoder(MAX_OPENED_BYTES);
     private final BatchSealer sealer = new BatchSealer(BatchSealer.Codec.ZSTD);
     private final Writer writer;
     private int heldBytes;
@@ -91,7 +91,7 @@ final class ArchiveSmallBatchJoiner {
     /// @return false if the batch expands beyond the limit, or differs from its header; it is then written as it is
     private boolean add(Signal signal, Held batch, SelectedRowsBatchBuilder copy) {
         try {
-            DecodedBatchRows rows = opener.open(signal, batch.rows.duplicate());
+            DecodedBatchRows rows = decoder.open(signal, batch.rows.duplicate());
             if (rows.rows() != batch.member.note().rows()) {
                 return false;
             }

@@ -29,7 +29,7 @@ public final class ArchiveVerifier {
     private final ArchiveReader reader;
     private final ArchiveSelection selection;
     private final Consumer<ArchiveDamage> damages;
-    private final JoinedBatchSplitter cutter = new JoinedBatchSplitter();
+    private final JoinedBatchSplitter splitter = new JoinedBatchSplitter();
 
     /// @param selection its day, tenant and signal apply; its time range is ignored
     /// @param damages receives each damage, in the order of the files
@@ -130,7 +130,7 @@ public final class ArchiveVerifier {
                 throw new MalformedBatchException("batch " + batch.id() + " begins at " + batch.offset()
                         + ", but the previous one ends at " + expectedOffset);
             }
-            verify(file.signal(), cutter.read(file.signal(), file.batches(), batch, stream::noted));
+            verify(file.signal(), splitter.read(file.signal(), file.batches(), batch, stream::noted));
         } catch (MalformedBatchException e) {
             damages.accept(ArchiveDamage.of(file, batch, words(e)));
         }

@@ -101,7 +101,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     private final ArchiveGaps gaps;
     private final ArchiveStallAlarms stall;
     private final BacklogSkipPolicy gapPolicy;
-    private final FrameDuplicateRemover uniqueRows = new FrameDuplicateRemover();
+    private final FrameDuplicateRemover duplicateRemover = new FrameDuplicateRemover();
 
     private final FollowerPacer pace;
     /// Batches that are written but not yet forced.
@@ -115,7 +115,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
 
     private @Nullable FollowerPositionFile state;
     private @Nullable ArchiveDayWriter day;
-    private final ArchiveStreamAppender writes = new ArchiveStreamAppender();
+    private final ArchiveStreamAppender appender = new ArchiveStreamAppender();
     private @Nullable BatchId last;
     private @Nullable BatchId sureLast;
     private WalPosition readTo;
@@ -365,16 +365,18 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
                 damaged(path + " cannot be read; the archive continues in new files and may contain some batches twice,"
                         + " with the same ids");
             }
-            ArchiveCheckpoint note = file.damaged() ? ArchiveCheckpoint.NOTHING : ArchiveCheckpoint.of(file.read());
-            last = note.last();
+            ArchiveCheckpoint checkpoint =
+                    file.damaged() ? ArchiveCheckpoint.NOTHING : ArchiveCheckpoint.of(file.read());
+            last = checkpoint.last();
             sureLast = last;
-            gaps.recover(note.gapsTo(), readTo.bytes());
-            LocalDate date = note.day();
+            gaps.recover(checkpoint.gapsTo(), readTo.bytes());
+            LocalDate date = checkpoint.day();
             if (date != null) {
                 compaction.dayGoesOn(date);
                 day = ArchiveDayWriter.open(
-                        config, disk, writes, date, note.catalogueBytes(), last, !stall.isFailing(), this::damaged);
-                isRebuilt = note.catalogueBytes() > 0 && day.catalogueBytes() != note.catalogueBytes();
+                        config, disk, appender, date, checkpoint.catalogueBytes(), last, !stall.isFailing(),
+                        this::damaged);
+                isRebuilt = checkpoint.catalogueBytes() > 0 && day.catalogueBytes() != checkpoint.catalogueBytes();
             }
         } catch (IOException | RuntimeException e) {
             file.close();
@@ -462,7 +464,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     private void append(Frame frame) throws IOException {
         ByteBuffer rows;
         try {
-            rows = uniqueRows.of(frame);
+            rows = duplicateRemover.of(frame);
         } catch (MalformedBatchException e) {
             // The duplicates in the batch cannot be removed, so it is archived as it is. Duplicate rows are better than
             // missing ones.
@@ -505,7 +507,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             note(date, 0);
         }
         ArchiveDayWriter opened = ArchiveDayWriter.open(
-                config, disk, writes, date, fresh ? 0 : ArchiveDayWriter.ALL, sureLast, !stall.isFailing(),
+                config, disk, appender, date, fresh ? 0 : ArchiveDayWriter.ALL, sureLast, !stall.isFailing(),
                 this::damaged);
         day = opened;
         note(date, opened.catalogueBytes());

@@ -101,13 +101,14 @@ public final class JoinedBatchSplitter {
             from += member.note().rows();
             ByteBuffer own = copy.seal(sealer);
             ByteBuffer origin = ArchivedBatchOrigin.message(signal, member.origin());
-            ArchivedBatchHeader note = member.note().withBytes(origin.remaining() + own.remaining());
-            byte[] head = note.message(signal, origin, own);
-            ByteBuffer noted = ByteBuffer.allocate(head.length + note.bytes()).put(head).put(origin).put(own).flip();
+            ArchivedBatchHeader archivedHeader = member.note().withBytes(origin.remaining() + own.remaining());
+            byte[] head = archivedHeader.message(signal, origin, own);
+            ByteBuffer noted =
+                    ByteBuffer.allocate(head.length + archivedHeader.bytes()).put(head).put(origin).put(own).flip();
             Archived entry = entries.next();
             take(entry);
             keptBytes += noted.remaining();
-            members.put(entry, new Single(note.entry(carrier.file(), carrier.offset(), head.length), noted));
+            members.put(entry, new Single(archivedHeader.entry(carrier.file(), carrier.offset(), head.length), noted));
         }
     }
 }

@@ -68,17 +68,18 @@ public record TenantArchiveFiles(Disk disk, Path dir, TenantId tenant) {
         try (FollowerPositionFile state = FollowerPositionFile.open(disk, dir.resolve(ArchiveWriter.STATE))) {
             FollowerPositionFile.Value value =
                     state.read().orElseThrow(() -> new IOException(dir + " has lost its state"));
-            ArchiveCheckpoint note = ArchiveCheckpoint.decode(value.note());
+            ArchiveCheckpoint checkpoint = ArchiveCheckpoint.decode(value.note());
             try (ArchiveDayWriter recovered = ArchiveDayWriter.open(
-                    ArchiveConfig.at(dir, 1), disk, new ArchiveStreamAppender(), date, note.catalogueBytes(),
-                    note.last(),
+                    ArchiveConfig.at(dir, 1), disk, new ArchiveStreamAppender(), date, checkpoint.catalogueBytes(),
+                    checkpoint.last(),
                     false,
                     damage)) {
                 recovered.force();
             }
             Path catalogue = folder.resolve(ArchiveCatalogueFormat.NAME);
             withdraw(folder, ArchiveDayCatalogue.read(disk, catalogue, ArchiveDayCatalogue.SUMS).catalogue());
-            byte[] covering = new ArchiveCheckpoint(note.last(), date, disk.size(catalogue), note.gapsTo()).encoded();
+            byte[] covering =
+                    new ArchiveCheckpoint(checkpoint.last(), date, disk.size(catalogue), checkpoint.gapsTo()).encoded();
             // Both slots are written, as after a commit.
             state.write(value.position(), covering);
             state.write(value.position(), covering);

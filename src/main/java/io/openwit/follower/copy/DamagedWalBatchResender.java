@@ -25,7 +25,7 @@ import java.util.logging.Logger;
 public final class DamagedWalBatchResender {
     private static final Logger LOG = Logger.getLogger(DamagedWalBatchResender.class.getName());
 
-    private final WalCopyEpochDirectory place;
+    private final WalCopyEpochDirectory epochDirectory;
     private final List<Skipper> skippers;
     private final SkippedDamagedWalRanges ofCopy;
     private final Alarms alarms;
@@ -50,19 +50,20 @@ public final class DamagedWalBatchResender {
         }
     }
 
-    /// @param place of the present start
+    /// @param epochDirectory of the present start
     /// @param skippers a thread-safe list, which changes with the outputs
     /// @param ofCopy what the [WalCopyWriter] has skipped itself
-    public DamagedWalBatchResender(WalCopyEpochDirectory place, List<Skipper> skippers, SkippedDamagedWalRanges ofCopy,
+    public DamagedWalBatchResender(WalCopyEpochDirectory epochDirectory, List<Skipper> skippers,
+            SkippedDamagedWalRanges ofCopy,
             Alarms alarms) {
-        this.place = place;
+        this.epochDirectory = epochDirectory;
         this.skippers = skippers;
         this.ofCopy = ofCopy;
         this.alarms = alarms;
     }
 
     WalCopyEpochDirectory place() {
-        return place;
+        return epochDirectory;
     }
 
     /// Whether a recipient waits for a repair. No object may be deleted meanwhile. Thread-safe.
@@ -84,7 +85,8 @@ public final class DamagedWalBatchResender {
                     }
                 } catch (IOException e) {
                     whyNot.accept("acknowledged rows that are damaged in the WAL do not reach " + skipper + " from "
-                            + place.node() + ": " + e.getMessage() + "; to give them up, delete " + record.file());
+                            + epochDirectory.node() + ": " + e.getMessage() + "; to give them up, delete "
+                            + record.file());
                     break;
                 }
             }
@@ -127,7 +129,7 @@ public final class DamagedWalBatchResender {
                 for (WalCopyListing start : earlier) {
                     send(recovery.open(start), recovery.node().keptOf(start.place()));
                 }
-                send(recovery.open(place), Long.MAX_VALUE);
+                send(recovery.open(epochDirectory), Long.MAX_VALUE);
                 if (ofCopy.all().stream().anyMatch(own -> own.span().overlaps(span))) {
                     lack = Optional.of("the damage is older than the copy");
                 }

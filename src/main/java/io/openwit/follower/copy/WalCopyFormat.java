@@ -62,10 +62,10 @@ final class WalCopyFormat {
     // --- writing
 
     /// The beginning of an object.
-    static byte[] encode(WalCopyEpochDirectory place, WalCopyHeader head, int batches) throws IOException {
+    static byte[] encode(WalCopyEpochDirectory epochDirectory, WalCopyHeader head, int batches) throws IOException {
         byte[] section = section(out -> {
             out.writeInt(VERSION);
-            out.writeUTF(place.name());
+            out.writeUTF(epochDirectory.name());
             out.writeLong(head.number());
             out.writeLong(head.copied());
             out.writeLong(head.end());
@@ -127,7 +127,7 @@ final class WalCopyFormat {
     ///
     /// @param withBatches whether to read more than the head
     /// @throws IOException the store has failed, or a later release has written the object
-    static Content read(InputStream object, WalCopyEpochDirectory place, long number, boolean withBatches)
+    static Content read(InputStream object, WalCopyEpochDirectory epochDirectory, long number, boolean withBatches)
             throws IOException {
         DataInputStream in = new DataInputStream(new BufferedInputStream(object));
         List<WalCopyBatch> batches = new ArrayList<>();
@@ -135,8 +135,8 @@ final class WalCopyFormat {
         Optional<WalCopyHeader> head = Optional.empty();
         String lost = "all its batches are lost";
         try {
-            DataInputStream fields = headSection(in, place.object(number));
-            if (!fields.readUTF().equals(place.name()) || fields.readLong() != number) {
+            DataInputStream fields = headSection(in, epochDirectory.object(number));
+            if (!fields.readUTF().equals(epochDirectory.name()) || fields.readLong() != number) {
                 throw new DamagedFileException("it has the content of another object");
             }
             long copied = fields.readLong();

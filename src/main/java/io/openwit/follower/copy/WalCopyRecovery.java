@@ -204,10 +204,10 @@ public final class WalCopyRecovery implements Stepper {
 
     private void forgetAllBut(List<WalCopyListing> starts, List<String> whyNot) {
         Set<WalCopyEpochDirectory> places = starts.stream().map(WalCopyListing::place).collect(Collectors.toSet());
-        for (WalCopyEpochDirectory place : List.copyOf(damaged.keySet())) {
-            if (!places.contains(place)) {
-                damaged.remove(place);
-                telemetry.alarms().clear(Alarm.WAL_COPY_DAMAGED, place.name());
+        for (WalCopyEpochDirectory epochDirectory : List.copyOf(damaged.keySet())) {
+            if (!places.contains(epochDirectory)) {
+                damaged.remove(epochDirectory);
+                telemetry.alarms().clear(Alarm.WAL_COPY_DAMAGED, epochDirectory.name());
             }
         }
         sent.keySet().retainAll(places);
@@ -224,21 +224,22 @@ public final class WalCopyRecovery implements Stepper {
 
     /// A recipient that fails does not keep the others from getting their batches.
     private void recover(WalCopyListing start, List<String> whyNot) throws InterruptedException {
-        WalCopyEpochDirectory place = start.place();
+        WalCopyEpochDirectory epochDirectory = start.place();
         WalCopyReader reader;
         BiPredicate<TenantId, BatchId> erased;
         try {
             erased = node.erasedEarlier(store);
             reader = open(start);
-            reader.whyNoHead().ifPresent(line -> noteDamage(place, line));
+            reader.whyNoHead().ifPresent(line -> noteDamage(epochDirectory, line));
         } catch (IOException e) {
-            fail(whyNot, place.url() + " may have acknowledged rows that are not delivered: " + e.getMessage());
+            fail(whyNot,
+                    epochDirectory.url() + " may have acknowledged rows that are not delivered: " + e.getMessage());
             return;
         }
         int before = whyNot.size();
         if (reader.head().isPresent()) {
             WalCopyHeader head = reader.head().get();
-            long kept = node.keptOf(place);
+            long kept = node.keptOf(epochDirectory);
             long first = head.end() <= kept ? head.number() + 1 : start.floor();
             Predicate<WalCopyBatch> isLost =
                     batch -> batch.position() >= kept && !erased.test(batch.tenant(), batch.id());
@@ -247,21 +248,22 @@ public final class WalCopyRecovery implements Stepper {
                     replay(reader, undeliveredBatches, first, isLost);
                 } catch (IOException e) {
                     fail(whyNot,
-                            "acknowledged rows in " + place.url() + " do not reach " + undeliveredBatches + ": "
+                            "acknowledged rows in " + epochDirectory.url() + " do not reach " + undeliveredBatches
+                                    + ": "
                                     + e.getMessage());
                 }
             }
         }
         if (whyNot.size() == before) {
-            sent.put(place, start);
+            sent.put(epochDirectory, start);
         }
     }
 
     private void replay(WalCopyReader reader, WalCopyReplaySelection undeliveredBatches, long first,
             Predicate<WalCopyBatch> isLost)
             throws IOException, InterruptedException {
-        WalCopyEpochDirectory place = reader.start().place();
-        Map<String, Long> numbers = reached.computeIfAbsent(place, _ -> new HashMap<>());
+        WalCopyEpochDirectory epochDirectory = reader.start().place();
+        Map<String, Long> numbers = reached.computeIfAbsent(epochDirectory, _ -> new HashMap<>());
         long from = Math.max(Math.max(first, undeliveredBatches.firstObject()),
                 numbers.getOrDefault(undeliveredBatches.toString(), 0L));
         if (from >= reader.start().end()) {
@@ -271,10 +273,13 @@ public final class WalCopyRecovery implements Stepper {
                 undeliveredBatches.endpoint().isPresent() ? node.endpoint(undeliveredBatches.endpoint().get())
                         : node.output(undeliveredBatches.name());
         Part part = new Part(from, Long.MAX_VALUE, isLost.and(undeliveredBatches::includes));
-        LOG.info("recovery from the copy of the WAL begins: from=" + place.object(from) + " to=" + undeliveredBatches);
-        Sending sending = new Sending(reader, target, undeliveredBatches.toString(), line -> noteDamage(place, line));
+        LOG.info("recovery from the copy of the WAL begins: from=" + epochDirectory.object(from) + " to="
+                + undeliveredBatches);
+        Sending sending =
+                new Sending(reader, target, undeliveredBatches.toString(), line -> noteDamage(epochDirectory, line));
         sending.run(part, number -> numbers.merge(undeliveredBatches.toString(), number, Math::max));
-        LOG.info("recovered from the copy of the WAL: from=" + place.url() + " to=" + undeliveredBatches + " batches="
+        LOG.info("recovered from the copy of the WAL: from=" + epochDirectory.url() + " to=" + undeliveredBatches
+                + " batches="
                 + sending.batches + " rows=" + sending.rows);
     }
 
@@ -283,20 +288,21 @@ public final class WalCopyRecovery implements Stepper {
     }
 
     /// Lists a start, and opens it.
-    WalCopyReader open(WalCopyEpochDirectory place) throws IOException {
-        return open(WalCopyListing.empty(place).listAgain(store));
+    WalCopyReader open(WalCopyEpochDirectory epochDirectory) throws IOException {
+        return open(WalCopyListing.empty(epochDirectory).listAgain(store));
     }
 
-    private boolean isOwn(WalCopyEpochDirectory place) {
+    private boolean isOwn(WalCopyEpochDirectory epochDirectory) {
         List<WalCopyListing> starts = found;
-        return place.equals(repair.place())
-                || (starts != null && starts.stream().anyMatch(start -> start.place().equals(place)));
+        return epochDirectory.equals(repair.place())
+                || (starts != null && starts.stream().anyMatch(start -> start.place().equals(epochDirectory)));
     }
 
-    private void noteDamage(WalCopyEpochDirectory place, String line) {
+    private void noteDamage(WalCopyEpochDirectory epochDirectory, String line) {
         LOG.warning("the copy of the WAL is damaged: " + line);
-        telemetry.alarms().raise(Alarm.WAL_COPY_DAMAGED, place.name(), damaged.computeIfAbsent(place, _ -> line)
-                + "; the intact batches are sent; to accept the loss, delete " + place.url());
+        telemetry.alarms().raise(Alarm.WAL_COPY_DAMAGED, epochDirectory.name(),
+                damaged.computeIfAbsent(epochDirectory, _ -> line)
+                        + "; the intact batches are sent; to accept the loss, delete " + epochDirectory.url());
     }
 
     /// One replay to one recipient. Rejected rows become dead letters at the end of their round.

@@ -69,12 +69,12 @@ public final class WalCopyService implements FollowerService {
     /// What the copy needs from the rest of the process.
     ///
     /// @param oldestStaging as in [WalCopyDeletionDelay]
-    public record Surroundings(ObjectStore store, Supplier<OptionalLong> oldestStaging) {}
+    public record Context(ObjectStore store, Supplier<OptionalLong> oldestStaging) {}
 
     /// The highest epoch of the node that the store knows; 0 if it does not answer. It is ahead of the clock after a
     /// start with a wrong one.
-    public static long lastEpoch(Wiring wiring, Surroundings around) throws InterruptedException {
-        FutureTask<Long> ask = new FutureTask<>(() -> LiveEpochProbe.lastEpoch(around.store, urlOf(wiring)));
+    public static long lastEpoch(Wiring wiring, Context context) throws InterruptedException {
+        FutureTask<Long> ask = new FutureTask<>(() -> LiveEpochProbe.lastEpoch(context.store, urlOf(wiring)));
         wiring.virtualThreads().execute(ask);
         try {
             return ask.get(EPOCH_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
@@ -103,20 +103,20 @@ public final class WalCopyService implements FollowerService {
 
     /// Makes the node's answers wait for the copy. Call this before the writer's first step.
     ///
-    /// @param around empty without `processing.wal.copy.url`, like the result
+    /// @param context empty without `processing.wal.copy.url`, like the result
     public static Optional<WalCopyService> open(
-            Wiring wiring, Disk disk, Optional<Surroundings> around, IngestNode node,
+            Wiring wiring, Disk disk, Optional<Context> context, IngestNode node,
             Optional<StorageHandoffService> handoff, OutputService outputs)
             throws IOException {
-        if (around.isEmpty()) {
+        if (context.isEmpty()) {
             switchOff(wiring, disk, node.wal());
             return Optional.empty();
         }
-        return Optional.of(new WalCopyService(wiring, disk, around.get(), node, handoff, outputs));
+        return Optional.of(new WalCopyService(wiring, disk, context.get(), node, handoff, outputs));
     }
 
     private WalCopyService(
-            Wiring wiring, Disk disk, Surroundings around, IngestNode node, Optional<StorageHandoffService> handoff,
+            Wiring wiring, Disk disk, Context context, IngestNode node, Optional<StorageHandoffService> handoff,
             OutputService outputs)
             throws IOException {
         this.wiring = wiring;
@@ -124,7 +124,8 @@ public final class WalCopyService implements FollowerService {
         upkeep = wiring.threads();
         recoveries = wiring.threads();
         Wal wal = node.wal();
-        WalCopyEpochDirectory place = new WalCopyEpochDirectory(urlOf(wiring), node.epoch(), node.incarnation());
+        WalCopyEpochDirectory epochDirectory =
+                new WalCopyEpochDirectory(urlOf(wiring), node.epoch(), node.incarnation());
         Path directory = wiring.directory().resolve(WalCopyRecoveryTargets.DIRECTORY);
         WalCopyRecipients recipients = new WalCopyRecipients(
                 handoff.map(StorageHandoffService::endpoints).orElse(List.of()),
@@ -141,7 +142,7 @@ public final class WalCopyService implements FollowerService {
         SkippedDamagedWalRanges ofCopy =
                 new SkippedDamagedWalRanges(disk, directory.resolve(SKIPPED), follower, wal.start());
         copy = new WalCopyWriter(
-                place, around.store, follower, recipients, ofCopy,
+                epochDirectory, context.store, follower, recipients, ofCopy,
                 node.awaitCopy()::copied, wiring.virtualThreads(), wiring.clocks(), wiring.randomOfOneThread(),
                 wiring.telemetry());
         if (wasOn) {
@@ -154,17 +155,18 @@ public final class WalCopyService implements FollowerService {
         }
         Alarms alarms = wiring.telemetry().alarms();
         recovery = new WalCopyRecovery(
-                around.store, recovering, new DamagedWalBatchResender(place, skippers, ofCopy, alarms),
+                context.store, recovering, new DamagedWalBatchResender(epochDirectory, skippers, ofCopy, alarms),
                 wiring.virtualThreads(),
                 wiring.clocks(), wiring.telemetry());
         LiveEpochProbe.Self self = new LiveEpochProbe.Self(
-                place, recovering.starts(place.node()), node.fencing()::hasEnded, disk, directory.resolve("foreign"));
-        liveEpochs = new LiveEpochProbe(around.store, self, alarms);
-        WalCopyDeletionDelay grace =
+                epochDirectory, recovering.starts(epochDirectory.node()), node.fencing()::hasEnded, disk,
+                directory.resolve("foreign"));
+        liveEpochs = new LiveEpochProbe(context.store, self, alarms);
+        WalCopyDeletionDelay deletionDelay =
                 new WalCopyDeletionDelay(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)),
-                        around.oldestStaging);
+                        context.oldestStaging);
         sweeper = new WalCopySweeper(
-                around.store, copy, recovery, liveEpochs, wal.durable(), grace, wiring.virtualThreads(),
+                context.store, copy, recovery, liveEpochs, wal.durable(), deletionDelay, wiring.virtualThreads(),
                 wiring.clocks(),
                 wiring.telemetry());
         outputs.repairedBy(this::isRepairing);
@@ -263,7 +265,7 @@ public final class WalCopyService implements FollowerService {
         sweeper.stop();
         recovery.stop();
         long end = wiring.clocks().monotonicNanos()
-                + Math.min(STOP_LIMIT.toNanos(), wiring.stopWatch().timeToFlush().toNanos());
+                + Math.min(STOP_LIMIT.toNanos(), wiring.shutdownDeadline().timeToFlush().toNanos());
         while (follower.lagBytes() == 0 && !copy.flush() && wiring.clocks().monotonicNanos() - end < 0) {
             wiring.clocks().pause(LOOK_NANOS);
         }

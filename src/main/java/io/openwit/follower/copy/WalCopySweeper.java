@@ -52,7 +52,7 @@ public final class WalCopySweeper implements Stepper {
     private final WalCopyRecovery recovery;
     private final LiveEpochProbe liveEpochs;
     private final WalPosition walEnd;
-    private final WalCopyDeletionDelay grace;
+    private final WalCopyDeletionDelay deletionDelay;
     private final Executor executor;
     private final Clocks clocks;
     private final Telemetry telemetry;
@@ -92,7 +92,7 @@ public final class WalCopySweeper implements Stepper {
             WalCopyRecovery recovery,
             LiveEpochProbe liveEpochs,
             WalPosition walEnd,
-            WalCopyDeletionDelay grace,
+            WalCopyDeletionDelay deletionDelay,
             Executor executor,
             Clocks clocks,
             Telemetry telemetry) {
@@ -101,7 +101,7 @@ public final class WalCopySweeper implements Stepper {
         this.recovery = recovery;
         this.liveEpochs = liveEpochs;
         this.walEnd = walEnd;
-        this.grace = grace;
+        this.deletionDelay = deletionDelay;
         this.executor = executor;
         this.clocks = clocks;
         this.telemetry = telemetry;
@@ -151,7 +151,7 @@ public final class WalCopySweeper implements Stepper {
     }
 
     private long nanosUntilSweep(long now) {
-        long usual = isHurried() ? HURRIED_NANOS : grace.sweepNanos();
+        long usual = isHurried() ? HURRIED_NANOS : deletionDelay.sweepNanos();
         long pause = failures > 0 ? Backoff.USUAL.pauseNanos(failures) : usual;
         return hasSwept && liveEpochChanges == liveEpochs.changes() ? pause - (now - lastSweepNanos) : 0;
     }
@@ -161,16 +161,16 @@ public final class WalCopySweeper implements Stepper {
     }
 
     private void sweep() throws IOException {
-        WalCopyEpochDirectory place = follower.place();
+        WalCopyEpochDirectory epochDirectory = follower.place();
         liveEpochChanges = liveEpochs.changes();
         passMoments();
         long storedEnd = follower.storedEnd();
-        List<WalCopyListing> starts = WalCopyListing.list(store, place.node());
+        List<WalCopyListing> starts = WalCopyListing.list(store, epochDirectory.node());
         telemetry.metrics().walCopy.objects.set((double) starts.stream().mapToLong(WalCopyListing::objects).sum());
         telemetry.metrics().walCopy.objectBytes.set((double) starts.stream().mapToLong(WalCopyListing::bytes).sum());
-        WalCopyListing own = starts.stream().filter(start -> start.place().equals(place)).findFirst()
-                .orElse(WalCopyListing.empty(place));
-        List<WalCopyListing> others = starts.stream().filter(start -> !start.place().equals(place)).toList();
+        WalCopyListing own = starts.stream().filter(start -> start.place().equals(epochDirectory)).findFirst()
+                .orElse(WalCopyListing.empty(epochDirectory));
+        List<WalCopyListing> others = starts.stream().filter(start -> !start.place().equals(epochDirectory)).toList();
         reportVanished(own, storedEnd, others);
         boolean hasOthers = others.stream().anyMatch(start -> start.objects() > 0);
         goneEnd = hasOthers ? 0 : own.objects() > 0 ? Math.min(own.next(0), storedEnd) : storedEnd;
@@ -196,7 +196,7 @@ public final class WalCopySweeper implements Stepper {
             }
             moments.add(new Moment(needed, now));
         }
-        while (!moments.isEmpty() && grace.isOver(moments.getFirst().nanos, now, floor < unwantedEnd.get())) {
+        while (!moments.isEmpty() && deletionDelay.isOver(moments.getFirst().nanos, now, floor < unwantedEnd.get())) {
             floor = moments.removeFirst().floor;
         }
     }
@@ -210,10 +210,10 @@ public final class WalCopySweeper implements Stepper {
         Settled since = settled.merge(
                 start.place(), new Settled(start, now), (known, fresh) -> known.start.equals(start) ? known : fresh);
         if (start.objects() == 0) {
-            if (grace.isOver(since.nanos, now, false)) {
+            if (deletionDelay.isOver(since.nanos, now, false)) {
                 deleteAll(start.marks().stream().map(start.place()::mark).iterator());
             }
-        } else if (start.end() == start.floor() || grace.isOver(since.nanos, now, isHurried())) {
+        } else if (start.end() == start.floor() || deletionDelay.isOver(since.nanos, now, isHurried())) {
             deleteBefore(start, start.end());
         }
     }
@@ -223,9 +223,9 @@ public final class WalCopySweeper implements Stepper {
         long missing = own.missing(follower.firstNeeded(), storedEnd);
         Map<WalCopyEpochDirectory, Long> present = new HashMap<>();
         others.forEach(start -> present.put(start.place(), start.objects()));
-        present.forEach((place, objects) -> undeliveredObjects.merge(place, objects, Math::max));
+        present.forEach((epochDirectory, objects) -> undeliveredObjects.merge(epochDirectory, objects, Math::max));
         undeliveredObjects.keySet()
-                .removeIf(place -> follower.isPassed(new WalPosition(recovery.node().keptOf(place))));
+                .removeIf(epochDirectory -> follower.isPassed(new WalPosition(recovery.node().keptOf(epochDirectory))));
         for (Map.Entry<WalCopyEpochDirectory, Long> undelivered : undeliveredObjects.entrySet()) {
             missing += undelivered.getValue() - present.getOrDefault(undelivered.getKey(), 0L);
         }
@@ -239,14 +239,14 @@ public final class WalCopySweeper implements Stepper {
     }
 
     private void deleteBefore(WalCopyListing start, long end) throws IOException {
-        WalCopyEpochDirectory place = start.place();
+        WalCopyEpochDirectory epochDirectory = start.place();
         if (end > start.floor()) {
-            store.put(place.mark(end), ObjectUploadBody.of(new byte[0]));
+            store.put(epochDirectory.mark(end), ObjectUploadBody.of(new byte[0]));
         }
         deleteAll(Stream.concat(
                 LongStream.iterate(start.next(0), number -> number < Math.min(end, start.end()),
-                        number -> start.next(number + 1)).mapToObj(place::object),
-                start.marks().headSet(end, false).stream().map(place::mark)).iterator());
+                        number -> start.next(number + 1)).mapToObj(epochDirectory::object),
+                start.marks().headSet(end, false).stream().map(epochDirectory::mark)).iterator());
     }
 
     private void deleteAll(Iterator<ObjectUrl> objects) throws IOException {

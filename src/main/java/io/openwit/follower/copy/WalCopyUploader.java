@@ -33,7 +33,7 @@ final class WalCopyUploader {
 
     private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1));
 
-    private final WalCopyEpochDirectory place;
+    private final WalCopyEpochDirectory epochDirectory;
     private final ObjectStore store;
     private final Executor executor;
     private final Runnable news;
@@ -52,9 +52,10 @@ final class WalCopyUploader {
 
     /// @param news called by the executor's threads when an attempt has ended
     WalCopyUploader(
-            WalCopyEpochDirectory place, ObjectStore store, Executor executor, Runnable news, RandomGenerator random,
+            WalCopyEpochDirectory epochDirectory, ObjectStore store, Executor executor, Runnable news,
+            RandomGenerator random,
             Telemetry telemetry) {
-        this.place = place;
+        this.epochDirectory = epochDirectory;
         this.store = store;
         this.executor = executor;
         this.news = news;
@@ -130,7 +131,7 @@ final class WalCopyUploader {
         executor.execute(() -> {
             Optional<String> failure = Optional.of("the upload has ended with an error; see the log");
             try {
-                store.put(place.object(upload.head.number()), upload.content);
+                store.put(epochDirectory.object(upload.head.number()), upload.content);
                 failure = Optional.empty();
             } catch (IOException e) {
                 failure = Optional.of(String.valueOf(e.getMessage()));
@@ -154,7 +155,7 @@ final class WalCopyUploader {
         WalCopyUpload oldest = window.peek();
         boolean isLate = oldest != null && now - oldest.begunNanos >= ALARM_NANOS;
         if (isLate) {
-            String why = lastFailure.isEmpty() ? place.url() + " does not answer in time" : lastFailure;
+            String why = lastFailure.isEmpty() ? epochDirectory.url() + " does not answer in time" : lastFailure;
             telemetry.alarms().raise(Alarm.WAL_COPY_FAILING, why + "; clients are asked to retry later");
         } else if (isAlarmed) {
             telemetry.alarms().clear(Alarm.WAL_COPY_FAILING);

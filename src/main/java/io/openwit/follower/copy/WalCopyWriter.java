@@ -48,7 +48,7 @@ public final class WalCopyWriter implements Stepper {
     private static final long COMMIT_NANOS = 500_000_000L;
     private static final int FRAMES_PER_STEP = 1024;
 
-    private final WalCopyEpochDirectory place;
+    private final WalCopyEpochDirectory epochDirectory;
     private final FollowerCursor follower;
     private final WalCopyRecipients recipients;
     private final SkippedDamagedWalRanges skipped;
@@ -96,7 +96,7 @@ public final class WalCopyWriter implements Stepper {
     /// @param onCopied takes the position before which all batches are in the store, on the thread that steps this
     /// @param executor runs the uploads
     public WalCopyWriter(
-            WalCopyEpochDirectory place,
+            WalCopyEpochDirectory epochDirectory,
             ObjectStore store,
             FollowerCursor follower,
             WalCopyRecipients recipients,
@@ -106,14 +106,14 @@ public final class WalCopyWriter implements Stepper {
             Clocks clocks,
             RandomGenerator random,
             Telemetry telemetry) {
-        this.place = place;
+        this.epochDirectory = epochDirectory;
         this.follower = follower;
         this.recipients = recipients;
         this.skipped = skipped;
         this.onCopied = onCopied;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        uploads = new WalCopyUploader(place, store, executor, this::wake, random, telemetry);
+        uploads = new WalCopyUploader(epochDirectory, store, executor, this::wake, random, telemetry);
         readTo = follower.durable();
         long now = clocks.monotonicNanos();
         lastBegunNanos = now - GATHER_NANOS;
@@ -143,7 +143,7 @@ public final class WalCopyWriter implements Stepper {
     }
 
     WalCopyEpochDirectory place() {
-        return place;
+        return epochDirectory;
     }
 
     /// The first object that a recipient may still need. Thread-safe.
@@ -296,7 +296,8 @@ public final class WalCopyWriter implements Stepper {
                 .toList();
         WalCopyHeader head = new WalCopyHeader(lastBegun + 1, lastStored, packedTo, recipients.endpoints(), outputs);
         uploads.add(
-                new WalCopyUpload(head, WalCopyFormat.encode(place, head, batches.size()), open, batches, readTo, now));
+                new WalCopyUpload(head, WalCopyFormat.encode(epochDirectory, head, batches.size()), open, batches,
+                        readTo, now));
         lastBegun = head.number();
         toldPositions = positions;
         hasUnconfirmed = !batches.isEmpty();

@@ -19,7 +19,7 @@ public final class BacklogSkipper {
     /// The pause after a gap could not be recorded.
     private static final long PAUSE_NANOS = 5_000_000_000L;
 
-    private final HandoffDeliveryContext<?> backlog;
+    private final HandoffDeliveryContext<?> context;
     private final BacklogSkipPolicy policy;
     private final Recorder recorder;
     private long retryAtNanos;
@@ -32,29 +32,29 @@ public final class BacklogSkipper {
     }
 
     /// @param maxLagBytes as in [BacklogSkipPolicy]
-    BacklogSkipper(HandoffDeliveryContext<?> backlog, long maxLagBytes, Recorder recorder) {
-        this.backlog = backlog;
+    BacklogSkipper(HandoffDeliveryContext<?> context, long maxLagBytes, Recorder recorder) {
+        this.context = context;
         this.recorder = recorder;
-        HandoffRecipient recipient = backlog.recipient;
-        Alarms alarms = backlog.telemetry.alarms();
+        HandoffRecipient recipient = context.recipient;
+        Alarms alarms = context.telemetry.alarms();
         BooleanSupplier isStalled = () -> alarms.isRaised(recipient.failing(), recipient.subject())
                 || alarms.isRaised(Alarm.BATCH_REFUSED, recipient.subject());
-        policy = new BacklogSkipPolicy(maxLagBytes, backlog.follower, isStalled, backlog.clocks);
-        retryAtNanos = backlog.clocks.monotonicNanos();
-        backlog.follower.givesWay();
+        policy = new BacklogSkipPolicy(maxLagBytes, context.follower, isStalled, context.clocks);
+        retryAtNanos = context.clocks.monotonicNanos();
+        context.follower.givesWay();
     }
 
     /// Leaves a gap if one is due.
     ///
     /// @return whether the position has moved
     boolean skipIfDue(HandoffProtocol protocol, long now) {
-        if (now - retryAtNanos < 0 || !policy.isGapDue() || !backlog.deadLetters.isIdle()) {
+        if (now - retryAtNanos < 0 || !policy.isGapDue() || !context.deadLetters.isIdle()) {
             return false;
         }
-        long first = backlog.follower.doneBytes();
+        long first = context.follower.doneBytes();
         long end = policy.gapEnd(first);
-        List<? extends BatchDelivery> dropped = backlog.window.unansweredBefore(end);
-        long readTo = Math.max(backlog.reader.readTo().bytes(), first);
+        List<? extends BatchDelivery> dropped = context.window.unansweredBefore(end);
+        long readTo = Math.max(context.reader.readTo().bytes(), first);
         List<WalRange> ranges = new ArrayList<>();
         dropped.forEach(delivery -> extend(ranges, delivery.position.bytes(), delivery.end().bytes()));
         if (end > readTo) {
@@ -64,12 +64,12 @@ public final class BacklogSkipper {
             return false;
         }
         dropped.forEach(delivery -> protocol.drop(delivery.id));
-        backlog.window.slide();
+        context.window.slide();
         if (end > readTo) {
-            backlog.reader.skipTo(new WalPosition(end));
+            context.reader.skipTo(new WalPosition(end));
         }
         // Padding follows the last batch of a segment, and the WAL recycles the segment only when that is passed too.
-        backlog.window.skipTo(new WalPosition(end));
+        context.window.skipTo(new WalPosition(end));
         policy.gapLeft();
         return true;
     }
@@ -81,7 +81,7 @@ public final class BacklogSkipper {
         } catch (IOException e) {
             retryAtNanos = now + PAUSE_NANOS;
             LOG.warning(
-                    backlog.recipient + " holds up the WAL, because the rows that it skips cannot be recorded: "
+                    context.recipient + " holds up the WAL, because the rows that it skips cannot be recorded: "
                             + FailureText.of(e));
             return false;
         }

@@ -53,23 +53,23 @@ public final class BatchEndpointRouter {
             throws IOException {
         Path path = directory.resolve(StorageEndpointListFile.NAME);
         String before = StorageEndpointListFile.read(disk, path);
-        BatchEndpointRouter destinations = new BatchEndpointRouter(erasOf(path, before, wal, now));
-        if (destinations.eras.isEmpty()) {
-            destinations.eras.put(firstOfAll(wal), StorageEndpointList.of(now));
+        BatchEndpointRouter router = new BatchEndpointRouter(erasOf(path, before, wal, now));
+        if (router.eras.isEmpty()) {
+            router.eras.put(firstOfAll(wal), StorageEndpointList.of(now));
         }
-        destinations.change(now, wal.durable().bytes());
-        destinations.forgetWhatIsDone(wal);
-        if (destinations.endpoints().size() > MAX_ENDPOINTS) {
+        router.change(now, wal.durable().bytes());
+        router.forgetWhatIsDone(wal);
+        if (router.endpoints().size() > MAX_ENDPOINTS) {
             throw new IOException("there are more than " + MAX_ENDPOINTS
                     + " Flight servers, counting those that have left handoff.flight.endpoints and have undelivered"
-                    + " batches: " + destinations.endpoints());
+                    + " batches: " + router.endpoints());
         }
-        String after = destinations.text();
+        String after = router.text();
         if (!after.equals(before)) {
             disk.replaceText(path, after);
         }
-        destinations.updateFollowers(wal.followers());
-        return destinations;
+        router.updateFollowers(wal.followers());
+        return router;
     }
 
     /// Reads the lists of a WAL that no node has open, and changes nothing.

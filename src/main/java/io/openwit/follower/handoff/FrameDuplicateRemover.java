@@ -21,7 +21,7 @@ public final class FrameDuplicateRemover {
     /// The memory for one batch that is opened and sealed again.
     public static final long MAX_BYTES = 512L << 20;
 
-    private final SealedBatchDecoder opener = new SealedBatchDecoder(MAX_BYTES);
+    private final SealedBatchDecoder decoder = new SealedBatchDecoder(MAX_BYTES);
     private final BatchSealer sealer = new BatchSealer(BatchSealer.Codec.LZ4_FRAME);
 
     /// @param frame not header-only
@@ -43,7 +43,7 @@ public final class FrameDuplicateRemover {
     /// @throws MalformedBatchException the rows are not what was sealed
     public SelectedRows of(Signal signal, ByteBuffer sealed, BitSet wanted, OutputRowSelection selection)
             throws MalformedBatchException {
-        DecodedBatchRows opened = selection.looksAtRows(signal) ? opener.open(signal, sealed) : null;
+        DecodedBatchRows opened = selection.looksAtRows(signal) ? decoder.open(signal, sealed) : null;
         Map<String, Integer> leftOut = opened == null ? Map.of() : selection.narrow(opened, wanted);
         int count = wanted.cardinality();
         if (count == 0) {

@@ -51,7 +51,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// A caught-up handoff counts as blocked when a batch has no answer this long after it has gathered.
     private static final long BLOCKED_NANOS = 100_000_000L;
 
-    private final HandoffDeliveryContext<?> backlog;
+    private final HandoffDeliveryContext<?> context;
     private final FollowerCursor follower;
     private final HandoffBatchReader reader;
     private final DeliveryWindow<?> window;
@@ -81,14 +81,14 @@ public final class Handoff implements Stepper, AutoCloseable {
             CompletableFuture<DeadLetterMoveResult> result) {}
 
     /// @param protocol over the same backlog; owned by this from now on
-    public Handoff(HandoffDeliveryContext<?> backlog, HandoffProtocol protocol) {
-        this.backlog = backlog;
+    public Handoff(HandoffDeliveryContext<?> context, HandoffProtocol protocol) {
+        this.context = context;
         this.protocol = protocol;
-        telemetry = backlog.telemetry;
-        follower = backlog.follower;
-        reader = backlog.reader;
-        window = backlog.window;
-        long now = backlog.clocks.monotonicNanos();
+        telemetry = context.telemetry;
+        follower = context.follower;
+        reader = context.reader;
+        window = context.window;
+        long now = context.clocks.monotonicNanos();
         readRetryAtNanos = now;
         nextCommitNanos = now;
         pace = new FollowerPacer(GATHER, LONGEST_GATHER, now);
@@ -102,14 +102,14 @@ public final class Handoff implements Stepper, AutoCloseable {
 
     /// Lets the handoff leave gaps, as [BacklogSkipPolicy] decides. Call this before the first step.
     public void skipBeyond(long maxLagBytes, BacklogSkipper.Recorder recorder) {
-        skipping = Optional.of(new BacklogSkipper(backlog, maxLagBytes, recorder));
+        skipping = Optional.of(new BacklogSkipper(context, maxLagBytes, recorder));
     }
 
     /// Lets new batches wait at a gate. Call this before the first step.
     ///
     /// @param usual how long they wait there; this time counts as no backlog
     public void waitAt(HandoffGate gate, Duration usual) {
-        backlog.gate = gate;
+        context.gate = gate;
         follower.plansDelay(usual);
     }
 
@@ -117,7 +117,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     ///
     /// @param end empty to let all batches pass again
     public void endAt(Optional<WalPosition> end) {
-        backlog.endBytes = end.map(WalPosition::bytes).orElse(Long.MAX_VALUE);
+        context.endBytes = end.map(WalPosition::bytes).orElse(Long.MAX_VALUE);
     }
 
     /// Changes the size of the window, which all outputs of a node share. Thread-safe.
@@ -149,15 +149,15 @@ public final class Handoff implements Stepper, AutoCloseable {
     public CompletableFuture<DeadLetterMoveResult> setAside(BatchId batch, Predicate<TenantId> maySetAside) {
         CompletableFuture<DeadLetterMoveResult> result = new CompletableFuture<>();
         requests.add(new Request(batch, maySetAside, result));
-        backlog.news();
+        context.news();
         return result;
     }
 
     @Override
     public boolean step() {
-        long now = backlog.clocks.monotonicNanos();
+        long now = context.clocks.monotonicNanos();
         boolean worked = protocol.hear(now);
-        worked |= backlog.deadLetters.hear(now);
+        worked |= context.deadLetters.hear(now);
         dropErased();
         if (skipping.isPresent() && skipping.get().skipIfDue(protocol, now)) {
             worked = true;
@@ -174,12 +174,12 @@ public final class Handoff implements Stepper, AutoCloseable {
             commit(now);
             if (mayRead && readFailures > 0) {
                 readFailures = 0;
-                telemetry.alarms().clear(Alarm.HANDOFF_CANNOT_READ, backlog.recipient.subject());
+                telemetry.alarms().clear(Alarm.HANDOFF_CANNOT_READ, context.recipient.subject());
             }
         } catch (IOException e) {
-            readRetryAtNanos = now + Backoff.USUAL.randomPauseNanos(readFailures++, backlog.random);
-            telemetry.alarms().raise(Alarm.HANDOFF_CANNOT_READ, backlog.recipient.subject(), "delivery to "
-                    + backlog.recipient + " cannot read the WAL, or sync its position: " + e.getMessage());
+            readRetryAtNanos = now + Backoff.USUAL.randomPauseNanos(readFailures++, context.random);
+            telemetry.alarms().raise(Alarm.HANDOFF_CANNOT_READ, context.recipient.subject(), "delivery to "
+                    + context.recipient + " cannot read the WAL, or sync its position: " + e.getMessage());
         }
         // A batch that was sent once counts as sent, even if it has to be sent again.
         sentBytes = Math.max(sentBytes, Math.min(reader.readTo().bytes(), protocol.firstWaitingBytes()));
@@ -193,7 +193,7 @@ public final class Handoff implements Stepper, AutoCloseable {
 
     @Override
     public void awaitWork(long maxNanos) {
-        long now = backlog.clocks.monotonicNanos();
+        long now = context.clocks.monotonicNanos();
         if (isBlocked(now)) {
             telemetry.loopTimes().enter(State.BLOCKED);
         }
@@ -201,7 +201,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         if (isCaughtUp() && pace.rest(now, window.isEmpty() ? maxNanos : Math.min(maxNanos, LOOK_NANOS))) {
             return;
         }
-        if (protocol.hasNews() || !requests.isEmpty() || backlog.deadLetters.hasNews()) {
+        if (protocol.hasNews() || !requests.isEmpty() || context.deadLetters.hasNews()) {
             return;
         }
         long wait = maxNanos;
@@ -209,12 +209,12 @@ public final class Handoff implements Stepper, AutoCloseable {
             wait = Math.min(wait, Math.max(0, nextCommitNanos - now));
         }
         if (now - readRetryAtNanos < 0) {
-            backlog.awaitNews(Math.min(wait, readRetryAtNanos - now));
+            context.awaitNews(Math.min(wait, readRetryAtNanos - now));
         } else if (reader.isHolding() && !protocol.isCongested()) {
-            backlog.awaitNews(Math.min(Math.min(wait, POLL_NANOS), protocol.nanosUntilDue(now)));
+            context.awaitNews(Math.min(Math.min(wait, POLL_NANOS), protocol.nanosUntilDue(now)));
         } else if (protocol.isCongested() || !reader.caughtUp()) {
             // There are more batches than may be sent now. The recipient will have news, or a pause will end.
-            backlog.awaitNews(Math.min(wait, LOOK_NANOS));
+            context.awaitNews(Math.min(wait, LOOK_NANOS));
         } else {
             follower.awaitMore(Math.min(wait, protocol.nanosUntilDue(now)));
         }
@@ -250,7 +250,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     private void dropErased() {
         ErasedTenants erased = follower.erased();
         long changes = erased.changes();
-        if (changes == erasuresSeen || !backlog.deadLetters.isIdle()) {
+        if (changes == erasuresSeen || !context.deadLetters.isIdle()) {
             return;
         }
         erasuresSeen = changes;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads batches from the WAL, new ones and those that are sent again. Owned by the handoff's thread.
 public final class HandoffBatchReader {
     private final FollowerCursor follower;
-    private final FrameDuplicateRemover uniqueRows = new FrameDuplicateRemover();
+    private final FrameDuplicateRemover duplicateRemover = new FrameDuplicateRemover();
 
     /// Whether the caller still needs the rows that the follower has lent last.
     private boolean isLent;
@@ -165,8 +165,8 @@ public final class HandoffBatchReader {
     /// @throws MalformedBatchException the rows are not what was sealed
     public SelectedRows lend(Frame frame, OutputRowSelection selection) throws IOException, MalformedBatchException {
         SelectedRows rows = selection.looksAtRows(frame.header().signal())
-                ? uniqueRows.of(frame.header().signal(), frame.lentRows(), frame.keep(), selection)
-                : new SelectedRows(uniqueRows.of(frame), frame.header().rows() - frame.duplicates());
+                ? duplicateRemover.of(frame.header().signal(), frame.lentRows(), frame.keep(), selection)
+                : new SelectedRows(duplicateRemover.of(frame), frame.header().rows() - frame.duplicates());
         isLent = true;
         return rows;
     }
@@ -194,7 +194,7 @@ public final class HandoffBatchReader {
             throws IOException {
         int count = undelivered.cardinality();
         try {
-            return uniqueRows.of(frame.header().signal(), frame.lentRows(), undelivered, selection);
+            return duplicateRemover.of(frame.header().signal(), frame.lentRows(), undelivered, selection);
         } catch (MalformedBatchException _) {
             return new SelectedRows(frame.lentRows(), count); // opening them shows an operator the same error
         }

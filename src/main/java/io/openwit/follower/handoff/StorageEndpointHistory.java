@@ -188,8 +188,8 @@ public final class StorageEndpointHistory {
     }
 
     /// Adds the list of a start.
-    public StorageEndpointHistory with(NodeId node, long epoch, BatchEndpointRouter destinations) {
-        Map.Entry<Long, StorageEndpointList> list = destinations.lists().lastEntry();
+    public StorageEndpointHistory with(NodeId node, long epoch, BatchEndpointRouter router) {
+        Map.Entry<Long, StorageEndpointList> list = router.lists().lastEntry();
         return with(new Period(node.value(), epoch, epoch, list.getKey(), list.getValue()));
     }
 

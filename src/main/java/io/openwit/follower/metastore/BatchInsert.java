@@ -20,14 +20,14 @@ final class BatchInsert {
 
     private BatchInsert() {}
 
-    /// @param days creates the partitions that the batches need
-    static void run(Connection connection, Known log, List<BatchTableRow> batches, BatchTablePartitions days)
+    /// @param partitions creates the partitions that the batches need
+    static void run(Connection connection, Known log, List<BatchTableRow> batches, BatchTablePartitions partitions)
             throws SQLException {
         List<BatchTableRow> fresh = withoutKnownCopies(connection, batches);
         if (fresh.isEmpty()) {
             return;
         }
-        days.make(connection, daysOf(fresh));
+        partitions.make(connection, daysOf(fresh));
         // Each parameter is the array of a whole column. So the statement is the same for any number of batches, and
         // Postgres plans it once.
         SqlWithParameters.of(connection, """

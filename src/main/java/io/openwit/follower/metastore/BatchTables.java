@@ -43,7 +43,7 @@ public final class BatchTables implements MetastoreTables {
             returning log_epoch, position, writes""";
 
     private final MetadataDatabase database;
-    private final BatchTablePartitions days;
+    private final BatchTablePartitions partitions;
     private final OutputBatchRangeTable outputs;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
@@ -51,7 +51,7 @@ public final class BatchTables implements MetastoreTables {
     /// @param maxBytes the limit for the table of batches and its indexes; beyond it the oldest days are deleted early
     public BatchTables(MetadataDatabase database, int keptDays, long maxBytes) {
         this.database = database;
-        days = new BatchTablePartitions(keptDays, maxBytes);
+        partitions = new BatchTablePartitions(keptDays, maxBytes);
         outputs = new OutputBatchRangeTable(keptDays);
     }
 
@@ -124,7 +124,7 @@ public final class BatchTables implements MetastoreTables {
             throws IOException {
         return database.changeAndAsk(connection -> {
             Known after = next(connection, before, position);
-            BatchInsert.run(connection, before, batches, days);
+            BatchInsert.run(connection, before, batches, partitions);
             insertSamples(connection, before, samples);
             return after;
         });
@@ -239,7 +239,7 @@ public final class BatchTables implements MetastoreTables {
             return;
         }
         LocalDate today = time(nowNanos).toLocalDate();
-        database.change(connection -> days.make(connection, List.of(today, today.plusDays(1))));
+        database.change(connection -> partitions.make(connection, List.of(today, today.plusDays(1))));
     }
 
     @Override
@@ -249,12 +249,12 @@ public final class BatchTables implements MetastoreTables {
             SqlWithParameters
                     .of(connection, "delete from openwit_follower_history where at < ?", now.minusDays(DAYS_OF_HISTORY))
                     .update();
-            days.dropOld(connection, now.toLocalDate());
+            partitions.dropOld(connection, now.toLocalDate());
         });
     }
 
     @Override
     public void forgetExcess() throws IOException {
-        database.change(days::dropExcess);
+        database.change(partitions::dropExcess);
     }
 }

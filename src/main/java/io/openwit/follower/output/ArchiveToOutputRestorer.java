@@ -94,17 +94,17 @@ public final class ArchiveToOutputRestorer {
     public Result run(ResendTarget to, Path state, Function<ResendCheckpoint, Resend> resends)
             throws IOException, InterruptedException {
         GapBatchFinder gapBatches = GapBatchFinder.read(disk, archive, gaps);
-        FilledOutputGapFinder review = new FilledOutputGapFinder(disk, data, archive, gapBatches);
-        ArchiveBatchSource restore = new ArchiveBatchSource(
+        FilledOutputGapFinder finder = new FilledOutputGapFinder(disk, data, archive, gapBatches);
+        ArchiveBatchSource source = new ArchiveBatchSource(
                 archive, request.part, (_, batch) -> !request.gapsOnly || !gapBatches.gapsOf(batch).isEmpty(), to);
         boolean fillsGaps = directory.ownerOfGaps().map(request.output::deliversAs).orElse(true);
         boolean fillsGapsInPassing = fillsGaps && !request.gapsOnly && !gaps.isEmpty();
         // Both files are locked before anything is sent.
         try (ResendCheckpoint answered = open(state, request.gapsOnly);
                 ResendCheckpoint ofGaps = fillsGapsInPassing ? open(stateOf(key(true)), true) : null) {
-            ResendProgress counts = resends.apply(answered).run(restore);
+            ResendProgress counts = resends.apply(answered).run(source);
             Result result = fillsGaps
-                    ? result(counts, review, removeFilled(review, answered, ofGaps == null ? answered : ofGaps))
+                    ? result(counts, finder, removeFilled(finder, answered, ofGaps == null ? answered : ofGaps))
                     : resultForOtherOutput(counts);
             if (counts.allAnswered() && !request.gapsOnly) {
                 answered.remove();
@@ -120,7 +120,7 @@ public final class ArchiveToOutputRestorer {
     /// @param ofGaps takes the answered batches of the gaps, and is deleted with the last gap
     /// @return the gaps that stay
     private Map<OutputGap, Set<Obstacle>> removeFilled(
-            FilledOutputGapFinder review, ResendCheckpoint answered, ResendCheckpoint ofGaps) throws IOException {
+            FilledOutputGapFinder finder, ResendCheckpoint answered, ResendCheckpoint ofGaps) throws IOException {
         FilledOutputGapFinder.Answers answers = id -> {
             if (answered.contains(id) && !ofGaps.contains(id)) {
                 ofGaps.add(id);
@@ -128,7 +128,7 @@ public final class ArchiveToOutputRestorer {
             return ofGaps.contains(id);
         };
         Map<OutputGap, Set<Obstacle>> staying =
-                new LinkedHashMap<>(review.run(request.selection(), request.part, answers));
+                new LinkedHashMap<>(finder.run(request.selection(), request.part, answers));
         for (OutputGap gap : gaps) {
             if (staying.remove(gap, Set.of())) {
                 gap.remove(disk);
@@ -140,7 +140,7 @@ public final class ArchiveToOutputRestorer {
         return staying;
     }
 
-    private Result result(ResendProgress counts, FilledOutputGapFinder review, Map<OutputGap, Set<Obstacle>> staying)
+    private Result result(ResendProgress counts, FilledOutputGapFinder finder, Map<OutputGap, Set<Obstacle>> staying)
             throws IOException {
         List<String> lines = linesOf(staying);
         long later = OutputGap.list(directory).stream().filter(Predicate.not(Set.copyOf(gaps)::contains)).count();
@@ -149,7 +149,7 @@ public final class ArchiveToOutputRestorer {
         }
         // A restore of one part of the archive is not asked for the gaps in other parts.
         boolean wantsAllGaps = request.gapsOnly || request.part.equals(ArchiveSelection.ALL);
-        boolean lacksGaps = wantsAllGaps ? !lines.isEmpty() : staying.keySet().stream().anyMatch(review::isTouched);
+        boolean lacksGaps = wantsAllGaps ? !lines.isEmpty() : staying.keySet().stream().anyMatch(finder::isTouched);
         return new Result(counts, gaps.size() - staying.size(), lines, counts.complete() && !lacksGaps);
     }
 

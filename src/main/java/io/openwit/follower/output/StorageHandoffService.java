@@ -52,7 +52,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
 
     private final IngestNode node;
     private final Target target;
-    private final BatchEndpointRouter destinations;
+    private final BatchEndpointRouter router;
     private final StorageEndpointHistory history;
     private final RecipientDeadLetters deadLetters;
 
@@ -95,16 +95,16 @@ public final class StorageHandoffService extends RecipientDeliveryService {
         Optional<StorageEndpointHistory> earlier = readHistory(disk, archive, directory);
         boolean wasOn = node.wal().followers().positions().keySet().stream().anyMatch(NamedStorageEndpoint::isFollower);
         firstForStorage = wasOn ? WalPosition.BEGINNING : node.wal().oldest();
-        destinations = BatchEndpointRouter.open(disk, directory, node.wal(), target.endpoints());
-        history = earlier.orElse(StorageEndpointHistory.NONE).with(node.node(), node.epoch(), destinations);
+        router = BatchEndpointRouter.open(disk, directory, node.wal(), target.endpoints());
+        history = earlier.orElse(StorageEndpointHistory.NONE).with(node.node(), node.epoch(), router);
         if (earlier.isPresent() && (wiring.get(ArchiveSettings.ARCHIVE_ENABLED) || disk.exists(archive))) {
             writeHistory(disk, archive);
         }
         deadLetters = dead.openForStorage(new RedriveTarget.Flight(
                 deadLetter -> config(endpointOf(deadLetter)), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
                 _ -> {}));
-        for (NamedStorageEndpoint to : destinations.endpoints()) {
-            if (!destinations.isPresent(to)) {
+        for (NamedStorageEndpoint to : router.endpoints()) {
+            if (!router.isPresent(to)) {
                 if (wiring.config().isIsolated()) {
                     throw new IOException("--isolated cannot cut off " + to + ", a Flight server of an earlier"
                             + " configuration that still has undelivered batches: add it to handoff.flight.endpoints");
@@ -117,7 +117,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
             Handoff handoff = FlightHandoff.handoff(
                     config(to),
                     follower,
-                    frame -> destinations.goesTo(to, frame),
+                    frame -> router.goesTo(to, frame),
                     deadLetters.letters(),
                     dead.writer(),
                     node.node(),
@@ -172,7 +172,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
 
     /// Divides the limits by the number of endpoints, so that memory does not grow with it.
     private HandoffConfig config(NamedStorageEndpoint to) {
-        return config(wiring, target, to, destinations.endpoints().size());
+        return config(wiring, target, to, router.endpoints().size());
     }
 
     private static HandoffConfig config(Wiring wiring, Target target, NamedStorageEndpoint to, int endpoints) {
@@ -185,10 +185,10 @@ public final class StorageHandoffService extends RecipientDeliveryService {
     /// one is gone.
     private NamedStorageEndpoint endpointOf(BatchDeadLetter deadLetter) {
         Optional<FlightEndpoint> address = history.lastAddressOf(deadLetter.endpoint());
-        return destinations.endpoints().stream()
+        return router.endpoints().stream()
                 .filter(to -> address.filter(to.endpoint()::isAt).isPresent())
                 .findFirst()
-                .orElseGet(() -> destinations.of(deadLetter.tenant()));
+                .orElseGet(() -> router.of(deadLetter.tenant()));
     }
 
     public static FollowerDescription part(String follower, String address) {
@@ -232,12 +232,12 @@ public final class StorageHandoffService extends RecipientDeliveryService {
 
     /// The configured endpoints, and those that still have undelivered batches.
     public List<NamedStorageEndpoint> endpoints() {
-        return destinations.endpoints();
+        return router.endpoints();
     }
 
     /// Empty if the batch goes to no endpoint.
     public Optional<NamedStorageEndpoint> endpointOf(Frame frame) {
-        return Optional.of(destinations.of(frame)).filter(to -> destinations.goesTo(to, frame));
+        return Optional.of(router.of(frame)).filter(to -> router.goesTo(to, frame));
     }
 
     /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
@@ -263,6 +263,6 @@ public final class StorageHandoffService extends RecipientDeliveryService {
     public String followerOf(Frame frame) {
         return frame.position().compareTo(firstForStorage) < 0
                 ? ReportedFollowerPosition.ALL_OUTPUTS
-                : destinations.of(frame).follower();
+                : router.of(frame).follower();
     }
 }

@@ -19,18 +19,18 @@ final class GrpcConnectionSetup extends ChannelInboundHandlerAdapter {
     private final GrpcHttp2ConnectionHandler http2;
     private final ChannelHandler negotiation;
     private final IncomingGrpcExportCall.Source source;
-    private final GrpcConnectionLimit open;
+    private final GrpcConnectionLimit connectionLimit;
     private final boolean hasTls;
     private final QuotaCountedConnection counted = new QuotaCountedConnection();
 
     GrpcConnectionSetup(
             GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, IncomingGrpcExportCall.Source source,
-            GrpcConnectionLimit open,
+            GrpcConnectionLimit connectionLimit,
             boolean hasTls) {
         this.http2 = http2;
         this.negotiation = negotiation;
         this.source = source;
-        this.open = open;
+        this.connectionLimit = connectionLimit;
         this.hasTls = hasTls;
     }
 
@@ -44,10 +44,10 @@ final class GrpcConnectionSetup extends ChannelInboundHandlerAdapter {
     public void handlerAdded(ChannelHandlerContext context) {
         // Closing the channel would let gRPC wait for its calls, and those of `Watch` never end.
         GrpcConnectionLimit.Slot slot = new GrpcConnectionLimit.Slot(context.pipeline().firstContext()::close);
-        open.add(slot);
+        connectionLimit.add(slot);
         context.channel().closeFuture().addListener(_ -> {
             counted.close();
-            open.remove(slot);
+            connectionLimit.remove(slot);
         });
         ExportFrameInterceptor.addTo(http2, source, counted, slot);
         context.pipeline().addAfter(context.name(), null, negotiation);

@@ -100,11 +100,13 @@ public final class OtlpGrpcServer implements OtlpSource {
                 virtualThreads,
                 patienceNanos);
         ServerCredentials credentials = ServerTls.forGrpc(tls, SOURCE, telemetry.audit());
-        GrpcConnectionLimit open = new GrpcConnectionLimit(config.get(GrpcSettings.GRPC_MAX_CONNECTIONS), telemetry);
+        GrpcConnectionLimit connectionLimit =
+                new GrpcConnectionLimit(config.get(GrpcSettings.GRPC_MAX_CONNECTIONS), telemetry);
         NettyServerBuilder builder = GrpcServerLimits.builder(
                 new InetSocketAddress(address.host(), address.port()),
                 GrpcServerLimits.around(credentials,
-                        (http2, next) -> new GrpcConnectionSetup(http2, next, exports, open, tls.isPresent())))
+                        (http2, next) -> new GrpcConnectionSetup(http2, next, exports, connectionLimit,
+                                tls.isPresent())))
                 .executor(virtualThreads)
                 // [GrpcMessageSizeLimiter] limits the size of each message, and of all messages together.
                 .maxInboundMessageSize(Integer.MAX_VALUE)

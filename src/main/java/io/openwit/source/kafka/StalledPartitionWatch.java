@@ -50,7 +50,7 @@ final class StalledPartitionWatch {
     private final Map<KafkaPartition, Evidence> watched = new TreeMap<>();
 
     /// The last survey; [BrokerTopicMetadata#NONE] when it has expired.
-    private BrokerTopicMetadata survey = BrokerTopicMetadata.NONE;
+    private BrokerTopicMetadata metadata = BrokerTopicMetadata.NONE;
 
     private long surveyNanos;
     private long nextSurveyNanos;
@@ -104,7 +104,7 @@ final class StalledPartitionWatch {
     /// The partition's high watermark; empty if its leader has not told it lately.
     OptionalLong end(KafkaPartition partition) {
         Evidence evidence = watched.get(partition);
-        long end = Math.max(survey.ends().getOrDefault(partition, -1L), evidence == null ? -1 : evidence.fetchedEnd);
+        long end = Math.max(metadata.ends().getOrDefault(partition, -1L), evidence == null ? -1 : evidence.fetchedEnd);
         return end < 0 ? OptionalLong.empty() : OptionalLong.of(end);
     }
 
@@ -112,7 +112,7 @@ final class StalledPartitionWatch {
     void look(long now) {
         updateSurvey(now);
         Set<KafkaPartition> wanted = new HashSet<>(assigned);
-        wanted.addAll(survey.unassigned());
+        wanted.addAll(metadata.unassigned());
         watched.keySet().retainAll(wanted);
         wanted.forEach(partition -> watched.computeIfAbsent(partition, _ -> new Evidence(now)));
 
@@ -140,11 +140,11 @@ final class StalledPartitionWatch {
 
     private void updateSurvey(long now) {
         if (answer != null && answer.isDone()) {
-            survey = answer.join();
+            metadata = answer.join();
             surveyNanos = now;
             answer = null;
         } else if (now - surveyNanos >= LIMIT_NANOS) {
-            survey = BrokerTopicMetadata.NONE;
+            metadata = BrokerTopicMetadata.NONE;
         }
         if (answer == null && (needsSurvey || now - nextSurveyNanos >= 0)) {
             needsSurvey = false;
@@ -158,7 +158,7 @@ final class StalledPartitionWatch {
         if (evidence.reader != null && evidence.reader != reader) {
             // The topic was recreated or the partition truncated, so the known ends are wrong.
             evidence.fetchedEnd = -1;
-            survey = BrokerTopicMetadata.NONE;
+            metadata = BrokerTopicMetadata.NONE;
             needsSurvey = true;
         }
         evidence.reader = reader;
@@ -169,7 +169,7 @@ final class StalledPartitionWatch {
             evidence.fetchedEnd = fetched.getAsLong();
             evidence.fetchedNanos = now;
         }
-        boolean hasNewEnd = hasFetchedEnd || (surveyNanos == now && survey.ends().containsKey(partition));
+        boolean hasNewEnd = hasFetchedEnd || (surveyNanos == now && metadata.ends().containsKey(partition));
         if (reader.next() != evidence.next || (hasNewEnd && reader.next() >= end(partition).orElseThrow())) {
             evidence.next = reader.next();
             evidence.readNanos = now;
@@ -186,7 +186,7 @@ final class StalledPartitionWatch {
         if (!assigned.contains(partition)) {
             return "not assigned to any member of the group";
         }
-        Optional<String> leader = survey.leaders().getOrDefault(partition, Optional.of("unknown"));
+        Optional<String> leader = metadata.leaders().getOrDefault(partition, Optional.of("unknown"));
         if (end(partition).isEmpty()) {
             return leader.map(its -> "no answer from the leader (" + its + ")").orElse("no leader");
         }

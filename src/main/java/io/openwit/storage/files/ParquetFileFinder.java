@@ -31,9 +31,9 @@ public final class ParquetFileFinder {
     private static final Logger LOG = Logger.getLogger(ParquetFileFinder.class.getName());
 
     private final StorageLayout layout;
-    private final FileVisibilityTracker catalogue;
+    private final FileVisibilityTracker visibility;
     private final ParquetChecksumVerifier checks;
-    private final MissingRowsTracker gaps;
+    private final MissingRowsTracker missingRows;
     private final StorageQuarantine quarantine;
     private final Telemetry telemetry;
     private final ParquetMetadataCache cache;
@@ -46,15 +46,15 @@ public final class ParquetFileFinder {
 
     ParquetFileFinder(
             StorageLayout layout,
-            FileVisibilityTracker catalogue,
+            FileVisibilityTracker visibility,
             ParquetChecksumVerifier checks,
-            MissingRowsTracker gaps,
+            MissingRowsTracker missingRows,
             StorageQuarantine quarantine,
             Telemetry telemetry) {
         this.layout = layout;
-        this.catalogue = catalogue;
+        this.visibility = visibility;
         this.checks = checks;
-        this.gaps = gaps;
+        this.missingRows = missingRows;
         this.quarantine = quarantine;
         this.telemetry = telemetry;
         cache = new ParquetMetadataCache(telemetry.metrics());
@@ -87,11 +87,11 @@ public final class ParquetFileFinder {
     ///
     /// @return what was hidden
     public TenantDiskUsage.Held drop(DayPartition partition) throws IOException {
-        try (FileVisibilityTracker.View view = catalogue.view(partition::equals)) {
+        try (FileVisibilityTracker.View view = visibility.view(partition::equals)) {
             List<Path> files = paths(partition, view);
             TenantDiskUsage.Held dropped = measure(partition, files);
             if (!files.isEmpty()) {
-                catalogue.remove(partition, files);
+                visibility.remove(partition, files);
             }
             return dropped;
         }
@@ -101,7 +101,7 @@ public final class ParquetFileFinder {
         Path directory = layout.directory(partition);
         List<String> names = layout.expectedNames(directory).stream().filter(ParquetFileSummary::isFileName).toList();
         if (!names.isEmpty()) {
-            catalogue.noteNumber(StagingFileSnapshot.numberOf(names.getLast()));
+            visibility.noteNumber(StagingFileSnapshot.numberOf(names.getLast()));
         }
         return names.stream().map(directory::resolve).toList();
     }
@@ -111,8 +111,8 @@ public final class ParquetFileFinder {
     public Path reserve(DayPartition partition) throws IOException {
         allPaths(partition);
         Path path = layout.directory(partition)
-                .resolve(StagingFileSnapshot.stem(catalogue.nextNumber()) + ParquetFileSummary.SUFFIX);
-        catalogue.reserve(path, partition);
+                .resolve(StagingFileSnapshot.stem(visibility.nextNumber()) + ParquetFileSummary.SUFFIX);
+        visibility.reserve(path, partition);
         return path;
     }
 
@@ -185,7 +185,7 @@ public final class ParquetFileFinder {
         if (!superseded.isEmpty()) {
             // The earlier process may have ended before the name of the merged file was on disk.
             layout.disk().syncDirectory(layout.directory(partition));
-            catalogue.remove(partition, superseded);
+            visibility.remove(partition, superseded);
         }
         cache.putSuperseded(partition, Set.copyOf(superseded));
         return superseded;
@@ -214,7 +214,7 @@ public final class ParquetFileFinder {
         if (!unmarked.isEmpty()) {
             layout.disk().syncDirectory(StorageLayout.directoryOf(unmarked.getFirst()));
             // A file that another thread has just set aside must not get its mark back.
-            synchronized (gaps) {
+            synchronized (missingRows) {
                 unmarked.stream().filter(layout.disk()::exists).forEach(layout.expected()::addLoosely);
             }
         }
@@ -319,25 +319,25 @@ public final class ParquetFileFinder {
 
     private void setAside(DayPartition partition, Path path, IOException finding) throws IOException {
         // Several threads can find the same damage, and the gap must not close while the file is still in its place.
-        synchronized (gaps) {
+        synchronized (missingRows) {
             setAsideOnce(partition, path, finding);
         }
     }
 
     private void setAsideOnce(DayPartition partition, Path path, IOException finding) throws IOException {
-        if (catalogue.isLeaving(path)) {
+        if (visibility.isLeaving(path)) {
             throw new IOException("it was damaged after other files had taken its rows", finding);
         }
         String name = partition.tenant() + "." + partition.signal().label() + "." + partition.day() + "."
                 + StorageLayout.nameOf(path) + ".damaged";
         boolean exists = layout.disk().exists(path);
-        if (exists || !gaps.isOpen(name)) {
+        if (exists || !missingRows.isOpen(name)) {
             String text = exists ? OneLineText.of(finding) : path + " has disappeared";
-            gaps.open(name, MissingRows.of(Alarm.STORAGE_PARQUET_DAMAGED, text, partition, lostBatches(path)));
+            missingRows.open(name, MissingRows.of(Alarm.STORAGE_PARQUET_DAMAGED, text, partition, lostBatches(path)));
             if (exists) {
                 quarantine.keep(path, name);
             }
-            catalogue.lost(partition);
+            visibility.lost(partition);
         }
         layout.expected().remove(List.of(path));
         forget(partition, path);

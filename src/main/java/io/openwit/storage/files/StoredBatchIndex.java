@@ -23,7 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Parquet file lists its batches, and [ConvertedBatchBitmap] spares new batches a look at these lists.
 public final class StoredBatchIndex {
     private final StorageLayout layout;
-    private final FileVisibilityTracker catalogue;
+    private final FileVisibilityTracker visibility;
     private final ParquetFileFinder parquet;
     private final ConvertedBatchBitmap filter;
     private final StorageQuarantine quarantine;
@@ -49,12 +49,12 @@ public final class StoredBatchIndex {
 
     StoredBatchIndex(
             StorageLayout layout,
-            FileVisibilityTracker catalogue,
+            FileVisibilityTracker visibility,
             ParquetFileFinder parquet,
             ConvertedBatchBitmap filter,
             StorageQuarantine quarantine) {
         this.layout = layout;
-        this.catalogue = catalogue;
+        this.visibility = visibility;
         this.parquet = parquet;
         this.filter = filter;
         this.quarantine = quarantine;
@@ -104,7 +104,7 @@ public final class StoredBatchIndex {
     }
 
     private boolean isInParquet(BatchId name, DayPartition partition) throws IOException {
-        try (FileVisibilityTracker.View view = catalogue.view(partition::equals)) {
+        try (FileVisibilityTracker.View view = visibility.view(partition::equals)) {
             return parquet.has(parquet.list(partition, view), name);
         }
     }
@@ -113,7 +113,7 @@ public final class StoredBatchIndex {
     boolean hasAll(DayPartition partition, BatchIdRanges names) throws IOException {
         BatchIdRanges stored = new BatchIdRanges();
         staged.keySet().stream().filter(names::contains).forEach(stored::add);
-        try (FileVisibilityTracker.View view = catalogue.view(partition::equals)) {
+        try (FileVisibilityTracker.View view = visibility.view(partition::equals)) {
             stored.addAll(parquet.batchesOf(parquet.list(partition, view), names.spans()));
         }
         if (published.isPresent()) {

@@ -48,7 +48,7 @@ public final class LakeCommitter implements Stepper {
     private final LakeMetrics metrics;
     private final Map<Signal, Long> dueNanos = new EnumMap<>(Signal.class);
     private final Job renewal;
-    private OtherInstallationCheck soleWriter;
+    private OtherInstallationCheck installationCheck;
     private volatile long leaseEndNanos;
 
     /// @param random tells this start of the node from others
@@ -56,7 +56,7 @@ public final class LakeCommitter implements Stepper {
         this.lake = lake;
         this.clocks = clocks;
         candidate = lake.node() + "." + Long.toHexString(random.nextLong());
-        soleWriter = new OtherInstallationCheck(lake, candidate);
+        installationCheck = new OtherInstallationCheck(lake, candidate);
         alarms = telemetry.alarms();
         metrics = telemetry.metrics().lake;
         leaseEndNanos = clocks.monotonicNanos();
@@ -93,7 +93,7 @@ public final class LakeCommitter implements Stepper {
         boolean isHeld = lake.ledger().lease(candidate, LEASE);
         leaseEndNanos = isHeld ? now + LEASE.toNanos() : now;
         if (isHeld) {
-            soleWriter.look();
+            installationCheck.look();
         } else {
             handOver();
         }
@@ -102,7 +102,7 @@ public final class LakeCommitter implements Stepper {
     /// What another node commits is no longer this node's to report.
     private void handOver() {
         dueNanos.clear();
-        soleWriter = new OtherInstallationCheck(lake, candidate);
+        installationCheck = new OtherInstallationCheck(lake, candidate);
         for (Signal signal : Signal.values()) {
             alarms.clear(Alarm.LAKE_COMMIT_FAILED, signal.label());
             metrics.uncommittedFiles.remove(signal.label());

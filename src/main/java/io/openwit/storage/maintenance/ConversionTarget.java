@@ -24,7 +24,7 @@ public interface ConversionTarget {
 
     /// Stores each batch of the file, or sets it aside. After a failure it is called for the same file again, which may
     /// have lost damaged batches meanwhile.
-    Converted write(StagingFileSnapshot staging, StagingToParquetWriter parts) throws IOException;
+    Converted write(StagingFileSnapshot staging, StagingToParquetWriter parquetWriter) throws IOException;
 
     /// Called instead of [#write] if the staging file has disappeared.
     default void abandon() throws IOException {}

@@ -50,7 +50,7 @@ public final class LocalParquetConversion implements ConversionTarget {
     }
 
     @Override
-    public Converted write(StagingFileSnapshot staging, StagingToParquetWriter parts) throws IOException {
+    public Converted write(StagingFileSnapshot staging, StagingToParquetWriter parquetWriter) throws IOException {
         Map<DayPartition, List<StagedBatchLocation>> groups = StagedBatchLocation.byPartition(staging.batches());
         ConvertedBatchBitmap.Additions bits = store.filter.additions();
         for (Map.Entry<DayPartition, List<StagedBatchLocation>> group : groups.entrySet()) {
@@ -65,7 +65,7 @@ public final class LocalParquetConversion implements ConversionTarget {
             for (Map.Entry<DayPartition, List<StagedBatchLocation>> group : groups.entrySet()) {
                 DayPartition partition = group.getKey();
                 Path file = targetOf(partition);
-                Optional<Encoded> encoded = parts.write(
+                Optional<Encoded> encoded = parquetWriter.write(
                         CrashLoopGuard.conversion(staging, partition), ParquetSchema.of(partition.signal()),
                         group.getValue(), () -> drafts.of(file));
                 if (encoded.isEmpty()) {

@@ -132,9 +132,9 @@ public final class ParquetConverter implements OnDemandStepper {
                 damaged.putAll(staged.damaged(found.batches()));
                 staging = withoutDamaged(found);
                 encoder = encoder != null ? encoder : new StagedBatchParquetEncoder(disk, store::checkGoingOn);
-                StagingToParquetWriter parts = new StagingToParquetWriter(store, encoder, staged);
-                ConversionTarget.Converted converted = conversion.write(staging, parts);
-                checkComplete(staging, converted, parts);
+                StagingToParquetWriter parquetWriter = new StagingToParquetWriter(store, encoder, staged);
+                ConversionTarget.Converted converted = conversion.write(staging, parquetWriter);
+                checkComplete(staging, converted, parquetWriter);
                 files = converted.files();
             }
         } else {
@@ -158,9 +158,9 @@ public final class ParquetConverter implements OnDemandStepper {
 
     /// The staging file is about to be deleted, so each of its undamaged batches must have another place.
     private static void checkComplete(
-            StagingFileSnapshot staging, ConversionTarget.Converted converted, StagingToParquetWriter parts) {
+            StagingFileSnapshot staging, ConversionTarget.Converted converted, StagingToParquetWriter parquetWriter) {
         long left = staging.batches().stream()
-                .filter(batch -> !converted.stored().contains(batch.id()) && !parts.hasSetAside(batch))
+                .filter(batch -> !converted.stored().contains(batch.id()) && !parquetWriter.hasSetAside(batch))
                 .count();
         Invariant.check(left == 0, "%d batches of staging file %d are neither stored nor set aside", left,
                 staging.number());

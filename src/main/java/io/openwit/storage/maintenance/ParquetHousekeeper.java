@@ -40,7 +40,7 @@ public final class ParquetHousekeeper implements Stepper {
 
     private final StorageOnDisk store;
     private final Disk disk;
-    private final FileVisibilityTracker catalogue;
+    private final FileVisibilityTracker visibility;
     private final ParquetCompaction compaction;
     private final RetentionExpiry expiry;
     private final TenantDiskUsageCounter usageCounter;
@@ -60,7 +60,7 @@ public final class ParquetHousekeeper implements Stepper {
     public ParquetHousekeeper(StorageOnDisk store) {
         this.store = store;
         disk = store.layout.disk();
-        catalogue = store.catalogue;
+        visibility = store.catalogue;
         compaction = new ParquetCompaction(store);
         expiry = new RetentionExpiry(store);
         usageCounter = new TenantDiskUsageCounter(store);
@@ -87,7 +87,7 @@ public final class ParquetHousekeeper implements Stepper {
     @Override
     public boolean polls() {
         return survey == null || survey.current().isPresent() || !usageCounter.isComplete()
-                || catalogue.hasLeaving(_ -> true);
+                || visibility.hasLeaving(_ -> true);
     }
 
     /// Deletes replaced files, drops old files, or merges small ones.
@@ -109,7 +109,7 @@ public final class ParquetHousekeeper implements Stepper {
     }
 
     private boolean deleteUnread() throws IOException {
-        Map<Path, DayPartition> unread = catalogue.deletable();
+        Map<Path, DayPartition> unread = visibility.deletable();
         store.layout.expected().remove(unread.keySet());
         for (Map.Entry<Path, DayPartition> file : unread.entrySet()) {
             disk.delete(file.getKey());
@@ -124,7 +124,7 @@ public final class ParquetHousekeeper implements Stepper {
                 store.layout.deleteIfEmpty(partition);
             }
         }
-        catalogue.deleted(unread.keySet());
+        visibility.deleted(unread.keySet());
         return !unread.isEmpty();
     }
 
@@ -134,7 +134,7 @@ public final class ParquetHousekeeper implements Stepper {
     }
 
     private void look(long now) {
-        catalogue.takeChanged().forEach(merges::changed);
+        visibility.takeChanged().forEach(merges::changed);
         merges.look(now);
         store.parquet.look();
         try {
@@ -170,7 +170,7 @@ public final class ParquetHousekeeper implements Stepper {
         survey = partitions;
         for (int visits = 0; visits < MAX_VISITS && partitions.current().isPresent(); visits++) {
             DayPartition partition = partitions.current().orElseThrow();
-            try (FileVisibilityTracker.View view = catalogue.view(partition::equals)) {
+            try (FileVisibilityTracker.View view = visibility.view(partition::equals)) {
                 List<Path> files = store.parquet.paths(partition, view);
                 partitions.advance();
                 if (compaction.mayFindWork(files)) {

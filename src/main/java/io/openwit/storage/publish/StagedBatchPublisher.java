@@ -111,9 +111,9 @@ public final class StagedBatchPublisher implements ConversionTarget {
     }
 
     @Override
-    public Converted write(StagingFileSnapshot staging, StagingToParquetWriter parts) throws IOException {
+    public Converted write(StagingFileSnapshot staging, StagingToParquetWriter parquetWriter) throws IOException {
         BatchIdRanges stored = new BatchIdRanges();
-        while (!staging.batches().isEmpty() && !attempt(staging, parts, stored)) {
+        while (!staging.batches().isEmpty() && !attempt(staging, parquetWriter, stored)) {
             metrics.conflicts.inc();
         }
         return new Converted(List.of(), stored);
@@ -121,7 +121,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
 
     /// @param stored gets the names that are claimed when the attempt has succeeded
     /// @return false after a conflict. Each conflict leaves fewer batches, so the attempts end
-    private boolean attempt(StagingFileSnapshot staging, StagingToParquetWriter parts, BatchIdRanges stored)
+    private boolean attempt(StagingFileSnapshot staging, StagingToParquetWriter parquetWriter, BatchIdRanges stored)
             throws IOException {
         long began = store.clocks.wallNanos();
         Set<BatchId> claimed =
@@ -137,7 +137,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
             }
         }
         List<StagedBatchLocation> written = new ArrayList<>();
-        List<LakeFile> files = upload(staging, fresh, parts, written);
+        List<LakeFile> files = upload(staging, fresh, parquetWriter, written);
         written.forEach(batch -> batch.names().forEach(name -> claims.put(name, dayOf(batch))));
         Set<BatchId> unclaimed = written.stream().flatMap(StagedBatchPublisher::rivalsOf).collect(Collectors.toSet());
         failedPublishes++;
@@ -201,7 +201,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
 
     /// @param written gets the batches that are in the files, and so not set aside
     private List<LakeFile> upload(
-            StagingFileSnapshot staging, List<StagedBatchLocation> batches, StagingToParquetWriter parts,
+            StagingFileSnapshot staging, List<StagedBatchLocation> batches, StagingToParquetWriter parquetWriter,
             List<StagedBatchLocation> written)
             throws IOException {
         List<LakeFile> files = new ArrayList<>();
@@ -211,7 +211,7 @@ public final class StagedBatchPublisher implements ConversionTarget {
                 LakeTable table = lake.tables().recent(partition.signal());
                 ObjectUrl url = table.newFile(partition, random);
                 Path draft = store.layout.temporary().resolve(url.name());
-                Optional<Encoded> encoded = parts.write(
+                Optional<Encoded> encoded = parquetWriter.write(
                         CrashLoopGuard.conversion(staging, partition), table.columns(), group.getValue(), () -> draft);
                 if (encoded.isPresent()) {
                     uploads.move(draft, url);

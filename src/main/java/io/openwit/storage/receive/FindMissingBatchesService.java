@@ -17,18 +17,18 @@ import java.util.UUID;
 /// their rows. Thread-safe.
 final class FindMissingBatchesService {
     private final String start = UUID.randomUUID().toString();
-    private final StoredBatchIndex known;
+    private final StoredBatchIndex batchIndex;
     private final RetentionDecider retention;
 
-    FindMissingBatchesService(StoredBatchIndex known, RetentionDecider retention) {
-        this.known = known;
+    FindMissingBatchesService(StoredBatchIndex batchIndex, RetentionDecider retention) {
+        this.batchIndex = batchIndex;
         this.retention = retention;
     }
 
     /// Names this start of storage in each answer. A repair of the lake changes the name too, so that senders search
     /// for lost rows.
     String start() {
-        long repair = known.published().map(LakeBatchLookup::repair).orElse(0L);
+        long repair = batchIndex.published().map(LakeBatchLookup::repair).orElse(0L);
         return repair == 0 ? start : start + "-" + repair;
     }
 
@@ -40,18 +40,18 @@ final class FindMissingBatchesService {
     }
 
     private Set<BatchId> missing(List<Wanted> batches) throws IOException {
-        boolean wasComplete = known.remembersAll();
+        boolean wasComplete = batchIndex.remembersAll();
         Set<BatchId> missing = new HashSet<>();
         for (Wanted batch : batches) {
-            if (retention.keeps(batch.tenant(), batch.day()) && !known.hasTaken(batch.id())) {
+            if (retention.keeps(batch.tenant(), batch.day()) && !batchIndex.hasTaken(batch.id())) {
                 missing.add(batch.id());
             }
         }
         // An incomplete index takes every batch for known, and a look-up can find the damage that makes it incomplete.
-        if (!wasComplete || !known.remembersAll()) {
+        if (!wasComplete || !batchIndex.remembersAll()) {
             throw new IOException("storage is rebuilding its index of batches");
         }
-        Optional<LakeBatchLookup> lake = known.published();
+        Optional<LakeBatchLookup> lake = batchIndex.published();
         return lake.isPresent() ? lake.get().missing(missing) : missing;
     }
 }

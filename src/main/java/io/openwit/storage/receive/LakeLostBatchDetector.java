@@ -25,7 +25,7 @@ final class LakeLostBatchDetector {
     /// Limits the runs that wait for a check, and the missing batches. Further ones are not checked.
     private static final int MAX_REMEMBERED = 256;
 
-    private final StoredBatchIndex known;
+    private final StoredBatchIndex batchIndex;
     private final LakeBatchLookup lake;
     private final Alarms alarms;
 
@@ -35,15 +35,15 @@ final class LakeLostBatchDetector {
     /// The names of the missing batches, each with its id first. Guarded by this object.
     private final Set<List<BatchId>> missing = new LinkedHashSet<>();
 
-    LakeLostBatchDetector(StoredBatchIndex known, LakeBatchLookup lake, Alarms alarms) {
-        this.known = known;
+    LakeLostBatchDetector(StoredBatchIndex batchIndex, LakeBatchLookup lake, Alarms alarms) {
+        this.batchIndex = batchIndex;
         this.lake = lake;
         this.alarms = alarms;
     }
 
     /// Does not wait. The parameters are those of [LostBatchDetector#look].
     void note(BatchId settled, Optional<BatchId> origin) {
-        if (!known.isStaged(settled) && unchecked.size() < MAX_REMEMBERED) {
+        if (!batchIndex.isStaged(settled) && unchecked.size() < MAX_REMEMBERED) {
             unchecked.putIfAbsent(Run.of(settled), Stream.concat(Stream.of(settled), origin.stream()).toList());
         }
     }
@@ -79,7 +79,7 @@ final class LakeLostBatchDetector {
     private void clearWhatIsBack() throws IOException {
         Set<BatchId> claimed = lake.claimed(missing.stream().flatMap(List::stream).toList());
         for (List<BatchId> names : List.copyOf(missing)) {
-            if (names.stream().anyMatch(claimed::contains) || known.hasTaken(names.getFirst())) {
+            if (names.stream().anyMatch(claimed::contains) || batchIndex.hasTaken(names.getFirst())) {
                 missing.remove(names);
                 alarms.clear(Alarm.STORAGE_SET_BACK, names.getFirst().toString());
             }

@@ -24,7 +24,7 @@ final class LostBatchDetector {
     /// Maximum number of node runs, and of missing batches, that are remembered. In practice there are fewer.
     private static final int MAX_REMEMBERED = 256;
 
-    private final StoredBatchIndex known;
+    private final StoredBatchIndex batchIndex;
     private final SenderEpochs senders;
     private final RetentionDecider retention;
     private final Telemetry telemetry;
@@ -40,8 +40,9 @@ final class LostBatchDetector {
     /// The missing batches, each with its origin.
     private final Map<BatchId, Optional<BatchId>> missing = new LinkedHashMap<>();
 
-    LostBatchDetector(StoredBatchIndex known, SenderEpochs senders, RetentionDecider retention, Telemetry telemetry) {
-        this.known = known;
+    LostBatchDetector(StoredBatchIndex batchIndex, SenderEpochs senders, RetentionDecider retention,
+            Telemetry telemetry) {
+        this.batchIndex = batchIndex;
         this.senders = senders;
         this.retention = retention;
         this.telemetry = telemetry;
@@ -51,7 +52,7 @@ final class LostBatchDetector {
     ///
     /// @param origin the origin of the batch, under which storage knows it if the rows came from another ingest node
     void look(BatchId settled, Optional<BatchId> origin) {
-        if (!known.remembersAll() || settled.equals(said.put(Run.of(settled), settled))) {
+        if (!batchIndex.remembersAll() || settled.equals(said.put(Run.of(settled), settled))) {
             return;
         }
         try {
@@ -75,7 +76,7 @@ final class LostBatchDetector {
 
     /// Ends the alarm for the batches that storage has taken since. Called after each group of batches.
     void clearWhatIsBack() {
-        if (missing.isEmpty() || !known.remembersAll()) {
+        if (missing.isEmpty() || !batchIndex.remembersAll()) {
             return;
         }
         for (Iterator<Map.Entry<BatchId, Optional<BatchId>>> each = missing.entrySet().iterator(); each.hasNext();) {
@@ -97,7 +98,7 @@ final class LostBatchDetector {
     }
 
     private boolean hasTaken(BatchId id, Optional<BatchId> origin) throws IOException {
-        return known.hasTaken(id) || origin.isPresent() && known.hasTaken(origin.get());
+        return batchIndex.hasTaken(id) || origin.isPresent() && batchIndex.hasTaken(origin.get());
     }
 
     /// Whether the batch may be unknown because retention has dropped it. Retention may have dropped all batches of a
@@ -105,8 +106,8 @@ final class LostBatchDetector {
     /// epoch, which tells the two cases apart.
     private boolean isDropped(BatchId id, Optional<BatchId> origin) throws IOException {
         return retention.hasDropped()
-                && (known.mayHaveForgotten(id)
-                        || origin.isPresent() && known.mayHaveForgotten(origin.get())
-                        || id.epoch() <= senders.epochOf(id.node()) && !known.hasTakenAny(Run.of(id)));
+                && (batchIndex.mayHaveForgotten(id)
+                        || origin.isPresent() && batchIndex.mayHaveForgotten(origin.get())
+                        || id.epoch() <= senders.epochOf(id.node()) && !batchIndex.hasTakenAny(Run.of(id)));
     }
 }

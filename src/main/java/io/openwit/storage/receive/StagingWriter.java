@@ -64,7 +64,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
 
     private final StorageConfig config;
     private final Path directory;
-    private final FileVisibilityTracker catalogue;
+    private final FileVisibilityTracker visibility;
     private final StoredBatchIndex known;
     private final SenderEpochs senders;
 
@@ -84,7 +84,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final TenantFairWaitQueue line = new TenantFairWaitQueue(lock);
+    private final TenantFairWaitQueue waitQueue = new TenantFairWaitQueue(lock);
     private final Condition converted = lock.newCondition();
     private long bytesInFlight;
 
@@ -124,8 +124,8 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     public StagingWriter(StorageOnDisk store, RandomGenerator random) throws IOException {
         config = store.config;
         directory = store.layout.staging();
-        catalogue = store.catalogue;
-        wakeup = catalogue.stagingWriterWakeup;
+        visibility = store.catalogue;
+        wakeup = visibility.stagingWriterWakeup;
         known = store.known;
         retention = store.retention;
         telemetry = store.telemetry;
@@ -146,7 +146,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         lock.lockInterruptibly();
         try {
             // A tenant that waits for Parquet is not in the line yet, so that others can pass it.
-            while (!poisoned() && !catalogue.admits(tenant, config.limits().pendingRows())) {
+            while (!poisoned() && !visibility.admits(tenant, config.limits().pendingRows())) {
                 if (gone.getAsBoolean()) {
                     return false;
                 }
@@ -168,7 +168,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     }
 
     private boolean takeRoom(TenantId tenant, long bytes, BooleanSupplier gone) throws InterruptedException {
-        try (TenantFairWaitQueue.Place place = line.enter(tenant, bytes)) {
+        try (TenantFairWaitQueue.Place place = waitQueue.enter(tenant, bytes)) {
             while (!poisoned() && !(place.isFirst() && hasRoom(bytes))) {
                 if (gone.getAsBoolean()) {
                     return false;
@@ -189,7 +189,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         lock.lock();
         try {
             bytesInFlight -= bytes;
-            line.wakeFirst();
+            waitQueue.wakeFirst();
         } finally {
             lock.unlock();
         }
@@ -240,7 +240,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         learn();
         List<Waiting> group = takeGroup();
         boolean closed = stagingFiles.closeIfDue(group.isEmpty());
-        catalogue.publishAge();
+        visibility.publishAge();
         if (group.isEmpty()) {
             return closed;
         }
@@ -251,7 +251,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     /// While a file waits for its conversion, streams can begin to wait too, which counts as blocked.
     @Override
     public boolean polls() {
-        return catalogue.oldestClosed().isPresent();
+        return visibility.oldestClosed().isPresent();
     }
 
     @Override

@@ -54,13 +54,13 @@ public final class StorageFlightServers {
     public StorageFlightServers(
             StorageOnDisk store, Optional<Predicate<String>> tokens, IncomingBatchValidator check,
             StagingWriter stagingWriter,
-            OtherStorageEndpointsFile shared) {
+            OtherStorageEndpointsFile otherEndpoints) {
         config = store.config;
         Telemetry telemetry = store.telemetry;
         lookup = new FindMissingBatchesService(store.known, store.retention);
-        service = new StorageFlightService(config, tokens, AHEAD, check, stagingWriter, shared, telemetry);
+        service = new StorageFlightService(config, tokens, AHEAD, check, stagingWriter, otherEndpoints, telemetry);
         serviceInside =
-                new StorageFlightService(config, Optional.empty(), AHEAD_INSIDE, check, stagingWriter, shared,
+                new StorageFlightService(config, Optional.empty(), AHEAD_INSIDE, check, stagingWriter, otherEndpoints,
                         telemetry);
     }
 

@@ -54,7 +54,7 @@ public final class StagedRowCopies implements AutoCloseable {
 
     private final Path temporary;
     private final Disk disk;
-    private final FileVisibilityTracker catalogue;
+    private final FileVisibilityTracker visibility;
     private final ParquetChecksumVerifier checks;
     private final CrashLoopGuard crashLoopGuard;
     private final Telemetry telemetry;
@@ -95,7 +95,7 @@ public final class StagedRowCopies implements AutoCloseable {
 
     public StagedRowCopies(StorageOnDisk store) {
         StorageLayout layout = store.layout;
-        catalogue = store.catalogue;
+        visibility = store.catalogue;
         checks = store.checks;
         crashLoopGuard = store.crashLoopGuard;
         telemetry = store.telemetry;
@@ -205,9 +205,9 @@ public final class StagedRowCopies implements AutoCloseable {
             throws IOException, QueryFailedException {
         Optional<String> finding = staged.damaged(batches).values().stream().findFirst();
         if (finding.isPresent()) {
-            catalogue.requestClose(staging.number());
+            visibility.requestClose(staging.number());
             synchronized (this) {
-                if (catalogue.isPending(staging.number())) {
+                if (visibility.isPending(staging.number())) {
                     telemetry.alarms().raise(Alarm.STORAGE_BATCH_DAMAGED, staging.file().toString(), finding.get()
                             + "; when the file is converted, send the rows again with `openwit archive restore`");
                 }
@@ -267,7 +267,7 @@ public final class StagedRowCopies implements AutoCloseable {
     /// Lets later queries use the copies. The list of batches of a damaged file can shrink, so its copies are not
     /// shared.
     private synchronized void publish(Key key, StagingFileSnapshot staging, List<Copy> held) {
-        if (catalogue.isPending(staging.number()) && !staging.damaged()) {
+        if (visibility.isPending(staging.number()) && !staging.damaged()) {
             held.forEach(copy -> copy.users.incrementAndGet());
             List<Copy> old = copies.put(key, List.copyOf(held));
             release(old == null ? List.of() : old);

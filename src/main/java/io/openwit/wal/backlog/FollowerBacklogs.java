@@ -78,12 +78,13 @@ public final class FollowerBacklogs implements OnDemandStepper {
         if (hasCountedAll) {
             return false;
         }
-        WalStartupReplay past = new WalStartupReplay(wal);
+        WalStartupReplay replay = new WalStartupReplay(wal);
         WalPosition from = countedTo;
-        countedTo = past.segmentEndAfter(from);
+        countedTo = replay.segmentEndAfter(from);
         hasCountedAll = countedTo.equals(from);
         try {
-            past.listSegmentAt(from, (first, end, rows, arrivalNanos) -> add(earlier, first, end, rows, arrivalNanos));
+            replay.listSegmentAt(from,
+                    (first, end, rows, arrivalNanos) -> add(earlier, first, end, rows, arrivalNanos));
         } catch (IOException e) {
             // The followers read the same files, and raise the alarm.
             LOG.log(Level.WARNING, "rows missing from the metrics of the backlog: first={0} end={1} reason={2}",
@@ -97,11 +98,11 @@ public final class FollowerBacklogs implements OnDemandStepper {
         return new Rest(Long.MAX_VALUE);
     }
 
-    private synchronized void add(BacklogRowCounter runs, long first, long end, int rows, long arrivalNanos) {
+    private synchronized void add(BacklogRowCounter counter, long first, long end, int rows, long arrivalNanos) {
         if (rows == 0) {
             return;
         }
-        runs.add(first, end, rows, arrivalNanos);
+        counter.add(first, end, rows, arrivalNanos);
         for (Watched each : watched) {
             each.rows += first >= each.startPosition ? rows : 0;
         }

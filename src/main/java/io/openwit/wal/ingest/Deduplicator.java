@@ -93,13 +93,13 @@ final class Deduplicator implements AutoCloseable {
         if (!config.dedupsAny()) {
             return;
         }
-        WalStartupReplay past = new WalStartupReplay(wal);
+        WalStartupReplay replay = new WalStartupReplay(wal);
         // If rows of some tenants do not enter the window, the number of rows in a segment does not say how many did.
-        WalPosition enough = config.dedupsAll() ? past.positionHolding(config.maxRows()) : WalPosition.BEGINNING;
+        WalPosition enough = config.dedupsAll() ? replay.positionHolding(config.maxRows()) : WalPosition.BEGINNING;
         long rowsFrom = enough.bytes();
-        rows.reserve(past.heldFrom(enough).rows());
-        parts.reserve(past.heldFrom(WalPosition.BEGINNING).parts());
-        past.replay(config.wal().headsAge().toNanos(), enough, new WalStartupReplay.Listener() {
+        rows.reserve(replay.heldFrom(enough).rows());
+        parts.reserve(replay.heldFrom(WalPosition.BEGINNING).parts());
+        replay.replay(config.wal().headsAge().toNanos(), enough, new WalStartupReplay.Listener() {
             @Override
             public void frame(Frame frame) {
                 learn(frame, frame.position().bytes() >= rowsFrom);

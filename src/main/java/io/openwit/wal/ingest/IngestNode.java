@@ -44,13 +44,13 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     private final Wal wal;
     private final Deduplicator deduplicator;
     private final WriteQueue queue;
-    private final TenantWalShares backlog;
+    private final TenantWalShares shares;
     private final IngestThrottleAlarms throttles;
     private final WriteLoop writeLoop;
     private final FingerprintKey fingerprintKey;
     private final Telemetry telemetry;
     private final LongAdder unanswered = new LongAdder();
-    private final ReplacedProcessGuard fencing;
+    private final ReplacedProcessGuard processGuard;
     private final WalCopyBarrier copy;
     private volatile boolean isCopied;
     private volatile boolean closing;
@@ -124,12 +124,13 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         this.deduplicator = deduplicator;
         this.fingerprintKey = fingerprintKey;
         this.telemetry = telemetry;
-        fencing = new ReplacedProcessGuard(clocks);
-        copy = new WalCopyBarrier(fencing, clocks, telemetry.metrics());
+        processGuard = new ReplacedProcessGuard(clocks);
+        copy = new WalCopyBarrier(processGuard, clocks, telemetry.metrics());
         queue = new WriteQueue(clocks, telemetry);
-        backlog = new TenantWalShares(wal, clocks);
-        throttles = new IngestThrottleAlarms(wal, backlog, clocks, telemetry.alarms());
-        writeLoop = new WriteLoop(wal, deduplicator, queue, backlog, throttles, fencing, clocks, telemetry, onPoison);
+        shares = new TenantWalShares(wal, clocks);
+        throttles = new IngestThrottleAlarms(wal, shares, clocks, telemetry.alarms());
+        writeLoop =
+                new WriteLoop(wal, deduplicator, queue, shares, throttles, processGuard, clocks, telemetry, onPoison);
         String opened = "ingest node opened: node={0} epoch={1} sync_on_write={2} dedup_bytes_when_full={3}";
         LOG.log(Level.INFO, opened, new Object[] {
             config.node(),
@@ -230,7 +231,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         if (draining && !pending.passesDrain) {
             return new Outcome.Unavailable("the node is draining");
         }
-        String whyNot = fencing.whyNot();
+        String whyNot = processGuard.whyNot();
         if (whyNot != null) {
             return new Outcome.Unavailable(whyNot);
         }
@@ -258,7 +259,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
             throttles.noRoom(whyNoRoom, frameBytes);
             return new Outcome.Throttled(false, wal.room().retryAfter(), whyNoRoom);
         }
-        if (!backlog.admits(tenant)) {
+        if (!shares.admits(tenant)) {
             throttles.noShare(tenant);
             return new Outcome.Throttled(
                     false,
@@ -314,7 +315,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
 
     /// Ends when another process has replaced this one.
     public ReplacedProcessGuard fencing() {
-        return fencing;
+        return processGuard;
     }
 
     /// The WAL, for its followers and its clock. Only this node appends to it.

@@ -20,7 +20,7 @@ final class IngestThrottleAlarms {
     private static final String SHARE = "the tenant with the largest backlog has used its share of the WAL";
 
     private final Wal wal;
-    private final TenantWalShares backlog;
+    private final TenantWalShares shares;
     private final Clocks clocks;
     private final ThrottleAlarm full;
     private final ThrottleAlarm slow;
@@ -31,9 +31,9 @@ final class IngestThrottleAlarms {
     /// @param tenant null if a batch of this size has no room whatever its tenant is
     private record NoRoom(String why, long frameBytes, @Nullable TenantId tenant, long nanos) {}
 
-    IngestThrottleAlarms(Wal wal, TenantWalShares backlog, Clocks clocks, Alarms alarms) {
+    IngestThrottleAlarms(Wal wal, TenantWalShares shares, Clocks clocks, Alarms alarms) {
         this.wal = wal;
-        this.backlog = backlog;
+        this.shares = shares;
         this.clocks = clocks;
         full = new ThrottleAlarm(alarms, Alarm.WAL_FULL, "", Duration.ZERO, clocks);
         slow = new ThrottleAlarm(alarms, Alarm.CLIENTS_THROTTLED, "wal", ThrottleAlarm.LASTING, clocks);
@@ -74,7 +74,7 @@ final class IngestThrottleAlarms {
         }
         boolean lasts = clocks.monotonicNanos() - refusal.nanos < RETRY_NANOS && (refusal.tenant == null
                 ? wal.room().whyNone(refusal.frameBytes) != null
-                : backlog.isOverShare(refusal.tenant));
+                : shares.isOverShare(refusal.tenant));
         return isNew || lasts ? refusal.why : null;
     }
 }

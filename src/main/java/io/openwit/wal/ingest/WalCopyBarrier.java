@@ -23,7 +23,7 @@ public final class WalCopyBarrier {
 
     private static final String LATE = "the copy of the WAL at processing.wal.copy.url is behind";
 
-    private final ReplacedProcessGuard fencing;
+    private final ReplacedProcessGuard processGuard;
     private final Clocks clocks;
     private final Metrics metrics;
 
@@ -44,8 +44,8 @@ public final class WalCopyBarrier {
 
     private record Held(long end, int batches, long sinceNanos, Release release) {}
 
-    WalCopyBarrier(ReplacedProcessGuard fencing, Clocks clocks, Metrics metrics) {
-        this.fencing = fencing;
+    WalCopyBarrier(ReplacedProcessGuard processGuard, Clocks clocks, Metrics metrics) {
+        this.processGuard = processGuard;
         this.clocks = clocks;
         this.metrics = metrics;
     }
@@ -68,7 +68,7 @@ public final class WalCopyBarrier {
             due = takeWhile(each -> each.end <= copied);
         }
         // The successor of a replaced process may have finished with the objects of this start.
-        due.forEach(each -> each.release.release(fencing.whyNot()));
+        due.forEach(each -> each.release.release(processGuard.whyNot()));
     }
 
     /// Why no batch may be written at present; null if one may.

@@ -41,9 +41,9 @@ final class WriteLoop implements Stepper {
     private final Wal wal;
     private final Deduplicator deduplicator;
     private final WriteQueue queue;
-    private final TenantWalShares backlog;
+    private final TenantWalShares shares;
     private final IngestThrottleAlarms throttles;
-    private final ReplacedProcessGuard fencing;
+    private final ReplacedProcessGuard processGuard;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Runnable onPoison;
@@ -66,18 +66,18 @@ final class WriteLoop implements Stepper {
             Wal wal,
             Deduplicator deduplicator,
             WriteQueue queue,
-            TenantWalShares backlog,
+            TenantWalShares shares,
             IngestThrottleAlarms throttles,
-            ReplacedProcessGuard fencing,
+            ReplacedProcessGuard processGuard,
             Clocks clocks,
             Telemetry telemetry,
             Runnable onPoison) {
         this.wal = wal;
         this.deduplicator = deduplicator;
         this.queue = queue;
-        this.backlog = backlog;
+        this.shares = shares;
         this.throttles = throttles;
-        this.fencing = fencing;
+        this.processGuard = processGuard;
         this.clocks = clocks;
         this.telemetry = telemetry;
         this.onPoison = onPoison;
@@ -170,7 +170,7 @@ final class WriteLoop implements Stepper {
     private void answer(BatchHeader header, Consumer<Optional<RowMask>> answer) {
         // The WAL of a replaced process may never reach storage.
         Optional<RowMask> known =
-                fencing.whyNot() == null ? Optional.of(deduplicator.recognise(header)) : Optional.empty();
+                processGuard.whyNot() == null ? Optional.of(deduplicator.recognise(header)) : Optional.empty();
         if (copy == null || known.map(RowMask::isEmpty).orElse(true)) {
             answer.accept(known);
         } else if (copy.whyNoMore() != null) {
@@ -182,7 +182,7 @@ final class WriteLoop implements Stepper {
     }
 
     private void write() throws IOException {
-        String whyNot = fencing.whyNot();
+        String whyNot = processGuard.whyNot();
         if (whyNot != null) {
             // The clients of batches that waited during a pause have sent them to the successor meanwhile.
             answerAll(new Outcome.Unavailable(whyNot));
@@ -210,7 +210,7 @@ final class WriteLoop implements Stepper {
             telemetry.metrics().walForceSeconds.observe((clocks.monotonicNanos() - forcing) / 1e9);
             trace(timing);
         }
-        backlog.wrote(group.entries());
+        shares.wrote(group.entries());
         lastWriteNanos = clocks.monotonicNanos();
         accept(lastWriteNanos);
         finish(lastWriteNanos - began);
@@ -256,11 +256,11 @@ final class WriteLoop implements Stepper {
         for (PendingWalAppend pending : group.batches()) {
             telemetry.metrics().walWriteMillis.observe((now - pending.offeredNanos()) / 1e6);
         }
-        GroupAcknowledgements acceptance = new GroupAcknowledgements(group);
+        GroupAcknowledgements acknowledgements = new GroupAcknowledgements(group);
         if (copy == null) {
-            acceptance.give(telemetry, now);
+            acknowledgements.give(telemetry, now);
         } else {
-            acceptance.giveAfterCopy(copy, writtenEnd, telemetry, clocks);
+            acknowledgements.giveAfterCopy(copy, writtenEnd, telemetry, clocks);
         }
     }
 

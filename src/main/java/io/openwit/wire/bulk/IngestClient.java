@@ -72,7 +72,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
     private final Telemetry telemetry;
     private final RandomGenerator random;
     private final ManagedChannel channel;
-    private final IngestNodeFailureDetector health;
+    private final IngestNodeFailureDetector failureDetector;
     private final HungNodeDetector hungBatches;
     private final HungNodeDetector hungLookups;
     private final Wakeup wakeup = new Wakeup();
@@ -112,7 +112,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         this.clocks = clocks;
         this.telemetry = telemetry;
         this.random = random;
-        health = new IngestNodeFailureDetector(clocks);
+        failureDetector = new IngestNodeFailureDetector(clocks);
         hungBatches = new HungNodeDetector(clocks);
         hungLookups = new HungNodeDetector(clocks);
         retryNanos = clocks.monotonicNanos();
@@ -205,13 +205,13 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
 
     private void noteHealth(IngestClientStream used, Outcome outcome) {
         switch (outcome) {
-            case Accepted _,Rejected _ -> health.answered();
+            case Accepted _,Rejected _ -> failureDetector.answered();
             case Throttled throttled -> {
             } // may come from this side, because there was no room to send the batch
             case Unavailable unavailable -> {
                 // All batches in a stream that ends are one failure.
                 if (used.alive() || used.isFirstToFail()) {
-                    health.failed();
+                    failureDetector.failed();
                 }
             }
         }
@@ -233,7 +233,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
 
     /// Whether the last requests to the node failed, one after the other. See [IngestNodeFailureDetector].
     public boolean isFailing() {
-        return health.isFailing(connected());
+        return failureDetector.isFailing(connected());
     }
 
     /// Ends the stream, because the node is lost. The batches without an answer are *Unavailable* at once, and can go
@@ -262,12 +262,13 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
     public boolean step() {
         IngestClientStream present = stream;
         if (present != null && config.node().isPresent() && isOverdue(present) && !saysHello()) {
-            health.hangs();
+            failureDetector.hangs();
             present.giveUp("the node answers neither batches nor a hello");
         }
         if (doubtful && !trying.get() && connected() && clocks.monotonicNanos() - connectedNanos >= QUIET_NANOS) {
             doubtful = false;
-            telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address()); // no batch has waited for an answer since
+            // No batch has waited for an answer since.
+            telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
         if (closed || connected() || clocks.monotonicNanos() - retryNanos < 0) {
             return false;
@@ -430,7 +431,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
 
     private void failed(String why) {
         failure = why;
-        health.failed();
+        failureDetector.failed();
         pause();
         int before = failures;
         failures = before + 1;

@@ -40,7 +40,7 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
     private final Metrics metrics;
     private final String node;
     private final ReentrantLock lock = new ReentrantLock();
-    private final TenantFairWaitQueue line = new TenantFairWaitQueue(lock);
+    private final TenantFairWaitQueue waitQueue = new TenantFairWaitQueue(lock);
     private final CompletableFuture<Hello> hello = new CompletableFuture<>();
     /// Batches without an answer, in the order of sending. The next answer is for the first one.
     private final ArrayDeque<Sent> sent = new ArrayDeque<>();
@@ -96,7 +96,7 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
         long bytes = AppendRequest.bytesOf(batch);
         CompletableFuture<Outcome> answer = new CompletableFuture<>();
         lock.lock();
-        try (TenantFairWaitQueue.Place place = line.enter(batch.header().tenant(), bytes)) {
+        try (TenantFairWaitQueue.Place place = waitQueue.enter(batch.header().tenant(), bytes)) {
             long nanos = timeout.toNanos();
             while (end == null && !(place.isFirst() && hasRoom(bytes))) {
                 if (nanos <= 0) {
@@ -199,7 +199,7 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
             if (first != null) {
                 bytesInFlight -= first.bytes;
                 metrics.bulkBytesInFlight.labelValues(node).dec(first.bytes);
-                line.wakeFirst();
+                waitQueue.wakeFirst();
             }
         } finally {
             lock.unlock();
@@ -229,7 +229,7 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
             sent.clear();
             metrics.bulkBytesInFlight.labelValues(node).dec(bytesInFlight);
             bytesInFlight = 0;
-            line.wakeAll();
+            waitQueue.wakeAll();
         } finally {
             lock.unlock();
         }

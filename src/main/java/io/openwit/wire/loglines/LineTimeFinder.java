@@ -109,9 +109,9 @@ final class LineTimeFinder {
                     new ImportTimeWarning(ImportTimeWarning.Kind.UNKNOWN_ZONE, date.zone()));
         }
         boolean isUnique = found.getRules().getTransition(date.time()) == null;
-        ImportTimeWarning doubt = isUnique ? ImportTimeWarning.NONE
+        ImportTimeWarning timeWarning = isUnique ? ImportTimeWarning.NONE
                 : new ImportTimeWarning(ImportTimeWarning.Kind.CLOCK_CHANGE, found.getId());
-        return new Head(date.nanosIn(found), "", doubt);
+        return new Head(date.nanosIn(found), "", timeWarning);
     }
 
     /// @return null if the line begins with no time of a known form
@@ -132,10 +132,11 @@ final class LineTimeFinder {
         String unread = hasName && isDoubtful(name) ? name.group("name") : null;
         String written = time.group("time") + (hasName && unread == null ? ' ' + name.group("name") : "");
         Head head = isYearless ? withYear(written) : ofValue(written, zone);
-        ImportTimeWarning doubt = unread == null || head.nanos() == LogTimeParser.NONE
+        ImportTimeWarning timeWarning = unread == null || head.nanos() == LogTimeParser.NONE
                 ? head.doubt()
                 : new ImportTimeWarning(ImportTimeWarning.Kind.UNKNOWN_ZONE, unread);
-        return new Found(new Head(head.nanos(), level == null ? "" : level, doubt), hasName ? name.end() : time.end(),
+        return new Found(new Head(head.nanos(), level == null ? "" : level, timeWarning),
+                hasName ? name.end() : time.end(),
                 isYearless);
     }
 

@@ -82,7 +82,7 @@ public final class AnyValueReader {
     private int entryCount;
 
     /// Scratch arrays of [#sortEntries].
-    private final AttributeKeySorter order = new AttributeKeySorter(64);
+    private final AttributeKeySorter sorter = new AttributeKeySorter(64);
 
     private long[] sorted = new long[64];
 
@@ -434,19 +434,19 @@ public final class AnyValueReader {
     ///     corrected), or begins with `$`
     private boolean sortEntries(int first) {
         int count = entryCount - first;
-        order.clear();
+        sorter.clear();
         for (int i = 0; i < count; i++) {
-            order.add(entries[2 * (first + i)]);
+            sorter.add(entries[2 * (first + i)]);
         }
         byte[] bytes = protobuf.bytes();
-        boolean repeats = order.sort(bytes);
+        boolean repeats = sorter.sort(bytes);
         if (sorted.length < 2 * count) {
             sorted = new long[4 * count];
         }
         boolean dollar = false;
         boolean invalid = false;
         for (int i = 0; i < count; i++) {
-            int from = 2 * (first + order.at(i));
+            int from = 2 * (first + sorter.at(i));
             System.arraycopy(entries, from, sorted, 2 * i, 2);
             long entryKey = entries[from];
             dollar |= Slice.length(entryKey) > 0 && bytes[Slice.at(entryKey)] == '$';

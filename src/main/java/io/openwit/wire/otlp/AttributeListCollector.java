@@ -33,7 +33,7 @@ final class AttributeListCollector {
     final UnparsedAttributeSlices entries;
     private final ParsedAttributeLists table;
     private final AttributeListReader reader;
-    private final AttributeColumnWriter store;
+    private final AttributeColumnWriter columnWriter;
 
     private int lists;
     private int longest;
@@ -56,7 +56,7 @@ final class AttributeListCollector {
         entries = new UnparsedAttributeSlices(row);
         table = new ParsedAttributeLists(known.none());
         reader = new AttributeListReader(row, entries, table, known, maxEntries, areOfRows);
-        store = new AttributeColumnWriter(row, table);
+        columnWriter = new AttributeColumnWriter(row, table);
     }
 
     /// Removes all lists.
@@ -124,7 +124,7 @@ final class AttributeListCollector {
         entries.grow(capacity);
         table.grow(capacity);
         reader.grow(capacity);
-        store.grow(capacity);
+        columnWriter.grow(capacity);
         unused = new long[capacity];
     }
 
@@ -235,12 +235,12 @@ final class AttributeListCollector {
             row.fingerprint.add(known.empty().high(), known.empty().low(), lists, high, low);
             return;
         }
-        store.open(table.keysOf, lists, map);
+        columnWriter.open(table.keysOf, lists, map);
         for (int g = 0; g < table.groupCount; g++) {
             if (table.groups[g].size > 0) {
-                store.add(table.groups[g], map, types, high, low);
+                columnWriter.add(table.groups[g], map, types, high, low);
             }
         }
-        store.close(lists, map, types);
+        columnWriter.close(lists, map, types);
     }
 }

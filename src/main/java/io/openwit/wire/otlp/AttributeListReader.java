@@ -45,7 +45,7 @@ final class AttributeListReader {
     private int[] entriesFrom = new int[AttributeListCollector.FIRST_CAPACITY];
 
     /// The keys of a list whose keys are not known.
-    private final AttributeKeySorter order = new AttributeKeySorter(64);
+    private final AttributeKeySorter sorter = new AttributeKeySorter(64);
 
     /// @param maxEntries most attributes that are stored of a list
     AttributeListReader(
@@ -245,7 +245,7 @@ final class AttributeListReader {
         table.members[table.membersEnd++] = list;
         SameKeyAttributeLists group = table.open(table.membersEnd - 1, count);
         int at = group.valuesAt;
-        order.clear();
+        sorter.clear();
         int correctionsBefore = row.takeCorrections();
         int keyBytes = 0;
         FieldNameRedactionHint ofNames = null;
@@ -254,7 +254,7 @@ final class AttributeListReader {
             byte letter = values.letter;
             long content = values.content;
             long key = values.key;
-            order.add(key);
+            sorter.add(key);
             keyBytes += Slice.length(key);
             if (AnyValueReader.isNested(letter)) {
                 AttributeDropAndHashRules secrets = rules.secrets();
@@ -300,11 +300,11 @@ final class AttributeListReader {
             return candidate;
         }
         byte[] bytes = protobuf.bytes();
-        boolean repeats = order.sort(bytes);
+        boolean repeats = sorter.sort(bytes);
         StoredKeyNames names =
-                StoredKeyNames.of(order, bytes, repeats, added, unstorable, maxEntries, rules, equality(list));
+                StoredKeyNames.of(sorter, bytes, repeats, added, unstorable, maxEntries, rules, equality(list));
         boolean kept = unstorable.isEmpty() && AttributeKeyListCache.keeps(count, keyBytes);
-        AttributeKeyList keys = new AttributeKeyList(order, bytes, row.keysFingerprint, rules, names, added, kept);
+        AttributeKeyList keys = new AttributeKeyList(sorter, bytes, row.keysFingerprint, rules, names, added, kept);
         if (kept) {
             known.keep(signature, keys);
         }
@@ -316,7 +316,7 @@ final class AttributeListReader {
             return false;
         }
         for (int i = 0; i < count; i++) {
-            if (!list.has(i, protobuf.bytes(), Slice.at(order.key(i)), Slice.length(order.key(i)))) {
+            if (!list.has(i, protobuf.bytes(), Slice.at(sorter.key(i)), Slice.length(sorter.key(i)))) {
                 return false;
             }
         }

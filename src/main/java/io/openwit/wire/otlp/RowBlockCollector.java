@@ -43,7 +43,7 @@ final class RowBlockCollector {
     private static final long MIN_REQUEST_WEIGHT = 64 << 20;
 
     private final RequestReaderState row;
-    private final ResourceAndScope envelope;
+    private final ResourceAndScope resourceAndScope;
     private final FingerprintHasher fingerprint;
 
     /// The rows. Each has a number of entries: those of its resource, of its scope, and those set by [#share].
@@ -124,7 +124,7 @@ final class RowBlockCollector {
 
     RowBlockCollector(RequestReaderState row) {
         this.row = row;
-        envelope = new ResourceAndScope(row);
+        resourceAndScope = new ResourceAndScope(row);
         fingerprint = row.fingerprint;
         maxFullBytes = row.limits.maxPartBytes() - OpenBatchColumns.ROW_BYTES;
         maxBlockBytes = Math.min(BLOCK_BYTES, row.limits.maxRowBytes() / ResourceAndScope.LEAST_SHARE_OF_ROWS);
@@ -188,7 +188,7 @@ final class RowBlockCollector {
 
     private void readResource() throws MalformedRequestException {
         endScope();
-        envelope.readResource(
+        resourceAndScope.readResource(
                 signal, row.sent.resource, row.sent.resourceUrl,
                 shaper == null ? AddedAttributes.NONE : shaper.ofResource());
         resourceStored = false;
@@ -237,7 +237,7 @@ final class RowBlockCollector {
             return message;
         }
         chargedTo -= Math.max(0, Slice.length(message) - Slice.length(sent)) + rules.ofRow().bytes;
-        if (rules.ofResource() != envelope.added()) {
+        if (rules.ofResource() != resourceAndScope.added()) {
             readResource();
         }
         return message;
@@ -268,12 +268,12 @@ final class RowBlockCollector {
             endPiece();
         }
         if (!scopeRead) {
-            envelope.readScope(columns(), row.sent.scope, row.sent.scopeUrl);
+            resourceAndScope.readScope(columns(), row.sent.scope, row.sent.scopeUrl);
             scopeRead = true;
-            maxRowBytes = row.limits.maxRowBytes() - envelope.storedBytes();
+            maxRowBytes = row.limits.maxRowBytes() - resourceAndScope.storedBytes();
         }
         row.beginRow();
-        if (envelope.isRejected()) {
+        if (resourceAndScope.isRejected()) {
             row.reject(RejectReason.LIMIT_EXCEEDED);
         }
         return block.count();
@@ -293,7 +293,7 @@ final class RowBlockCollector {
 
     /// Finds the columns for the rows of the current resource.
     private void route() throws MalformedRequestException {
-        long hash = envelope.resourceHash();
+        long hash = resourceAndScope.resourceHash();
         if (!target().hasSections()) {
             OpenBatchColumns chosen = target().columnsFor(hash);
             if (chosen != columns) {
@@ -319,7 +319,7 @@ final class RowBlockCollector {
         if (columns().sectionBytes() == 0) {
             return; // all its rows were rejected
         }
-        moveTo(target().nextPiece(columns(), envelope.resourceHash()));
+        moveTo(target().nextPiece(columns(), resourceAndScope.resourceHash()));
     }
 
     private void moveTo(OpenBatchColumns next) throws MalformedRequestException {
@@ -348,7 +348,7 @@ final class RowBlockCollector {
 
     /// Sets the fingerprint to the state from which the rows of the current scope continue.
     void resumeScope() {
-        fingerprint.resume(envelope.high(), envelope.low());
+        fingerprint.resume(resourceAndScope.high(), resourceAndScope.low());
     }
 
     /// Ends the open row. It joins the block unless it was rejected.
@@ -358,7 +358,7 @@ final class RowBlockCollector {
     /// @param from where the row's message begins
     /// @param end where it ends
     void end(boolean matchesAlone, long time, int from, int end) throws MalformedRequestException {
-        end(matchesAlone, time, envelope.high(), envelope.low(), from, end);
+        end(matchesAlone, time, resourceAndScope.high(), resourceAndScope.low(), from, end);
     }
 
     /// Ends a row whose fingerprint does not continue from the state of its scope.
@@ -378,7 +378,7 @@ final class RowBlockCollector {
             result().noteRow(Slice.of(from, end - from), detail);
             return;
         }
-        int entries = envelope.entries() + sharedEntries;
+        int entries = resourceAndScope.entries() + sharedEntries;
         corrections[block.count()] = row.corrections();
         messages[block.count()] = Slice.of(from, end - from);
         block.add(stateHigh, stateLow, matchesAlone, time, length, entries);
@@ -500,18 +500,18 @@ final class RowBlockCollector {
             if (resourceStored) {
                 to.envelope().repeatResource();
             } else {
-                charge(envelope.resourceBytes());
-                envelope.storeResource(to);
+                charge(resourceAndScope.resourceBytes());
+                resourceAndScope.storeResource(to);
             }
-            charge(envelope.scopeBytes());
-            envelope.storeScope(to);
+            charge(resourceAndScope.scopeBytes());
+            resourceAndScope.storeScope(to);
             resourceStored = true;
             scopeStored = true;
             rows--;
         }
         to.envelope().repeat(rows);
         for (; runFrom < count; runFrom++) {
-            corrections[runFrom] |= envelope.corrections();
+            corrections[runFrom] |= resourceAndScope.corrections();
         }
     }
 

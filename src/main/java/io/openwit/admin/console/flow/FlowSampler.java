@@ -50,7 +50,7 @@ public final class FlowSampler {
 
     private final Supplier<MemberState> state;
     private final Clocks clocks;
-    private final FlowFiguresReader meter;
+    private final FlowFiguresReader reader;
     private final SampledAlarms alarms;
     private final FlowVerdictDebouncer ofNode = new FlowVerdictDebouncer();
     private final FlowVerdictDebouncer ofUnknownTenant = new FlowVerdictDebouncer();
@@ -72,7 +72,7 @@ public final class FlowSampler {
         this.stages = stages;
         this.state = state;
         this.clocks = clocks;
-        meter = new FlowFiguresReader(stages, telemetry);
+        reader = new FlowFiguresReader(stages, telemetry);
         alarms = new SampledAlarms(clocks, telemetry.alarms());
     }
 
@@ -82,7 +82,7 @@ public final class FlowSampler {
 
     private void sample() {
         long now = clocks.monotonicNanos();
-        FlowFigures figures = meter.read(now, state.get());
+        FlowFigures figures = reader.read(now, state.get());
         alarms.look(figures);
         remember(now, figures);
         Map<String, FlowVerdict> verdicts = new HashMap<>();

@@ -49,7 +49,7 @@ final class TailScan implements WalTailReader.Visitor {
     private final WalTailReader wal;
     private final TailCpuBudget budget;
     private final TailRequest asked;
-    private final SealedBatchDecoder opener = new SealedBatchDecoder(MAX_OPENED_BYTES);
+    private final SealedBatchDecoder decoder = new SealedBatchDecoder(MAX_OPENED_BYTES);
 
     /// The selected batches that have not been opened, the oldest first. The budget limits their number.
     private final Deque<Seen> waiting = new ArrayDeque<>();
@@ -202,7 +202,7 @@ final class TailScan implements WalTailReader.Visitor {
     private @Nullable DecodedBatchRows open(Seen batch, Content content) {
         budget.chargeOpening(Math.clamp(batch.sourceBytes(), batch.rowBytes(), MAX_OPENED_BYTES));
         try {
-            DecodedBatchRows opened = opener.open(batch.signal(), content.sealed());
+            DecodedBatchRows opened = decoder.open(batch.signal(), content.sealed());
             return opened.rows() == batch.rows() ? opened : null;
         } catch (MalformedBatchException _) {
             return null;

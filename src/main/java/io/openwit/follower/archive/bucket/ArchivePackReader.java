@@ -49,7 +49,7 @@ final class ArchivePackReader implements Closeable {
     private final long objectBytes;
     private final List<Entry> entries = new ArrayList<>();
     private final List<Archived> batches = new ArrayList<>();
-    private final JoinedBatchSplitter cutter = new JoinedBatchSplitter();
+    private final JoinedBatchSplitter splitter = new JoinedBatchSplitter();
     private long expectedBytes;
     private @Nullable InputStream in;
     private long at;
@@ -144,7 +144,7 @@ final class ArchivePackReader implements Closeable {
     }
 
     JoinedBatchSplitter.Single single(Entry entry) throws IOException, MalformedBatchException {
-        return cutter.read(entry.signal, batches, entry.batch, this::bytesOf);
+        return splitter.read(entry.signal, batches, entry.batch, this::bytesOf);
     }
 
     /// The notes and messages of a batch, unchecked. Batches that are read in their order share a request.

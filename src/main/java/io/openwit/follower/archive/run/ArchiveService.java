@@ -204,11 +204,11 @@ public final class ArchiveService implements FollowerService {
     /// Uploads the rest while the bucket makes progress.
     private void uploadRest(ArchiveUploader own) {
         ShutdownDeadline.Peer bucket =
-                wiring.stopWatch().watch("archive.url", () -> !own.isUploaded(), own::progress, () -> {});
+                wiring.shutdownDeadline().watch("archive.url", () -> !own.isUploaded(), own::progress, () -> {});
         // The first failure may be that of an attempt which began before the stop.
         long tooMany = own.failures() + 2;
         while (!own.flush() && own.failures() < tooMany && !bucket.isGivenUp()
-                && wiring.stopWatch().timeToFlush().isPositive()) {
+                && wiring.shutdownDeadline().timeToFlush().isPositive()) {
             wiring.clocks().pause(LOOK_NANOS);
         }
         bucket.forget();

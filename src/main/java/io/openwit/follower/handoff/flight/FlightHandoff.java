@@ -55,7 +55,7 @@ public final class FlightHandoff implements HandoffProtocol {
     /// A batch that no stream takes for this long makes way for batches of other signals.
     private static final long MAX_HELD_NANOS = 1_000_000_000L;
 
-    private final HandoffDeliveryContext<FlightDelivery> backlog;
+    private final HandoffDeliveryContext<FlightDelivery> context;
     private final RejectedBatchPolicy rejections;
     private final SignalSendQueues sendQueues;
     private final NextFlightBatchChooser chooser;
@@ -82,25 +82,25 @@ public final class FlightHandoff implements HandoffProtocol {
             RandomGenerator random,
             Telemetry telemetry) {
         HandoffRecipient storage = new HandoffRecipient.Storage(config.endpoint().toString(), share);
-        HandoffDeliveryContext<FlightDelivery> backlog = new HandoffDeliveryContext<>(
+        HandoffDeliveryContext<FlightDelivery> context = new HandoffDeliveryContext<>(
                 follower, storage, config.maxBatches(), deadLetters, deadLetterThreads, clocks, random, telemetry);
-        return new Handoff(backlog,
-                new FlightHandoff(config, backlog, new SenderEpochAnnouncement(sender, senderEpoch)));
+        return new Handoff(context,
+                new FlightHandoff(config, context, new SenderEpochAnnouncement(sender, senderEpoch)));
     }
 
     /// @param start the present start of this node
-    public FlightHandoff(HandoffConfig config, HandoffDeliveryContext<FlightDelivery> backlog,
+    public FlightHandoff(HandoffConfig config, HandoffDeliveryContext<FlightDelivery> context,
             SenderEpochAnnouncement start) {
-        this(new FlightConnection(config), backlog, start);
+        this(new FlightConnection(config), context, start);
     }
 
     /// @param connection to the endpoint; owned by this from now on
-    FlightHandoff(FlightConnection connection, HandoffDeliveryContext<FlightDelivery> backlog,
+    FlightHandoff(FlightConnection connection, HandoffDeliveryContext<FlightDelivery> context,
             SenderEpochAnnouncement start) {
-        this.backlog = backlog;
-        rejections = new RejectedBatchPolicy(backlog);
-        sendQueues = new SignalSendQueues(connection, backlog, rejections, start.sender());
-        chooser = new NextFlightBatchChooser(backlog, new FlightMessageEncoder(connection.config), start, sendQueues,
+        this.context = context;
+        rejections = new RejectedBatchPolicy(context);
+        sendQueues = new SignalSendQueues(connection, context, rejections, start.sender());
+        chooser = new NextFlightBatchChooser(context, new FlightMessageEncoder(connection.config), start, sendQueues,
                 rejections);
     }
 
@@ -119,10 +119,10 @@ public final class FlightHandoff implements HandoffProtocol {
         } finally {
             sendQueues.flush();
         }
-        if (!backlog.window.full()) {
+        if (!context.window.full()) {
             rejections.blockedBy(null);
         } else if (chooser.prepared() == null && sendQueues.areIdle()) {
-            rejections.blockedBy(backlog.window.oldest());
+            rejections.blockedBy(context.window.oldest());
         }
         return worked;
     }
@@ -168,7 +168,7 @@ public final class FlightHandoff implements HandoffProtocol {
     }
 
     private boolean isFlooded() {
-        return backlog.follower.unreadBytes() > FLOOD_BYTES;
+        return context.follower.unreadBytes() > FLOOD_BYTES;
     }
 
     @Override
@@ -193,7 +193,7 @@ public final class FlightHandoff implements HandoffProtocol {
             // A batch that waits for the writer of the dead letters holds up its send queue, and that writer sends
             // news.
             FlightDelivery due = sendQueue.firstDue(now);
-            if (due == null || due.history.finalRejection == null || backlog.deadLetters.hasRoom()) {
+            if (due == null || due.history.finalRejection == null || context.deadLetters.hasRoom()) {
                 wait = Math.min(wait, sendQueue.nanosUntilDue(now));
             }
         }
@@ -235,7 +235,7 @@ public final class FlightHandoff implements HandoffProtocol {
 
     /// Lets a batch wait in its send queue again, unless it is being written to the dead letters.
     private FlightDelivery recall(BatchId batch) {
-        FlightDelivery delivery = requireNonNull(backlog.window.find(batch));
+        FlightDelivery delivery = requireNonNull(context.window.find(batch));
         chooser.putBack();
         if (delivery.state() instanceof FlightDelivery.InFlight) {
             sendQueues.recall(delivery);

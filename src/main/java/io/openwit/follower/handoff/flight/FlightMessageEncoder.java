@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 /// Makes messages of sealed rows. Not thread-safe.
 final class FlightMessageEncoder {
     /// Null if the rows are sent as they were sealed.
-    private final @Nullable SealedBatchDecompressor plain;
+    private final @Nullable SealedBatchDecompressor decompressor;
 
     private final Optional<LocalStorageConnection> inside;
 
     FlightMessageEncoder(HandoffConfig config) {
         inside = config.inside();
-        plain = switch (config.compression()) {
+        decompressor = switch (config.compression()) {
             case LZ4 -> null;
             case NONE -> new SealedBatchDecompressor();
         };
@@ -29,7 +29,7 @@ final class FlightMessageEncoder {
     /// @param rows from position to limit; the result may share their bytes
     /// @throws MalformedBatchException the rows are not what was sealed
     OutgoingFlightBatch messages(ByteBuffer rows, FlightBatchMetadata metadata) throws MalformedBatchException {
-        ByteBuffer sent = plain == null ? rows : plain.of(rows);
+        ByteBuffer sent = decompressor == null ? rows : decompressor.of(rows);
         SealedArrowMessages sealed = SealedArrowMessages.of(sent);
         if (inside.isPresent()) {
             return new OutgoingFlightBatch.Whole(

@@ -51,7 +51,7 @@ class FlightPutStream<B> {
     private final ClientCall<InputStream, byte[]> call;
 
     /// Gathers the bytes for the network. The storage of this process gets each message as an object instead.
-    private final GrpcMessageCoalescer joined;
+    private final GrpcMessageCoalescer coalescer;
 
     private final FlightMessageWriter writer;
 
@@ -73,8 +73,8 @@ class FlightPutStream<B> {
         this.signal = signal;
         config = connection.config;
         call = connection.newPut();
-        joined = new GrpcMessageCoalescer(call::sendMessage);
-        writer = new FlightMessageWriter(joined);
+        coalescer = new GrpcMessageCoalescer(call::sendMessage);
+        writer = new FlightMessageWriter(coalescer);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -130,7 +130,7 @@ class FlightPutStream<B> {
 
     /// Passes the bytes that wait to gRPC. The owner calls this before it waits for anything.
     void flush() {
-        joined.flush();
+        coalescer.flush();
     }
 
     /// Finds out which batches the endpoint has, and forgets them. With [Acknowledge#PER_BATCH] a PutResult names one.
@@ -182,7 +182,7 @@ class FlightPutStream<B> {
     void finish() {
         if (!finishing) {
             finishing = true;
-            joined.flush();
+            coalescer.flush();
             call.halfClose();
         }
     }
@@ -192,7 +192,7 @@ class FlightPutStream<B> {
     }
 
     void cancel(String why) {
-        joined.discard();
+        coalescer.discard();
         call.cancel(why, null);
     }
 }

@@ -32,7 +32,7 @@ public final class FlightResender implements Resender {
     private static final long LOOK_NANOS = 50_000_000L;
 
     private final HandoffConfig config;
-    private final FlightMessageEncoder sentRows;
+    private final FlightMessageEncoder encoder;
     private final Clocks clocks;
     private final String endpoint;
     private final FlightConnection connection;
@@ -54,7 +54,7 @@ public final class FlightResender implements Resender {
     public FlightResender(HandoffConfig config, Clocks clocks) throws IOException {
         this.config = config;
         this.clocks = clocks;
-        sentRows = new FlightMessageEncoder(config);
+        encoder = new FlightMessageEncoder(config);
         endpoint = config.endpoint().toString();
         connection = new FlightConnection(config);
         headers = connection.headers();
@@ -72,7 +72,7 @@ public final class FlightResender implements Resender {
         FlightBatchMetadata metadata = new FlightBatchMetadata(
                 kept.id(), kept.tenant(), kept.signal(), kept.rows(), Optional.of(kept.id().node()),
                 FlightBatchMetadata.REPLAY, Optional.empty(), kept.origin(), Optional.empty());
-        OutgoingFlightBatch flight = sentRows.messages(kept.sealed().duplicate(), metadata);
+        OutgoingFlightBatch flight = encoder.messages(kept.sealed().duplicate(), metadata);
         Sent batch = new Sent(kept, listener, flight, flight.bytes());
         if (config.acknowledge() == Acknowledge.PER_STREAM && !hasRoomFor(batch)) {
             // Only the end of a stream makes room.

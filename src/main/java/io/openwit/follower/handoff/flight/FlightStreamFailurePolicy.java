@@ -28,15 +28,15 @@ final class FlightStreamFailurePolicy {
     private final Telemetry telemetry;
 
     /// @param sender this node
-    FlightStreamFailurePolicy(HandoffConfig config, HandoffDeliveryContext<?> backlog, SignalSendQueues sendQueues,
+    FlightStreamFailurePolicy(HandoffConfig config, HandoffDeliveryContext<?> context, SignalSendQueues sendQueues,
             RejectedBatchPolicy rejections, NodeId sender) {
         acknowledge = config.acknowledge();
         endpoint = config.endpoint().toString();
-        recipient = backlog.recipient;
+        recipient = context.recipient;
         this.sendQueues = sendQueues;
         this.rejections = rejections;
         this.sender = sender;
-        telemetry = backlog.telemetry;
+        telemetry = context.telemetry;
     }
 
     /// The endpoint has ended a stream.

@@ -38,10 +38,10 @@ final class NextFlightBatchChooser {
     /// A batch that cannot be opened is read again after this time if too many dead letters are being written.
     private static final long DEAD_LETTER_PAUSE_NANOS = 1_000_000_000L;
 
-    private final HandoffDeliveryContext<FlightDelivery> backlog;
+    private final HandoffDeliveryContext<FlightDelivery> context;
     private final HandoffBatchReader reader;
     private final HandoffRecipient recipient;
-    private final FlightMessageEncoder sentRows;
+    private final FlightMessageEncoder encoder;
     private final SenderEpochAnnouncement start;
     private final SignalSendQueues sendQueues;
     private final RejectedBatchPolicy rejections;
@@ -57,13 +57,13 @@ final class NextFlightBatchChooser {
     record Prepared(FlightDelivery delivery, FlightSendQueue sendQueue, OutgoingFlightBatch messages, int bytes,
             long sinceNanos) {}
 
-    NextFlightBatchChooser(HandoffDeliveryContext<FlightDelivery> backlog, FlightMessageEncoder sentRows,
+    NextFlightBatchChooser(HandoffDeliveryContext<FlightDelivery> context, FlightMessageEncoder encoder,
             SenderEpochAnnouncement start,
             SignalSendQueues sendQueues, RejectedBatchPolicy rejections) {
-        this.backlog = backlog;
-        reader = backlog.reader;
-        recipient = backlog.recipient;
-        this.sentRows = sentRows;
+        this.context = context;
+        reader = context.reader;
+        recipient = context.recipient;
+        this.encoder = encoder;
         this.start = start;
         this.sendQueues = sendQueues;
         this.rejections = rejections;
@@ -109,7 +109,7 @@ final class NextFlightBatchChooser {
 
     /// Called after the follower's position was forced.
     void committed() {
-        settled = Optional.ofNullable(backlog.window.lastStored());
+        settled = Optional.ofNullable(context.window.lastStored());
     }
 
     /// Whether batches that go elsewhere were read since the last call. There may be more batches behind them.
@@ -123,7 +123,7 @@ final class NextFlightBatchChooser {
         for (FlightSendQueue sendQueue : sendQueues.inTurn(now)) {
             FlightDelivery due = sendQueue.firstDue(now);
             if (due == null || !(due.history.finalRejection == null ? hasStream(sendQueue, now)
-                    : backlog.deadLetters.hasRoom())) {
+                    : context.deadLetters.hasRoom())) {
                 continue;
             }
             Frame frame = reader.again(due);
@@ -169,7 +169,7 @@ final class NextFlightBatchChooser {
 
     private @Nullable Prepared prepareNew(long now) throws IOException {
         for (int i = 0; i < MAX_LOOKED_AT; i++) {
-            Frame frame = backlog.next();
+            Frame frame = context.next();
             if (frame == null) {
                 return null;
             }
@@ -194,7 +194,7 @@ final class NextFlightBatchChooser {
     void lookAhead(int batches, long now) throws IOException {
         for (int i = 0; i < batches; i++) {
             // The rows are checked here, because a copy can replace damaged ones only when a batch is read first.
-            Frame frame = backlog.next();
+            Frame frame = context.next();
             if (frame == null) {
                 return;
             }
@@ -209,7 +209,7 @@ final class NextFlightBatchChooser {
     ///
     /// @return null if it need not be sent
     private @Nullable FlightDelivery enter(Frame frame) {
-        FlightDelivery delivery = backlog.enter(frame, this::deliveryOf);
+        FlightDelivery delivery = context.enter(frame, this::deliveryOf);
         passedOver |= delivery == null;
         return delivery;
     }
@@ -235,11 +235,11 @@ final class NextFlightBatchChooser {
     /// @return null if no row is selected, or if the rows cannot be opened and move to the dead letters
     private @Nullable Prepared prepare(FlightSendQueue sendQueue, FlightDelivery delivery, Frame frame, long now)
             throws IOException {
-        try (Telemetry.Timing _ = backlog.telemetry
+        try (Telemetry.Timing _ = context.telemetry
                 .begin(Stage.PLAN)
-                .in(backlog.telemetry.spans().batch(delivery.origin, delivery.id, sendQueue.signal))
+                .in(context.telemetry.spans().batch(delivery.origin, delivery.id, sendQueue.signal))
                 .with(StageSpanAttribute.SIGNAL, sendQueue.signal.label())) {
-            SelectedRows rows = reader.lend(frame, backlog.selectionOf(delivery));
+            SelectedRows rows = reader.lend(frame, context.selectionOf(delivery));
             if (delivery.rows == 0) {
                 delivery.rows = rows.count();
                 recipient.countLeftOut(sendQueue.signal, rows.leftOut());
@@ -248,19 +248,19 @@ final class NextFlightBatchChooser {
                 reader.release();
                 passedOver = true;
                 sendQueue.take(delivery, new FlightDelivery.Skipped());
-                backlog.window.slide();
+                context.window.slide();
                 return null;
             }
             FlightBatchMetadata metadata = new FlightBatchMetadata(
                     delivery.id, delivery.tenant, sendQueue.signal, rows.count(), Optional.of(start.sender()),
                     start.epoch(),
                     settled.map(batch -> batch.id), frame.origin(), settled.flatMap(batch -> batch.origin));
-            OutgoingFlightBatch outgoing = sentRows.messages(rows.sealed(), metadata);
+            OutgoingFlightBatch outgoing = encoder.messages(rows.sealed(), metadata);
             sendQueue.take(delivery, new FlightDelivery.Held());
             delivery.history.wasSentAlone |= sendQueue.isAlone;
             return new Prepared(delivery, sendQueue, outgoing, outgoing.bytes(), now);
         } catch (MalformedBatchException e) {
-            if (backlog.deadLetters.hasRoom()) {
+            if (context.deadLetters.hasRoom()) {
                 String why = "its rows cannot be opened, and were not sent: " + e.getMessage();
                 giveUp(sendQueue, delivery, frame, BatchDeadLetter.READ, why, new CompletableFuture<>());
             } else {
@@ -280,14 +280,14 @@ final class NextFlightBatchChooser {
             String why,
             CompletableFuture<DeadLetterMoveResult> result)
             throws IOException {
-        SelectedRows rows = reader.forDeadLetter(frame, frame.keep(), backlog.selectionOf(delivery));
+        SelectedRows rows = reader.forDeadLetter(frame, frame.keep(), context.selectionOf(delivery));
         sendQueue.take(delivery, new FlightDelivery.Leaving());
         if (rows.count() == 0) {
             leave(delivery, result);
             return;
         }
-        long ageNanos = delivery.history.nanosSinceRejection(backlog.clocks.monotonicNanos());
-        backlog.writeDeadLetter(frame, rows, stage, why, ageNanos, (whyNot, now) -> {
+        long ageNanos = delivery.history.nanosSinceRejection(context.clocks.monotonicNanos());
+        context.writeDeadLetter(frame, rows, stage, why, ageNanos, (whyNot, now) -> {
             if (whyNot.isEmpty()) {
                 sendQueues.count("failed");
                 leave(delivery, result);
@@ -302,7 +302,7 @@ final class NextFlightBatchChooser {
     private void leave(FlightDelivery delivery, CompletableFuture<DeadLetterMoveResult> result) {
         rejections.settle(delivery);
         delivery.moveTo(new FlightDelivery.Skipped());
-        backlog.window.slide();
+        context.window.slide();
         result.complete(new DeadLetterMoveResult.Done());
     }
 
@@ -312,6 +312,6 @@ final class NextFlightBatchChooser {
                 + delivery.position + " endpoint=" + recipient.endpoint());
         sendQueues.count("lost");
         sendQueue.take(delivery, new FlightDelivery.Skipped());
-        backlog.window.slide();
+        context.window.slide();
     }
 }

@@ -56,7 +56,7 @@ final class RejectedBatchPolicy {
     /// A batch may crash the endpoint's process, so it is sent less and less often.
     private static final Backoff AFTER_BREAKS = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(2));
 
-    private final HandoffDeliveryContext<?> backlog;
+    private final HandoffDeliveryContext<?> context;
     private final HandoffRecipient recipient;
 
     /// Batches that were not taken when they were sent alone, and that are sent again.
@@ -92,9 +92,9 @@ final class RejectedBatchPolicy {
     /// @param isProven whether the endpoint has rejected a batch for good, and took others meanwhile
     private record Suspicion(long rejectedAtNanos, int taken, boolean isProven) {}
 
-    RejectedBatchPolicy(HandoffDeliveryContext<?> backlog) {
-        this.backlog = backlog;
-        recipient = backlog.recipient;
+    RejectedBatchPolicy(HandoffDeliveryContext<?> context) {
+        this.context = context;
+        recipient = context.recipient;
     }
 
     /// Whether a stream that ends with this status was rejected for its content. The other failures say nothing about a
@@ -120,7 +120,7 @@ final class RejectedBatchPolicy {
         }
         settle(delivery);
         recipient.count(signal, HandoffRecipient.Result.SENT, delivery.rows);
-        backlog.deadLetters.withdraw(delivery.id);
+        context.deadLetters.withdraw(delivery.id);
     }
 
     /// Notes that a stream has failed for a reason that has nothing to do with its batches.
@@ -209,7 +209,7 @@ final class RejectedBatchPolicy {
     /// @param whyNot the reason why it does not move to the dead letters
     void postpone(FlightSendQueue sendQueue, FlightDelivery delivery, String why, String whyNot, long now) {
         int before = Math.max(0, delivery.history.rejections - 1);
-        long pause = Backoff.USUAL.randomPauseNanos(before, backlog.random);
+        long pause = Backoff.USUAL.randomPauseNanos(before, context.random);
         if (delivery.history.rejections >= MAX_REJECTIONS) {
             pause = Math.max(pause, stuck.size() * PACE_NANOS);
         }
@@ -223,7 +223,7 @@ final class RejectedBatchPolicy {
     /// Lets a batch wait that breaks its stream.
     void postponeBroken(FlightSendQueue sendQueue, FlightDelivery delivery, String why, long now) {
         sendQueue.awaitUntil(delivery,
-                now + AFTER_BREAKS.randomPauseNanos(delivery.history.breaks - 1, backlog.random));
+                now + AFTER_BREAKS.randomPauseNanos(delivery.history.breaks - 1, context.random));
         stuck.add(delivery.id);
         raise(recipient + " does not answer batch " + delivery.id + ", but takes others: " + why
                 + "; it stays in the WAL and is sent again; `openwit deadletter set-aside " + delivery.id
@@ -232,14 +232,14 @@ final class RejectedBatchPolicy {
 
     private void raise(String what) {
         lastStuck = what;
-        int maxBatches = backlog.window.limit();
+        int maxBatches = context.window.limit();
         String others = blocker.isEmpty()
                 ? "Others are delivered until the WAL is full, or " + maxBatches + " batches wait behind the oldest"
                 : "Delivery has stopped: " + maxBatches + " batches wait behind " + blocker
                         + ". Repair the server, or make room for dead letters (`openwit deadletter redrive`,"
                         + " deadletter.max_bytes) and run `openwit deadletter set-aside " + blocker + "`";
         String count = ". Batches that wait like this: " + stuck.size() + ". ";
-        backlog.telemetry.alarms().raise(Alarm.BATCH_REFUSED, recipient.subject(), what + count + others);
+        context.telemetry.alarms().raise(Alarm.BATCH_REFUSED, recipient.subject(), what + count + others);
     }
 
     /// Notes whether delivery has stopped because the window is full of batches that wait for a rejected one.
@@ -258,7 +258,7 @@ final class RejectedBatchPolicy {
     /// Ends the alarm for a batch that the endpoint or the dead letters have.
     void settle(FlightDelivery delivery) {
         if (stuck.remove(delivery.id) && stuck.isEmpty()) {
-            backlog.telemetry.alarms().clear(Alarm.BATCH_REFUSED, recipient.subject());
+            context.telemetry.alarms().clear(Alarm.BATCH_REFUSED, recipient.subject());
         }
     }
 }

@@ -50,7 +50,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
     private final String keys;
     private final FlightConnection connection;
     private final RejectedBatchPolicy rejections;
-    private final HandoffDeliveryContext<FlightDelivery> backlog;
+    private final HandoffDeliveryContext<FlightDelivery> context;
     private final Telemetry telemetry;
 
     private final ConcurrentLinkedQueue<FlightPutStream.Event<FlightDelivery>> events = new ConcurrentLinkedQueue<>();
@@ -81,26 +81,26 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
 
     /// @param connection to the endpoint; owned by this from now on
     /// @param sender this node
-    SignalSendQueues(FlightConnection connection, HandoffDeliveryContext<FlightDelivery> backlog,
+    SignalSendQueues(FlightConnection connection, HandoffDeliveryContext<FlightDelivery> context,
             RejectedBatchPolicy rejections, NodeId sender) {
         this.connection = connection;
-        this.backlog = backlog;
+        this.context = context;
         this.rejections = rejections;
         config = connection.config;
-        keys = backlog.recipient.flightKeys();
-        telemetry = backlog.telemetry;
+        keys = context.recipient.flightKeys();
+        telemetry = context.telemetry;
         endpoint = config.endpoint().toString();
-        long nowNanos = backlog.clocks.monotonicNanos();
+        long nowNanos = context.clocks.monotonicNanos();
         connectingSinceNanos = nowNanos;
         usedAtNanos = nowNanos;
         renewedAtNanos = nowNanos;
         for (Signal signal : Signal.values()) {
-            usual.put(signal, new FlightSendQueue(signal, false, backlog.random, nowNanos));
-            alone.put(signal, new FlightSendQueue(signal, true, backlog.random, nowNanos));
+            usual.put(signal, new FlightSendQueue(signal, false, context.random, nowNanos));
+            alone.put(signal, new FlightSendQueue(signal, true, context.random, nowNanos));
         }
         sendQueues.addAll(alone.values());
         sendQueues.addAll(usual.values());
-        failures = new FlightStreamFailurePolicy(config, backlog, this, rejections, sender);
+        failures = new FlightStreamFailurePolicy(config, context, this, rejections, sender);
     }
 
     /// The send queues for batches that are sent alone come first.
@@ -183,10 +183,10 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
         endTransfer(delivery, "");
         delivery.moveTo(new FlightDelivery.Stored());
         count("answered");
-        telemetry.followed(backlog.follower.name(), delivery.id, delivery.arrivalNanos);
+        telemetry.followed(context.follower.name(), delivery.id, delivery.arrivalNanos);
         rejections.taken(stream.sendQueue.signal, delivery, now);
         failures.taken();
-        backlog.window.slide();
+        context.window.slide();
     }
 
     private void hearEnd(TimedFlightPutStream stream, Status status, long now) {
@@ -343,7 +343,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
         }
         rested = false;
         usedAtNanos = now;
-        sendQueue.opened(new TimedFlightPutStream(connection, headers, sendQueue, events, backlog::news, now));
+        sendQueue.opened(new TimedFlightPutStream(connection, headers, sendQueue, events, context::news, now));
     }
 
     /// Whether nothing is in flight, and nothing may be sent at once.

@@ -46,12 +46,12 @@ public final class OtlpHandoff implements HandoffProtocol {
     /// A batch of this age is a part of an old backlog.
     private static final long OLD_NANOS = 300_000_000_000L;
 
-    private final HandoffDeliveryContext<OtlpDelivery> backlog;
+    private final HandoffDeliveryContext<OtlpDelivery> context;
     private final HandoffRecipient recipient;
     private final OutputProgressFile progress;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final OutputTelemetry report;
+    private final OutputTelemetry outputTelemetry;
     private final OtlpSender sender;
 
     private final ArrayDeque<Rejection> rejections = new ArrayDeque<>();
@@ -69,31 +69,31 @@ public final class OtlpHandoff implements HandoffProtocol {
     private record Rejection(OtlpDelivery delivery, String stage, String why) {}
 
     /// @param client to the endpoint; owned by this from now on, like `progress`
-    public OtlpHandoff(OtlpBackendConfig endpoint, OtlpClient client, HandoffDeliveryContext<OtlpDelivery> backlog,
+    public OtlpHandoff(OtlpBackendConfig endpoint, OtlpClient client, HandoffDeliveryContext<OtlpDelivery> context,
             OutputProgressFile progress) {
-        this.backlog = backlog;
+        this.context = context;
         this.progress = progress;
-        clocks = backlog.clocks;
-        telemetry = backlog.telemetry;
-        recipient = backlog.recipient;
-        report = new OutputTelemetry(recipient, endpoint.separatesTenants(), clocks, telemetry);
+        clocks = context.clocks;
+        telemetry = context.telemetry;
+        recipient = context.recipient;
+        outputTelemetry = new OutputTelemetry(recipient, endpoint.separatesTenants(), clocks, telemetry);
         long now = clocks.monotonicNanos();
         nextPostponedNanos = now;
         nextAheadNanos = now;
         OtlpSender.Observer observer = (signal, rows, bytes) -> {
             progress.write(clocks.monotonicNanos()); // before the request leaves, so that a kill cannot hide it
-            return report.began(signal, rows, bytes);
+            return outputTelemetry.began(signal, rows, bytes);
         };
         sender = new OtlpSender(
-                endpoint, client, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, backlog.random, backlog::news, now);
-        progress.forgetBefore(backlog.follower.durable());
+                endpoint, client, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, context.random, context::news, now);
+        progress.forgetBefore(context.follower.durable());
     }
 
     @Override
     public boolean hear(long now) {
         boolean heard = sender.hear(now);
         progress.write(now);
-        report.update(sender, backlog.window.full(), now);
+        outputTelemetry.update(sender, context.window.full(), now);
         return heard;
     }
 
@@ -110,19 +110,19 @@ public final class OtlpHandoff implements HandoffProtocol {
             worked |= readAhead(now);
         }
         worked |= sender.send(now);
-        report.update(sender, backlog.window.full(), now);
+        outputTelemetry.update(sender, context.window.full(), now);
         return worked;
     }
 
     private boolean readAhead(long now) throws IOException {
         long bytes = 0;
         for (int i = 0; i < MAX_AHEAD && bytes < MAX_AHEAD_BYTES; i++) {
-            Frame frame = backlog.next();
+            Frame frame = context.next();
             if (frame == null) {
                 break;
             }
             bytes += frame.end().bytes() - frame.position().bytes();
-            OtlpDelivery delivery = backlog.enter(frame, OtlpDelivery::new);
+            OtlpDelivery delivery = context.enter(frame, OtlpDelivery::new);
             if (delivery != null && progress.isDone(delivery)) {
                 end(delivery);
             } else if (delivery != null) {
@@ -150,14 +150,14 @@ public final class OtlpHandoff implements HandoffProtocol {
         if (delivery.isRejected && --rejectedBatches == 0) {
             telemetry.alarms().clear(Alarm.BATCH_REFUSED, recipient.subject());
         }
-        backlog.window.slide();
+        context.window.slide();
     }
 
     /// Reads a batch again.
     ///
     /// @return null if it was damaged in the WAL meanwhile, which ends its delivery. The WAL has raised an alarm
     private @Nullable Frame read(OtlpDelivery delivery) throws IOException {
-        Frame frame = backlog.reader.again(delivery);
+        Frame frame = context.reader.again(delivery);
         if (frame == null) {
             LOG.warning("batch was damaged in the WAL before it was sent: batch=" + delivery.id + " position="
                     + delivery.position + " output=" + recipient.subject());
@@ -170,7 +170,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     private boolean writeDeadLetters() throws IOException {
         boolean worked = false;
-        while (!rejections.isEmpty() && backlog.deadLetters.hasRoom()) {
+        while (!rejections.isEmpty() && context.deadLetters.hasRoom()) {
             Rejection next = rejections.getFirst();
             Frame frame = next.delivery.isDone() ? null : read(next.delivery);
             if (frame != null) {
@@ -188,7 +188,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         OtlpDelivery delivery = rejection.delivery;
         BitSet undelivered = frame.keep();
         progress.removeTaken(delivery, undelivered);
-        SelectedRows rows = backlog.reader.forDeadLetter(frame, undelivered, backlog.selectionOf(delivery));
+        SelectedRows rows = context.reader.forDeadLetter(frame, undelivered, context.selectionOf(delivery));
         if (rows.count() == 0) {
             end(delivery);
             result.complete(new DeadLetterMoveResult.Done());
@@ -196,7 +196,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         }
         delivery.leave(new OtlpDelivery.Leaving());
         postponed.remove(delivery);
-        backlog.writeDeadLetter(frame, rows, rejection.stage, rejection.why, 0, (whyNot, now) -> {
+        context.writeDeadLetter(frame, rows, rejection.stage, rejection.why, 0, (whyNot, now) -> {
             if (whyNot.isEmpty()) {
                 nextPostponedNanos = now;
                 end(delivery);
@@ -224,7 +224,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     @Override
     public void setAside(Frame frame, CompletableFuture<DeadLetterMoveResult> result) throws IOException {
-        OtlpDelivery delivery = requireNonNull(backlog.window.find(frame.id()));
+        OtlpDelivery delivery = requireNonNull(context.window.find(frame.id()));
         if (delivery.state instanceof OtlpDelivery.Leaving) {
             result.complete(DeadLetterMoveResult.LEAVING);
         } else {
@@ -238,7 +238,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     public void drop(BatchId batch) {
         // The batch is not noted as done: a crash before the position is forced cancels the gap, and it is undelivered
         // again.
-        leave(requireNonNull(backlog.window.find(batch)));
+        leave(requireNonNull(context.window.find(batch)));
     }
 
     // --- state
@@ -261,7 +261,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     @Override
     public long nanosUntilDue(long now) {
-        return rejections.isEmpty() || !backlog.deadLetters.hasRoom() ? sender.nanosUntilDue(now) : 0;
+        return rejections.isEmpty() || !context.deadLetters.hasRoom() ? sender.nanosUntilDue(now) : 0;
     }
 
     @Override
@@ -274,7 +274,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     @Override
     public void committed() {
-        progress.forgetBefore(backlog.follower.durable());
+        progress.forgetBefore(context.follower.durable());
     }
 
     @Override
@@ -320,7 +320,7 @@ public final class OtlpHandoff implements HandoffProtocol {
             BitSet wanted = requireNonNull(unique);
             unique = null;
             isChosen = true;
-            OutputRowSelection selection = backlog.selectionOf(delivery);
+            OutputRowSelection selection = context.selectionOf(delivery);
             Map<String, Integer> leftOut = selection.narrow(rows, wanted);
             if (!delivery.isRejected) {
                 recipient.countLeftOut(delivery.signal, leftOut);
@@ -337,7 +337,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
         @Override
         void sending(BitSet rows) {
-            report.resent(progress.sending(delivery, rows));
+            outputTelemetry.resent(progress.sending(delivery, rows));
         }
 
         @Override
@@ -348,8 +348,8 @@ public final class OtlpHandoff implements HandoffProtocol {
         @Override
         void finished(int refused, String why) {
             if (refused == 0) {
-                backlog.deadLetters.withdraw(delivery.id);
-                telemetry.followed(backlog.follower.name(), delivery.id, delivery.arrivalNanos);
+                context.deadLetters.withdraw(delivery.id);
+                telemetry.followed(context.follower.name(), delivery.id, delivery.arrivalNanos);
                 end(delivery);
             } else {
                 giveUp(BatchDeadLetter.TRANSFER, why);

@@ -22,7 +22,7 @@ public final class OtlpRequestWriter implements AutoCloseable {
 
     private static final int MAX_KEPT_BYTES = 8 << 20;
 
-    private final SealedBatchDecoder opener = new SealedBatchDecoder(MAX_OPENED_BYTES);
+    private final SealedBatchDecoder decoder = new SealedBatchDecoder(MAX_OPENED_BYTES);
     private final ByteSink request = new ByteSink(ByteSink.MAX_BYTES);
 
     /// Opens a batch of the WAL, the archive or the dead letters.
@@ -30,7 +30,7 @@ public final class OtlpRequestWriter implements AutoCloseable {
     /// @param sealed dictionaries and a record batch, from position to limit; borrowed until this returns
     /// @return valid until the next call
     public DecodedBatchRows open(Signal signal, ByteBuffer sealed) throws MalformedBatchException {
-        return opener.open(signal, sealed);
+        return decoder.open(signal, sealed);
     }
 
     /// Begins an empty request.

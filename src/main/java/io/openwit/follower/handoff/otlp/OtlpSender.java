@@ -68,7 +68,7 @@ final class OtlpSender implements AutoCloseable {
     private final RandomGenerator random;
     private final Runnable news;
     private final boolean separatesTenants;
-    private final OtlpRequestFiller builder = new OtlpRequestFiller();
+    private final OtlpRequestFiller filler = new OtlpRequestFiller();
     private final OutputRequestSizeLimit limit;
     private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
 
@@ -203,12 +203,12 @@ final class OtlpSender implements AutoCloseable {
 
     private void send(OutputRowQueue queue, long now) throws IOException {
         boolean isProbe = queue.isFailing();
-        OtlpRequestRowIndices rows = builder.fill(queue,
+        OtlpRequestRowIndices rows = filler.fill(queue,
                 Math.min(limit.bytes(now), isProbe ? OutputRequestSizeLimit.FAILING_BYTES : Integer.MAX_VALUE));
         if (rows == null) {
             return;
         }
-        ByteBuffer body = builder.request();
+        ByteBuffer body = filler.request();
         int bytes = body.remaining();
         Optional<BackendRequestOutcome> known =
                 rows.pieces().size() == 1 ? rows.first().knownReply(bytes) : Optional.empty();
@@ -273,8 +273,8 @@ final class OtlpSender implements AutoCloseable {
         if (!(end.reply instanceof BackendRequestOutcome.Invalid rejection) || end.request.rows.rows() > 1) {
             finish(end.request, end.reply, now);
         } else if (end.toEmptyRequest != null) {
-            finish(end.request, queue.setUp.classify(rejection, end.toEmptyRequest, now), now);
-        } else if (queue.setUp.isDue(rejection, now)) {
+            finish(end.request, queue.setUpProbe.classify(rejection, end.toEmptyRequest, now), now);
+        } else if (queue.setUpProbe.isDue(rejection, now)) {
             transmit(queue, BackendMisconfigurationProbe.emptyRequest(),
                     reply -> new Ended(end.request, rejection, reply));
         } else {
@@ -428,6 +428,6 @@ final class OtlpSender implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         client.close();
-        builder.close();
+        filler.close();
     }
 }

@@ -36,7 +36,7 @@ final class OutputRowQueue {
     int rejectedInARow;
 
     final ThrottledRequestRowLimit rowLimit = new ThrottledRequestRowLimit();
-    final BackendMisconfigurationProbe setUp = new BackendMisconfigurationProbe();
+    final BackendMisconfigurationProbe setUpProbe = new BackendMisconfigurationProbe();
 
     /// Null unless the [#rowLimit] has cut the last request out of a group. No other request is in flight beside it.
     private @Nullable Cut cut;

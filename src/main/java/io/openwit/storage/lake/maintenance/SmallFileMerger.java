@@ -141,9 +141,9 @@ final class SmallFileMerger {
                 return;
             }
             boolean isQuiet = LakeMergeCandidateFinder.sequenceOf(left.getLast()) < firstRecent;
-            CrashLoopGuard risky = context.store().crashLoopGuard;
+            CrashLoopGuard crashGuard = context.store().crashLoopGuard;
             String work = "a merge of " + partition + " in the lake";
-            Advice advice = risky.advice(work);
+            Advice advice = crashGuard.advice(work);
             if (advice != Advice.GIVE_UP) {
                 unsettled.add(partition.day());
             }
@@ -151,7 +151,7 @@ final class SmallFileMerger {
             while (advice == Advice.RUN && !chosen.isEmpty() && mayGoOn()) {
                 List<DataFile> sources = chosen;
                 try (LakeFileMerge merge = new LakeFileMerge(context, table, partition, findings)) {
-                    risky.run(work, () -> merge.run(sources)).ifPresent(done -> {
+                    crashGuard.run(work, () -> merge.run(sources)).ifPresent(done -> {
                         merged.add(done);
                         left.removeAll(done.sources());
                     });

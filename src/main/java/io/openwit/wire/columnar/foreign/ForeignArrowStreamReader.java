@@ -158,11 +158,11 @@ public final class ForeignArrowStreamReader {
             sent.put(column.name(), column);
         }
         DecodedColumn absent = ForeignArrowColumnReader.nulls("", rows, memory);
-        ForeignArrowSchemaAdapter fit = new ForeignArrowSchemaAdapter(memory);
+        ForeignArrowSchemaAdapter adapter = new ForeignArrowSchemaAdapter(memory);
         List<DecodedColumn> all = new ArrayList<>();
         for (Field wanted : ArrowSchemas.of(signal).getFields()) {
             DecodedColumn column = sent.get(wanted.getName());
-            all.add(column == null ? absent.named(wanted.getName()) : fit.fit(wanted, column, wanted.getName()));
+            all.add(column == null ? absent.named(wanted.getName()) : adapter.fit(wanted, column, wanted.getName()));
         }
         DecodedBatchRows opened = new DecodedBatchRows(signal, rows, all);
         checkTenant(opened.column("tenant"));

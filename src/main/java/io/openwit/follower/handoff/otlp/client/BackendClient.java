@@ -65,9 +65,9 @@ public final class BackendClient implements OtlpClient {
             onReply.accept(new BackendRequestOutcome.Failed(String.valueOf(e.getMessage()), Optional.empty(), false));
             return;
         }
-        BackendReplyClassifier replies =
+        BackendReplyClassifier classifier =
                 new BackendReplyClassifier(endpoint, new BackendErrorSecretMasker(headers.secretsIn(values)));
-        transport.send(signal, values, compressor.compress(request), replies, onReply);
+        transport.send(signal, values, compressor.compress(request), classifier, onReply);
     }
 
     @Override

@@ -41,11 +41,11 @@ final class BackendReplyClassifier {
             Pattern.compile("context (deadline exceeded|canceled)|Client.Timeout");
 
     private final OtlpBackendConfig endpoint;
-    private final BackendErrorSecretMasker hidden;
+    private final BackendErrorSecretMasker masker;
 
-    BackendReplyClassifier(OtlpBackendConfig endpoint, BackendErrorSecretMasker hidden) {
+    BackendReplyClassifier(OtlpBackendConfig endpoint, BackendErrorSecretMasker masker) {
         this.endpoint = endpoint;
-        this.hidden = hidden;
+        this.masker = masker;
     }
 
     /// @param hasLeft whether the whole request may have reached the backend
@@ -164,7 +164,7 @@ final class BackendReplyClassifier {
         Optional<BackendRequestOutcome.Taken> response = OtlpExportResponseParser.read(body.bytes());
         if (response.isPresent()) {
             return new BackendRequestOutcome.Taken(response.get().rejectedRows(),
-                    hidden.line(response.get().message()));
+                    masker.line(response.get().message()));
         }
         if (BackendErrorKind.in(body.words()) == BackendErrorKind.REPLICA) {
             return failed(said(status, body.words()), HA_TRACKER, true);
@@ -212,7 +212,7 @@ final class BackendReplyClassifier {
     }
 
     private String said(String status, String words) {
-        String line = hidden.line(words);
+        String line = masker.line(words);
         return line.isEmpty() ? status : status + ": " + line;
     }
 

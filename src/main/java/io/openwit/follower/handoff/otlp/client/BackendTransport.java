@@ -17,9 +17,9 @@ interface BackendTransport extends AutoCloseable {
     ///
     /// @param headers with names in lower case
     /// @param body in an array, from position to limit; borrowed until this returns
-    /// @param replies makes the reply
+    /// @param classifier makes the reply
     /// @param onReply called exactly once, by any thread
-    void send(Signal signal, Map<String, String> headers, ByteBuffer body, BackendReplyClassifier replies,
+    void send(Signal signal, Map<String, String> headers, ByteBuffer body, BackendReplyClassifier classifier,
             Consumer<BackendRequestOutcome> onReply);
 
     /// Ends the requests in flight.

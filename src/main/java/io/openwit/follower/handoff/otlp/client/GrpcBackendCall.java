@@ -38,7 +38,7 @@ final class GrpcBackendCall extends ClientCall.Listener<ByteString> {
     /// How gRPC describes an answer that is HTTP but not gRPC. Source: grpc-java, `Http2ClientStreamTransportState`.
     private static final Pattern HTTP_STATUS = Pattern.compile("HTTP status code (\\d{3})");
 
-    private final BackendReplyClassifier replies;
+    private final BackendReplyClassifier classifier;
     private final BooleanSupplier isClosed;
     private final End onEnd;
     private ByteString response = ByteString.EMPTY;
@@ -58,8 +58,8 @@ final class GrpcBackendCall extends ClientCall.Listener<ByteString> {
 
     /// @param isClosed whether the client is being closed
     /// @param onEnd called exactly once
-    GrpcBackendCall(BackendReplyClassifier replies, BooleanSupplier isClosed, End onEnd) {
-        this.replies = replies;
+    GrpcBackendCall(BackendReplyClassifier classifier, BooleanSupplier isClosed, End onEnd) {
+        this.classifier = classifier;
         this.isClosed = isClosed;
         this.onEnd = onEnd;
     }
@@ -93,7 +93,7 @@ final class GrpcBackendCall extends ClientCall.Listener<ByteString> {
         if (trailers == backendTrailers) {
             ByteString body = status.isOk() ? response : details(trailers);
             onEnd.accept(
-                    replies.ofGrpc(status, new BackendAnswerBody(BackendAnswerBody.PROTOBUF, body)),
+                    classifier.ofGrpc(status, new BackendAnswerBody(BackendAnswerBody.PROTOBUF, body)),
                     status.getCode() != Status.Code.DEADLINE_EXCEEDED);
         } else {
             onEnd.accept(withoutTrailers(status, trailers), false);
@@ -108,17 +108,17 @@ final class GrpcBackendCall extends ClientCall.Listener<ByteString> {
                     Optional.ofNullable(received.get(RETRY_AFTER)).flatMap(RetryDelayParser::ofSeconds);
             int code = Integer.parseInt(http.group(1));
             return code == 403
-                    ? replies.ofForbiddingPage("the answer is not gRPC", delay)
-                    : replies.ofBareStatus(code, "the answer is not gRPC", delay);
+                    ? classifier.ofForbiddingPage("the answer is not gRPC", delay)
+                    : classifier.ofBareStatus(code, "the answer is not gRPC", delay);
         }
         if (isClosed.getAsBoolean()) {
             return BackendReplyClassifier.closed(hasLeft);
         }
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-            return replies.timedOut(hasLeft);
+            return classifier.timedOut(hasLeft);
         }
         // gRPC may go on with a hex dump of what it has read, or with the headers.
-        return replies.broken(words.lines().findFirst().orElse(""), status.getCause(), hasLeft);
+        return classifier.broken(words.lines().findFirst().orElse(""), status.getCause(), hasLeft);
     }
 
     private static ByteString details(Metadata trailers) {

@@ -80,12 +80,12 @@ final class GrpcBackendTransport implements BackendTransport {
 
     @Override
     public void send(
-            Signal signal, Map<String, String> headers, ByteBuffer body, BackendReplyClassifier replies,
+            Signal signal, Map<String, String> headers, ByteBuffer body, BackendReplyClassifier classifier,
             Consumer<BackendRequestOutcome> onReply) {
         Connection connection = connection(Objects.requireNonNull(headers.get(BackendRequestHeaders.USER_AGENT)));
         Metadata metadata = new Metadata();
         headers.forEach((name, value) -> metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
-        GrpcBackendCall call = new GrpcBackendCall(replies, () -> isClosed, (reply, isAnswered) -> {
+        GrpcBackendCall call = new GrpcBackendCall(classifier, () -> isClosed, (reply, isAnswered) -> {
             connection.usedNanos = clocks.monotonicNanos();
             if (!isAnswered) {
                 connection.hasFailed = true;

@@ -34,7 +34,7 @@ final class HttpBackendCall extends SimpleChannelInboundHandler<HttpObject> {
 
     private final HttpRequest head;
     private final BackendConnections connections;
-    private final BackendReplyClassifier replies;
+    private final BackendReplyClassifier classifier;
     private final Clocks clocks;
     private final BiConsumer<HttpBackendCall, BackendRequestOutcome> onEnd;
     private final ByteString.Output answerBytes = ByteString.newOutput();
@@ -58,19 +58,19 @@ final class HttpBackendCall extends SimpleChannelInboundHandler<HttpObject> {
             HttpRequest head,
             ByteBuf content,
             BackendConnections connections,
-            BackendReplyClassifier replies,
+            BackendReplyClassifier classifier,
             Clocks clocks,
             BiConsumer<HttpBackendCall, BackendRequestOutcome> onEnd) {
         this.head = head;
         this.content = content;
         this.connections = connections;
-        this.replies = replies;
+        this.classifier = classifier;
         this.clocks = clocks;
         this.onEnd = onEnd;
     }
 
     void start(EventLoop loop, Duration timeout) {
-        deadline = loop.schedule(() -> fail(replies.timedOut(hasLeft)), timeout.toNanos(), TimeUnit.NANOSECONDS);
+        deadline = loop.schedule(() -> fail(classifier.timedOut(hasLeft)), timeout.toNanos(), TimeUnit.NANOSECONDS);
         Future<Channel> taken = connections.take();
         connection = taken;
         taken.addListener(_ -> {
@@ -80,7 +80,7 @@ final class HttpBackendCall extends SimpleChannelInboundHandler<HttpObject> {
             if (taken.isSuccess()) {
                 write(taken.getNow());
             } else {
-                end(replies.broken("the connection was closed", taken.cause(), false), false);
+                end(classifier.broken("the connection was closed", taken.cause(), false), false);
             }
         });
     }
@@ -103,7 +103,7 @@ final class HttpBackendCall extends SimpleChannelInboundHandler<HttpObject> {
     protected void channelRead0(ChannelHandlerContext context, HttpObject part) throws IOException {
         if (part.decoderResult().isFailure()) {
             // The decoder's message quotes the bytes, which are binary if the port speaks TLS or gRPC.
-            fail(replies.broken("the backend does not speak HTTP/1.1, or has stopped in mid-answer", null, hasLeft));
+            fail(classifier.broken("the backend does not speak HTTP/1.1, or has stopped in mid-answer", null, hasLeft));
             return;
         }
         if (part instanceof HttpResponse response && response.status().codeClass() != HttpStatusClass.INFORMATIONAL) {
@@ -122,12 +122,12 @@ final class HttpBackendCall extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        fail(replies.broken("the connection was closed", null, hasLeft));
+        fail(classifier.broken("the connection was closed", null, hasLeft));
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
-        fail(replies.broken("the connection has failed", failure, hasLeft));
+        fail(classifier.broken("the connection has failed", failure, hasLeft));
     }
 
     /// Ends a call without a whole answer. A rejection counts even if it is cut, unless it blames the rows: the
@@ -140,7 +140,7 @@ final class HttpBackendCall extends SimpleChannelInboundHandler<HttpObject> {
         }
         BackendRequestOutcome refusal = replyTo(answer);
         if (refusal instanceof BackendRequestOutcome.Invalid) {
-            refusal = replies.ofBareStatus(answer.status().code(), "the answer is truncated", retryAfter);
+            refusal = classifier.ofBareStatus(answer.status().code(), "the answer is truncated", retryAfter);
         }
         end(refusal, false);
     }
@@ -151,9 +151,9 @@ final class HttpBackendCall extends SimpleChannelInboundHandler<HttpObject> {
         if (HttpStatusClass.REDIRECTION.contains(status) && headers.contains(HttpHeaderNames.LOCATION)) {
             // The query and the user of an address may be secrets.
             String target = headers.get(HttpHeaderNames.LOCATION).replaceAll("[?#;].*|(?<=//)[^/]*@", "");
-            return replies.ofBareStatus(status, "moved to " + target, retryAfter);
+            return classifier.ofBareStatus(status, "moved to " + target, retryAfter);
         }
-        return replies.ofHttp(status, retryAfter, BackendAnswerBody.unpacked(
+        return classifier.ofHttp(status, retryAfter, BackendAnswerBody.unpacked(
                 headers.get(HttpHeaderNames.CONTENT_TYPE, ""),
                 String.join(", ", headers.getAll(HttpHeaderNames.CONTENT_ENCODING)),
                 answerBytes.toByteString()));

@@ -74,13 +74,14 @@ final class HttpBackendTransport implements BackendTransport {
 
     @Override
     public void send(
-            Signal signal, Map<String, String> headers, ByteBuffer body, BackendReplyClassifier replies,
+            Signal signal, Map<String, String> headers, ByteBuffer body, BackendReplyClassifier classifier,
             Consumer<BackendRequestOutcome> onReply) {
         HttpRequest head = head(signal, headers, body.remaining());
-        HttpBackendCall call = new HttpBackendCall(head, copyOf(body), connections, replies, clocks, (ended, reply) -> {
-            calls.remove(ended);
-            onReply.accept(BackendAddress.naming(proxy, reply));
-        });
+        HttpBackendCall call =
+                new HttpBackendCall(head, copyOf(body), connections, classifier, clocks, (ended, reply) -> {
+                    calls.remove(ended);
+                    onReply.accept(BackendAddress.naming(proxy, reply));
+                });
         loop.execute(() -> {
             calls.add(call);
             call.start(loop, endpoint.timeout());
