@@ -225,8 +225,9 @@ validation:
 
 normalisation:
   # turns the fields in the body of a log into columns and attributes, such as [{where: "service_name = 'shop'", format:
-  # json}]; format is json, text or auto, and a pattern with named groups can take its place; the first entry that
-  # matches applies; read again when the file changes
+  # json}]; format is json, text or auto, and a pattern with named groups can take its place; zone, such as
+  # Europe/Berlin, is that of times that name none; the first entry that matches applies; read again when the file
+  # changes
   parse: []
   # rows that are acknowledged and counted, but neither stored nor sent, such as [{name: debug, signal: logs, where:
   # "severity between 1 and 8"}]; read again when the file changes
@@ -369,11 +370,15 @@ outputs: []
 #       traces: ""
 #       # leaves out the metrics that do not meet this condition in SQL; it sees the rows as they are stored
 #       metrics: ""
-#     # share of the traces whose spans and log records are sent, whatever their severity or status, chosen by the last
-#     # 7 bytes of the trace id as in OpenTelemetry's consistent probability sampling; metrics and log records without a
-#     # trace id are all sent; the tracestate is neither read nor changed, so a backend cannot scale its counts by it;
-#     # with select.keep_traces, the share of the traces that are not kept, and 0 by default
+#     # share of the traces whose spans and log records are sent, whatever their severity or status, chosen as
+#     # select.sample_by says; metrics and log records without a trace id are all sent; a span leaves with a threshold
+#     # in its tracestate, by which a backend can scale its counts; with select.keep_traces, the share of the traces
+#     # that are not kept, and 0 by default
 #     sample: 1.0
+#     # how select.sample chooses; trace_id: by the last 7 bytes of the trace id, as in OpenTelemetry's consistent
+#     # probability sampling; hash: by a hash of the whole id, which also gives the share if an SDK or a Collector has
+#     # sampled before
+#     sample_by: trace_id
 #     keep_traces:
 #       # a trace is sent whole if one of its spans meets this condition in SQL
 #       spans: ""
@@ -391,11 +396,11 @@ outputs: []
 derive:
   # time between two points of a derived series; read again when the file changes
   interval: 15s
-  # derived series of all tenants; further rows count in a series with otel.metric.overflow=true; read again when the
-  # file changes
+  # derived series, which tenants and services share fairly; further rows count in series with
+  # otel.metric.overflow=true; read again when the file changes
   max_series: 20000
-  # makes traces.span.metrics.calls and traces.span.metrics.duration of all spans; {} turns it on, and {by:
-  # [http.route]} adds attributes; read again when the file changes
+  # makes traces.span.metrics.calls and traces.span.metrics.duration of all spans; {} turns it on, {by: [http.route]}
+  # adds attributes or columns, and {adjusted: true} weighs sampled spans; read again when the file changes
   spans: ""
   # sums of the rows that meet a condition, such as [{name: log.errors, signal: logs, where: "severity >= 17", by:
   # [exception.type]}]; read again when the file changes

@@ -98,7 +98,8 @@ public enum AdminPath {
                     + " if Postgres is unreachable or another search runs."),
     BATCH(
             "GET", "/api/batches/ID",
-            "One batch and how far it has come, also at each output.",
+            "One batch and how far it has come, also at each output. `outputs_only` is true if the node had no storage;"
+                    + " `state` is then that of its outputs.",
             AdminAccessLevel.OWNER,
             "",
             "200 with the batch. 400 for a malformed id. 404 if the batch is not known yet or is another tenant's,"

@@ -42,7 +42,7 @@ final class ConfigurationPage implements Page {
                                 `./openwit config show --config FILE` prints every value and where it came from.
 
                                 Sizes are written as 4096, 64KiB, 64MiB or 1GiB, and times as 200ms, 30s, 5m, 1h or 7d.
-                                `${VAR}` and `${VAR:-default}` insert environment variables.
+                                `${VAR}`, `${env:VAR}` and `${VAR:-default}` insert environment variables.
                                 A changed value needs a restart, except where it says "read again when the file changes".
                                 A running node also notices new content in tokens files, certificate files and the other files marked "read again".
                                 """);

@@ -123,8 +123,10 @@ public enum Alarm {
                     + " `openwit_dedup_evicted_early_total` shows which window is full. Through a gateway or in a"
                     + " cluster, a request takes up to one fingerprint for each resource."),
     EMBEDDED_POSTGRES("embedded-postgres", WARNING,
-            "The embedded Postgres did not start. Rows are still accepted, but batches cannot be looked up.",
-            "Read `DATA_DIR/postgres/server.log`, repair the cause, and restart the node."),
+            "The embedded Postgres did not start, or has been starting for more than a minute. Rows are still accepted,"
+                    + " but batches cannot be looked up.",
+            "Read `server.log` and `command.log` in `DATA_DIR/postgres`. A slow start ends by itself; otherwise repair"
+                    + " the cause, and restart the node."),
     ERASURE_UNFINISHED("erasure-unfinished", WARNING,
             "The erasure of a tenant has run for more than a minute, still has to reach a bucket that is turned off, or"
                     + " has a damaged file.",
