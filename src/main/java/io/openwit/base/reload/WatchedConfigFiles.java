@@ -148,7 +148,7 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
 
     /// Call this when the files are not watched any more.
     public void clearAlarm() {
-        telemetry.alarms().clear(alarm, names());
+        telemetry.alarms().resolve(alarm, names());
     }
 
     private String names() {

@@ -24,6 +24,7 @@ public final class Alarms {
     private static final String NO_SUBJECT = "";
     private static final String BY_TENANT = "; rows by tenant: ";
 
+    private static final String HELD = "; this has ended for the moment, but keeps coming back";
     private static final long QUIET_NANOS = 60_000_000_000L;
 
     /// A cause may come back so often in a row, each time within [#QUIET_NANOS], before its alarm is held.
@@ -97,8 +98,20 @@ public final class Alarms {
             cause.endedNanos = clocks.monotonicNanos();
             if (cause.returns <= MAX_RETURNS) {
                 end(alarm, subject);
+            } else {
+                requireNonNull(standing.get(alarm.label(subject))).merge(subject, HELD, String::concat);
             }
         }
+    }
+
+    /// Ends an alarm at once, however often it has come back, because its subject was repaired, edited or removed.
+    public synchronized void resolve(Alarm alarm, String subject) {
+        causes.remove(new Subject(alarm, subject));
+        end(alarm, subject);
+    }
+
+    public void resolve(Alarm alarm) {
+        resolve(alarm, NO_SUBJECT);
     }
 
     private synchronized void endQuiet() {

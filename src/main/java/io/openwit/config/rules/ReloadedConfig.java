@@ -106,9 +106,12 @@ public final class ReloadedConfig implements RowRuleSupplier {
         }
         inForce = new InForce(content, config, rules);
         SortedSet<String> others = config.differences(changed);
-        telemetry.alarms().set(Alarm.RESTART_NEEDED, "",
-                Optional.of("changed keys take effect after a restart: " + String.join(", ", others))
-                        .filter(_ -> !others.isEmpty()));
+        if (others.isEmpty()) {
+            telemetry.alarms().resolve(Alarm.RESTART_NEEDED);
+        } else {
+            telemetry.alarms().raise(
+                    Alarm.RESTART_NEEDED, "changed keys take effect after a restart: " + String.join(", ", others));
+        }
         return inForce;
     }
 

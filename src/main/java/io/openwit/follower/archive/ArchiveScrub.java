@@ -99,7 +99,7 @@ public final class ArchiveScrub implements ScrubPacer.Check {
 
     private void clear(LocalDate date) {
         alarmed.remove(date);
-        alarms.clear(Alarm.ARCHIVE_DAMAGED, date.toString());
+        alarms.resolve(Alarm.ARCHIVE_DAMAGED, date.toString());
     }
 
     /// The check of one day: first its catalogue, then each stream that the catalogue lists.

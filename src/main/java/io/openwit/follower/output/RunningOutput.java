@@ -227,8 +227,8 @@ final class RunningOutput {
         context.deadLetters.close(name());
         prepared.clearAlarms();
         for (Alarm alarm : ALARMS) {
-            wiring.telemetry().alarms().clear(alarm, name());
-            wiring.telemetry().alarms().clear(alarm, config.address());
+            wiring.telemetry().alarms().resolve(alarm, name());
+            wiring.telemetry().alarms().resolve(alarm, config.address());
         }
         wiring.telemetry().metrics().outputInFlightBytes.remove(name());
         wiring.telemetry().metrics().keptTraces.remove(name());

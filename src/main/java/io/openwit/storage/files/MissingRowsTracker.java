@@ -206,7 +206,7 @@ public final class MissingRowsTracker {
             telemetry.alarms().raise(alarm, SUBJECT, String.join("; and ", all.subList(0, named)) + more);
         });
         raised.removeAll(details.keySet());
-        raised.forEach(alarm -> telemetry.alarms().clear(alarm, SUBJECT));
+        raised.forEach(alarm -> telemetry.alarms().resolve(alarm, SUBJECT));
         raised.clear();
         raised.addAll(details.keySet());
         telemetry.metrics().storageGaps.set((double) open.size());

@@ -310,7 +310,7 @@ public final class ParquetFileFinder {
                 checks.verifyWhole(path, false);
             }
             if (path != null && unreadable.compareAndSet(path, null)) {
-                telemetry.alarms().clear(Alarm.STORAGE_PARQUET_DAMAGED);
+                telemetry.alarms().resolve(Alarm.STORAGE_PARQUET_DAMAGED);
             }
         } catch (IOException e) {
             LOG.log(Level.FINE, "still unreadable: {0}", e.getMessage());

@@ -20,7 +20,8 @@ class AlarmsTest {
 
             assertThat(gauge()).as("time %d", time).isEqualTo(time > 3 ? 1 : 0);
         }
-        assertThat(alarms.standing()).containsEntry("output-failing", "away");
+        assertThat(alarms.standing()).containsEntry(
+                "output-failing", "away; this has ended for the moment, but keeps coming back");
         assertThat(alarms.isRaised(ALARM, "vendor")).as("its cause").isFalse();
 
         clocks.advanceMillis(11_000);
@@ -35,6 +36,17 @@ class AlarmsTest {
             comeAndGo(61);
         }
         comeAndGo(0);
+
+        assertThat(alarms.standing()).isEmpty();
+    }
+
+    @Test
+    void aRepairEndsAnAlarmThatIsHeld() {
+        for (int time = 0; time < 10; time++) {
+            comeAndGo(1);
+        }
+
+        alarms.resolve(ALARM, "vendor");
 
         assertThat(alarms.standing()).isEmpty();
     }
