@@ -1,6 +1,7 @@
 package io.openwit.wire.redact;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -10,12 +11,18 @@ final class SecretNameClassifier {
     private static final int MAX_GAP = 16;
     private static final int MAX_NUMBER_DIGITS = 4;
     private static final int MAX_SUFFIXES = 2;
+    private static final int MAX_FURTHER_WORDS = 2;
 
     /// Last words of variables that describe a secret, such as `PASSWORD_FILE`.
     private static final Pattern DESCRIPTION = Pattern.compile("(?i)id|name|arn|ref|file|path|dir|ur[il]|type|policy"
             + "|algo.*|enc(?:od|rypt).*|hash.+|method|regex|pattern|status|error|reset|ttl|age|date|time.*|expir.*"
-            + "|chang.*|updat.*|creat.*|modif.*|scheme|set|duration|page|link|form|message|msg|strength|rules?"
-            + "|service|controller|manager|handler|validator|exception");
+            + "|chang.*|updat.*|creat.*|modif.*|scheme|set|duration|page|link|form|message|msg|strength|rules?");
+
+    /// Words that mostly describe a secret, but may also say whose it is, as in `API_KEY_PROVIDER`.
+    private static final Pattern SETTING = Pattern.compile("(?i)len(?:gth)?|size|count|attempts|m(?:in|ax)|ms|seconds"
+            + "|provider|store|source|authentication|mode|format|header|field|prefix|prompt|stdin|result|required");
+
+    private static final Pattern BETWEEN_WORDS = Pattern.compile("[_.-]|(?<=[a-z\\d])(?=[A-Z])");
 
     /// @param isSuffix whether the word before it decides
     private record Ending(String word, FieldNameRedactionHint hint, boolean isSuffix) {}
@@ -112,33 +119,51 @@ final class SecretNameClassifier {
         return text.joinsWords(end - 1) || text.at(end - 1) == '[' ? end - 1 : end;
     }
 
-    /// The hint of a variable with any one word after a secret's name, such as `API_KEY_EU` or `dbPasswordEu`.
+    /// The hint of a variable with further words after a secret's name, such as `API_KEY_EU` or `dbPasswordReadOnly`.
+    /// The letters after the last separator may also count as one word.
     private static FieldNameRedactionHint hintOfVariable(SearchedText text, int end) {
-        int word = text.startOfWord(end, "");
-        if (word < end && text.joinsWords(word - 1)) {
-            FieldNameRedactionHint hint = hintBefore(text, word - 1, word, end);
-            if (hint != FieldNameRedactionHint.NONE) {
-                return hint;
+        FieldNameRedactionHint hint = FieldNameRedactionHint.NONE;
+        int lastPart = text.startOfWord(end, "");
+        int start = lastPart < end ? text.startOfWord(lastPart - 1, "") : end;
+        for (int at = end - 1, words = 0; at >= start && (words < MAX_FURTHER_WORDS || at >= lastPart); at--) {
+            if (text.joinsWords(at - 1) || (text.isCapital(at) && !text.isCapital(at - 1) && text.isWord(at - 1))) {
+                words++;
+                Ending name = endingAt(text, withoutNumber(text, withoutSeparator(text, at)));
+                if (name != null && name.hint.namesSecret() && (words <= MAX_FURTHER_WORDS || at == lastPart)) {
+                    hint = hint.or(hintOfWords(text, name, at, end, at == lastPart && text.at(at - 1) == '_'));
+                }
             }
         }
-        for (int capital = end - 1; capital > word; capital--) {
-            if (text.isCapital(capital) && !text.isCapital(capital - 1)) {
-                return hintBefore(text, capital, capital, end);
-            }
-        }
-        return FieldNameRedactionHint.NONE;
+        return hint;
     }
 
-    private static FieldNameRedactionHint hintBefore(SearchedText text, int nameEnd, int lastWord, int end) {
-        Ending before = endingAt(text, nameEnd);
-        if (before == null || !before.hint.namesSecret() || DESCRIPTION.matcher(text.string(lastWord, end)).matches()) {
+    /// @param isOneWord whether the words are the last part of a name with `_`, as that of an environment variable
+    private static FieldNameRedactionHint hintOfWords(
+            SearchedText text, Ending name, int from, int end, boolean isOneWord) {
+        String further = text.string(from, end);
+        List<String> words = isOneWord ? List.of(further) : BETWEEN_WORDS.splitAsStream(further).toList();
+        if (words.stream().anyMatch(DESCRIPTION.asMatchPredicate())) {
             return FieldNameRedactionHint.NONE;
         }
-        if (before.hint == FieldNameRedactionHint.PASSWORD) {
-            return before.word.startsWith("pass") ? FieldNameRedactionHint.TOKEN : FieldNameRedactionHint.SIGNATURE;
+        if (name.hint != FieldNameRedactionHint.PASSWORD || words.stream().anyMatch(SETTING.asMatchPredicate())
+                || isClassOrFile(text, end)) {
+            boolean isPassword = name.hint == FieldNameRedactionHint.PASSWORD && name.word.startsWith("pass");
+            return isPassword && isOneWord ? FieldNameRedactionHint.TOKEN : FieldNameRedactionHint.SIGNATURE;
         }
-        boolean isInCapitals = text.at(nameEnd) == '_' && text.isCapital(lastWord);
-        return isInCapitals ? FieldNameRedactionHint.SIGNATURE : FieldNameRedactionHint.NONE;
+        // A sentence may follow a colon.
+        boolean isBeforeColon = text.at(text.after(end, " ")) == ':';
+        return isBeforeColon ? FieldNameRedactionHint.TOKEN : FieldNameRedactionHint.PASSWORD_OR_COUNT;
+    }
+
+    /// Recognises `PasswordChecker: failed`, `password.js:12:3` and `/app/password.html`.
+    private static boolean isClassOrFile(SearchedText text, int end) {
+        int word = text.startOfWord(end, "");
+        int colon = text.after(end, " ");
+        boolean isClass = text.isCapital(word) && !text.isCapital(end - 1) && !text.isIn(word - 1, "_-")
+                && text.at(colon) == ':' && (text.at(colon + 1) == ' ' || text.isIn(word - 1, ".:"));
+        boolean isFile = text.at(word - 1) == '.' && text.at(end) == ':'
+                && (text.isDigit(end + 1) || text.at(text.startOfWord(end, "_-.") - 1) == '/');
+        return isClass || isFile;
     }
 
     /// Whether a key in a secret's object only says which secret is meant, as in `secret: {secretName: tls}`.

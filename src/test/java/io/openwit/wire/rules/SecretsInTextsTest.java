@@ -130,6 +130,34 @@ class SecretsInTextsTest {
     }
 
     @Test
+    void furtherWordsMayFollowANameInEachSpelling() {
+        assertCases("""
+                DB_PASSWORD_SERVICE=«hunter22» DB_PASSWORD_MANAGER=«hunter22» db_password_controller=«hunter22xx»
+                API_KEY_SERVICE=«9f8e7d6c5b4a392817061234» SECRET_KEY_SERVICE=«9f8e7d6c5b4a392817061234»
+                DB_PASSWORD_EU=«hunter» db-password-eu=«hunter» db.password.eu=«hunter» dbPasswordEu=«hunter»
+                passwordAdmin=«letmein» clientSecretGithub=«hunter22» dbPassword2Eu=«x» {"passwordAdmin":"«letmein»"}
+                dbPasswordReadOnly=«hunter22» DB_PASSWORD_READ_ONLY=«x» db.password.read-only=«x»
+                accessTokenGithub=«9f8e7d6c5b4a392817061234» access-token-github=«9f8e7d6c5b4a392817061234»
+                dbPasswordEu: «hunter22» DB_PASSWORD_SERVICE: «hunter22» {User:ann PasswordAdmin:«hunter22» Port:1}
+                ClientSecretGithub: «9f8e7d6c5b4a392817061234»
+                DB_PASSWORD_PROVIDER=«hunter22» db_password_myOwnHostName=«hunter22» db_password_tokenEu=«hunter22»
+                """);
+    }
+
+    @Test
+    void classesFilesAndDescriptionsOfASecretStay() {
+        assertCases("""
+                c.e.PasswordFilter: AuthenticationFailed
+                PasswordChecker: user1234 failed; c.e.PasswordChecker   : user1234; INFO:PasswordChecker:user1234
+                password.js:123:456789 (PasswordUtil.java:123456) /app/password.html:line123
+                passwordAuthentication=keyboard-interactive password.provider=org.acme.VaultProvider
+                password_reset_url=https://a.example/reset1 passwordMinLength=1024 apiKeyHeader=X-Key
+                password-service: started; secret.yaml: no such file; llm.token_count.prompt=123456
+                docker login --password-stdin registry.example
+                """);
+    }
+
+    @Test
     void theValueOfAPairWithASecretsNameIsFound() {
         assertCases("""
                 [{"name":"DB_PASSWORD","value":"«x»"},{"name":"HOST","value":"db"}]
