@@ -8,8 +8,12 @@ import java.util.regex.Pattern;
 /// Finds the level among the first words of a line of text.
 ///
 /// A word counts as the level if it is in capitals, comes first, or is marked as in `[warn]` and `level=warn`. Rules
-/// discard the rows below INFO, so such a level must also be clear: it is no part of a sentence, and no higher level
-/// follows that would make it the name of a logger.
+/// discard the rows below INFO, so such a level counts only in the two places where loggers write it:
+///
+/// | before the level | the level | example |
+/// |---|---|---|
+/// | [#FIELDS] | [#LEVEL] | `[main] a.B DEBUG cache miss` |
+/// | [#FIELDS_AND_NAME] | [#LEVEL_APART] | `shop DEBUG: cache miss` |
 final class LineLevelFinder {
     /// The level is one of the first words after the time, after a thread, a process or a logger.
     private static final int MAX_WORDS = 4;
@@ -21,34 +25,37 @@ final class LineLevelFinder {
     private static final Pattern WORD = Pattern.compile(
             "\\[(?:\\w*+:)? *+([^\\[\\]]*+)]|(?:" + NAMED + "|\\w++\\.(?=[A-Z]++:))?(\\w[\\w.@/#=-]*+)");
     private static final Pattern HOST_AND_PROCESS = Pattern.compile(" [a-z][\\w.-]*+ [\\w./-]++\\[\\d++]:");
+    private static final Pattern HOST_AND_TAG = Pattern.compile(" [\\w.-]++(?= )(?: [a-z][\\w./-]*+:)?");
 
-    /// A word of a sentence, and what follows one. `main` is rather a thread, and `a.B` a logger.
-    private static final Pattern PROSE = Pattern.compile("(?!main$)[A-Z]?[a-z]++|[A-Z]++");
+    private static final String NAME = "\\w[\\w.@/#=-]*+(?<!Error|Exception)";
 
-    private static final Pattern SENTENCE_GOES_ON = Pattern.compile("$| [\\p{L}\\d]++(?![.:]\\w)| /");
+    /// Punctuation; the bytes of a dash or a line outside ASCII; anything in brackets; a number; a name that is no
+    /// ordinary word, unless a colon follows as after an exception; or a name that fills a column.
+    private static final String FIELD = "(?:[\\s\\p{Punct}&&[^\\[_]]|\\xE2[\\x80\\x94].|\\[[^\\]]*+]"
+            + "|\\d[\\w.#-]*+|(?=[A-Za-z]*+(?:[\\d_]|[.@/#=-]\\w)|[A-Z]*+[a-z]++[A-Z]|root\\b|main\\b)" + NAME
+            + "(?!: )"
+            + "|" + NAME + "(?= ?[|)>]| [-:] | \\xE2|\\t|  |\\[|[:,;\"](?! )))";
+
+    private static final Pattern FIELDS = Pattern.compile(FIELD + "*+");
+    private static final Pattern FIELDS_AND_NAME = Pattern.compile(FIELD + "*+(?:" + NAME + FIELD + "*+)?");
+
+    /// `DEBUG`, `[debug]`, `debug:`, `level=debug`, Monolog's `app.DEBUG` and Apache's `[core:debug] [pid 7]`.
+    private static final Pattern LEVEL = Pattern.compile("(?:\\w++\\.)?[A-Z]++\\b|\\[ *+\\w++ *+]"
+            + "|\\w++(?:[:|,>\\]\\t]| [-|] |  )|" + NAMED + "|\\[\\w*+:\\w++] \\[pid");
+
+    /// A level after which no sentence goes on.
+    private static final Pattern LEVEL_APART = Pattern.compile(
+            "\\[ *+[A-Z]++ *+]|[A-Z]++(?:[:|\\t]| [-|\\[ ]| \\w++[.:]\\w)|" + NAMED + "\\w++ \\w++=");
+
+    /// The usual names of loggers, and the methods of requests as access logs have them.
+    private static final Pattern NO_LEVEL = Pattern.compile("\\[?(?:(?i:config)|[Ff]ine)\\b|trace:"
+            + "|(?:TRACE|(?<=\\.\\d{1,3}\\.\\d{1,3}\\s)DEBUG)\\s++\"?(?:[/*]|https?:)");
+
+    /// Levels that are never the name of a logger. The last is that of Spring Boot.
+    private static final Pattern CERTAIN = Pattern.compile(NAMED + "|(?:\\w++\\.)?DEBUG|TRACE \\d++ --- ");
 
     /// Levels of some logger that are mostly ordinary words.
     private static final Set<String> ORDINARY = Set.of("log", "note", "config", "success", "fine", "information");
-
-    private static final String DEBUG = "DEBUG";
-
-    /// @param isNamed whether `level=` stands before the word
-    /// @param isApart whether a separator follows the word, such as `:`, ` - ` or a tab
-    /// @param isProse whether the word may be a part of a sentence
-    private record Word(String text, boolean isMarked, boolean isNamed, boolean isApart, boolean isProse) {
-        int severity() {
-            boolean mayBeLevel = text.chars().allMatch(Character::isLetter) && !text.equalsIgnoreCase("http");
-            return mayBeLevel && (isMarked || text.length() > 2) ? LogSeverities.ofName(text) : 0;
-        }
-
-        boolean isInCapitals() {
-            return text.equals(text.toUpperCase(Locale.ROOT));
-        }
-
-        boolean isOrdinary() {
-            return ORDINARY.contains(text.toLowerCase(Locale.ROOT));
-        }
-    }
 
     private final String line;
     private final Matcher words;
@@ -63,61 +70,73 @@ final class LineLevelFinder {
     static String after(String line, int from, boolean hasHost) {
         Matcher sender = HOST_AND_PROCESS.matcher(line).region(from, line.length());
         return sender.lookingAt()
-                ? new LineLevelFinder(line, sender.end()).find(0)
-                : new LineLevelFinder(line, from).find(hasHost ? -1 : 0);
+                ? new LineLevelFinder(line, sender.end()).find(false)
+                : new LineLevelFinder(line, from).find(hasHost);
     }
 
-    private String find(int proseAtStart) {
-        int prose = proseAtStart;
+    private String find(boolean hasHost) {
         for (int i = 0; i < MAX_WORDS && words.find(); i++) {
-            Word word = word();
-            int severity = word.isMarked || word.isInCapitals() || (i == 0 && !word.isOrdinary()) ? word.severity() : 0;
+            int severity = severity(i == 0);
             if (severity >= LogSeverities.INFO) {
-                return word.text;
+                return word();
             }
-            if (severity > 0 && (word.isNamed || isClear(word, prose))) {
-                boolean mayBeLogger = !word.isNamed && (word.isMarked || !word.text.equals(DEBUG));
-                return mayBeLogger ? overruled(word) : word.text;
+            if (severity > 0 && isInPlace(hasHost)) {
+                return begins(CERTAIN) ? word() : overruled();
             }
-            prose += word.isProse ? 1 : 0;
         }
         return "";
     }
 
-    private Word word() {
-        String text = words.group(words.start(1) < 0 ? 2 : 1).strip();
-        boolean isMarked = text.length() < words.end() - words.start();
-        boolean isApart = isMarked || !SENTENCE_GOES_ON.matcher(line).region(words.end(), line.length()).lookingAt();
-        boolean isProse =
-                !isMarked && (!isApart || line.startsWith(" [", words.end())) && PROSE.matcher(text).matches();
-        return new Word(text, isMarked, isMarked && line.startsWith(NAMED, words.start()), isApart, isProse);
+    private boolean isInPlace(boolean hasHost) {
+        Matcher host = HOST_AND_TAG.matcher(line).region(words.regionStart(), words.start());
+        int from = hasHost && host.lookingAt() ? host.end() : words.regionStart();
+        return !begins(NO_LEVEL)
+                && ((follows(FIELDS, from) && begins(LEVEL))
+                        || (follows(FIELDS_AND_NAME, from) && begins(LEVEL_APART)));
     }
 
-    /// `[config]` is rather a logger, and `TRACE /` a request.
-    ///
-    /// @param prose the number of words of a sentence before the level. One such word may be a service
-    private boolean isClear(Word level, int prose) {
-        if (level.text.equalsIgnoreCase("config") || (level.isOrdinary() && !level.isInCapitals())) {
-            return false;
-        }
-        return level.isApart
-                ? prose <= (level.isInCapitals() ? 1 : 0)
-                : prose <= 0 && level.isInCapitals() && !line.startsWith("TRACE /", words.start());
-    }
-
-    /// Returns a higher level that follows before the message begins, or else the low one.
-    private String overruled(Word low) {
-        int prose = 0;
+    /// Returns a higher level that follows before the message begins, or else the present word.
+    private String overruled() {
+        String low = word();
+        boolean isBracketed = isMarked();
+        int from = words.end();
         for (int i = 0; i < MAX_OVERRULING_WORDS && words.find(); i++) {
-            Word word = word();
-            boolean standsOut = word.isInCapitals()
-                    ? prose <= (low.text.equals(DEBUG) ? 0 : 1)
-                    : prose <= (word.isMarked ? 1 : 0) && word.isApart && !word.isOrdinary() && !low.isInCapitals();
-            if ((word.isNamed || standsOut) && word.severity() >= LogSeverities.INFO) {
-                return word.text;
+            if (severity(i == 0) >= LogSeverities.INFO) {
+                boolean standsOut = isInCapitals(low) ? isInCapitals(word()) : isBracketed || begins(LEVEL);
+                if (line.startsWith(NAMED, words.start())
+                        || (standsOut && follows(low.equals("DEBUG") ? FIELDS : FIELDS_AND_NAME, from))) {
+                    return word();
+                }
             }
-            prose += word.isProse ? 1 : 0;
         }
-        return low.text;
+        return low;
+    }
+
+    /// The severity number of the present word; 0 or less if it is no level.
+    private int severity(boolean isFirst) {
+        String word = word();
+        boolean standsOut = isInCapitals(word) || (isFirst && !ORDINARY.contains(word.toLowerCase(Locale.ROOT)));
+        return (isMarked() || (standsOut && word.length() > 2)) && !word.equalsIgnoreCase("http")
+                && word.chars().allMatch(Character::isLetter) ? LogSeverities.ofName(word) : 0;
+    }
+
+    private String word() {
+        return words.group(words.start(1) < 0 ? 2 : 1).strip();
+    }
+
+    private boolean isMarked() {
+        return words.start(2) != words.start();
+    }
+
+    private boolean begins(Pattern form) {
+        return form.matcher(line).region(words.start(), line.length()).useTransparentBounds(true).lookingAt();
+    }
+
+    private boolean follows(Pattern fields, int from) {
+        return fields.matcher(line).region(from, words.start()).matches();
+    }
+
+    private static boolean isInCapitals(String word) {
+        return word.equals(word.toUpperCase(Locale.ROOT));
     }
 }

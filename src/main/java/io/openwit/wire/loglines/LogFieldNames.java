@@ -195,6 +195,10 @@ public final class LogFieldNames {
     static final Name ZAP_LEVEL = Objects.requireNonNull(NAMES.get("l"));
     static final Name LABEL = Objects.requireNonNull(NAMES.get("label"));
 
+    /// The names of a level that rank above this one have the text of a number.
+    static final Name SEVERITY = Objects.requireNonNull(NAMES.get("severity"));
+
+    static final Name SERILOG_LEVEL = Objects.requireNonNull(NAMES.get("@l"));
     static final Name PLAIN_TIME = Objects.requireNonNull(NAMES.get("time"));
     static final Name HOST_NAME = Objects.requireNonNull(NAMES.get("hostname"));
     static final Name PLAIN_HOST = Objects.requireNonNull(NAMES.get("host"));

@@ -26,6 +26,9 @@ public final class ParsedLogLevel {
     /// The severity number of a name, or the number as it is written.
     private int value;
 
+    /// The severity number of the level by itself; 0 for a doubtful number.
+    private int meaning = LogSeverities.UNKNOWN;
+
     /// The member that has the level.
     private Name member = LogFieldNames.LEVEL;
 
@@ -33,7 +36,11 @@ public final class ParsedLogLevel {
     private int explicit;
 
     private boolean ofMongo;
-    private boolean ofPino;
+    private boolean hasPid;
+    private boolean hasTime;
+    private boolean hasMessage;
+    private boolean hasTimeOfPino;
+    private boolean hasLevelOfSerilog;
     private boolean ofSyslog;
     private boolean ofSerilog;
     private boolean ofWindows;
@@ -46,9 +53,14 @@ public final class ParsedLogLevel {
     public void clear() {
         kind = Kind.NONE;
         rank = Integer.MAX_VALUE;
+        meaning = LogSeverities.UNKNOWN;
         explicit = 0;
         ofMongo = false;
-        ofPino = false;
+        hasPid = false;
+        hasTime = false;
+        hasMessage = false;
+        hasTimeOfPino = false;
+        hasLevelOfSerilog = false;
         ofSyslog = false;
         ofSerilog = false;
         ofWindows = false;
@@ -58,7 +70,9 @@ public final class ParsedLogLevel {
     /// Notes the name of a member, because some loggers can only be recognised by their other members.
     void see(LogFieldNameCache.Key key) {
         ofMongo |= key.isOfMongo;
-        ofPino |= key.isOfPino;
+        hasPid |= key.isOfPino;
+        hasTime |= key.plain.equals("time");
+        hasMessage |= key.plain.equals("message");
         ofSyslog |= key.isOfSyslog;
         ofSerilog |= key.isOfSerilog;
         ofWindows |= key.isOfWindows;
@@ -66,7 +80,7 @@ public final class ParsedLogLevel {
 
     /// Notes that `time` is a whole number, as pino writes it.
     void seeTimeOfPino() {
-        ofPino = true;
+        hasTimeOfPino = true;
     }
 
     /// Takes the value of a member, unless it is no level or the level before wins.
@@ -92,11 +106,15 @@ public final class ParsedLogLevel {
         if (found == Kind.NONE || (name.guarded() && (found != Kind.NAME || isOtherWord(name, written, read)))) {
             return false;
         }
-        boolean contradicts = found == Kind.NAME && kind == Kind.NAME && isOfLogger(name) && isOfLogger(member)
-                && LogSeverities.isLow(Math.min(read, value)) && Math.max(read, value) >= LogSeverities.INFO;
-        if (contradicts ? read < value : itsRank >= rank) {
+        int itsMeaning = found == Kind.NAME ? read
+                : found != Kind.NUMBER ? LogSeverities.UNKNOWN
+                        : LogSeverities.isDoubtful(read, name.scale()) ? 0 : LogSeverities.ofNumber(read, name.scale());
+        hasLevelOfSerilog |= name.equals(LogFieldNames.SERILOG_LEVEL);
+        if (!overrules(name, itsMeaning, member, meaning)
+                && (itsRank >= rank || overrules(member, meaning, name, itsMeaning))) {
             return false;
         }
+        meaning = itsMeaning;
         rank = itsRank;
         kind = found;
         value = read;
@@ -111,9 +129,12 @@ public final class ParsedLogLevel {
                 || (name.equals(LogFieldNames.ZAP_LEVEL) && !written.equals("DEBUG")));
     }
 
-    /// The level of syslog is often that of a whole stream.
-    private static boolean isOfLogger(Name name) {
-        return !name.guarded() && name.scale() != Scale.SYSLOG;
+    /// Whether a level wins over one below INFO, whatever their ranks. The level of syslog does not: it is often that of
+    /// a whole stream. A doubtful number does, unless the other member spells it out, as `level_name` does.
+    private static boolean overrules(Name name, int severity, Name other, int otherSeverity) {
+        boolean spellsNumber = other.rank() < LogFieldNames.SEVERITY.rank() || other.scale() == Scale.WINDOWS;
+        return LogSeverities.isLow(otherSeverity) && !name.guarded() && name.scale() != Scale.SYSLOG
+                && (severity >= LogSeverities.INFO || (severity == 0 && !spellsNumber));
     }
 
     /// Takes a severity number of OpenTelemetry, or the name of one.
@@ -147,10 +168,13 @@ public final class ParsedLogLevel {
     /// The severity number of OpenTelemetry; 0 if it is unknown.
     public int severity() {
         if (explicit > 0) {
-            return LogSeverities.isLow(explicit) && kind == Kind.NAME && value >= LogSeverities.INFO ? value : explicit;
+            return LogSeverities.isLow(explicit) && meaning >= LogSeverities.INFO ? meaning : explicit;
         }
         if (ofWindows && !ofSyslog && inWindows != LogSeverities.UNKNOWN) {
             return inWindows;
+        }
+        if (ofSerilog && !hasLevelOfSerilog && LogSeverities.isLow(meaning)) {
+            return 0; // the member is rather a property of the message
         }
         return switch (kind) {
             case NONE -> ofSerilog ? LogSeverities.INFO : 0; // Serilog leaves out this level
@@ -165,7 +189,7 @@ public final class ParsedLogLevel {
         if (syslog != LogSeverities.UNKNOWN) {
             return syslog;
         }
-        boolean isPinosDebug = ofPino && value / 10 == 2;
+        boolean isPinosDebug = value / 10 == 2 && (hasTimeOfPino || (hasPid && hasTime && !hasMessage));
         return LogSeverities.isDoubtful(value, member.scale()) && !isPinosDebug
                 ? 0
                 : LogSeverities.ofNumber(value, member.scale());

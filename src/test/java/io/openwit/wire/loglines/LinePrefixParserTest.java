@@ -88,6 +88,28 @@ final class LinePrefixParserTest {
             @ cannot read [debug]: no such section       ;
             @ TRACE /index.html 405                      ;
             CONFIG file is missing                       ;
+            @ ValueError: DEBUG is not a valid level     ;
+            @ KeyError: 'DEBUG'                          ;
+            @ java.lang.IllegalStateException: DEBUG off ;
+            @ a.ImproperlyConfigured: DEBUG must be off  ;
+            @ failed: TRACE not supported                ;
+            @ Ошибка: режим DEBUG запрещён               ;
+            @ 错误 DEBUG 端口被占用                      ;
+            @ set level=debug failed: permission denied  ;
+            @ [mode:debug] payment failed                ;
+            @ trace: cannot start the exporter           ;
+            @ | 500 | 1ms | 10.0.0.1 | TRACE    "/x"     ;
+            @ 10.0.0.1 DEBUG /default.aspx - 443 - 500   ;
+            @ [trace] Error connecting to db             ; Error
+            @ ShopService DEBUG cache miss               ; DEBUG
+            @ main.go:12: DEBUG cache miss               ; DEBUG
+            @ root DEBUG cache miss                      ; DEBUG
+            @ shop         DEBUG    cache miss           ; DEBUG
+            @ urllib3.connectionpool DEBUG Starting      ; DEBUG
+            @ [main] DEBUG /cart took 3 ms               ; DEBUG
+            @ TRACE 1234 --- [main] c.e.App : INFO hit   ; TRACE
+            [@] [core:debug] [pid 7] starting            ; debug
+            Jan  3 14:05:06 host app: DEBUG cache miss   ; DEBUG
             @ DEBUG ERROR count is 0                     ; DEBUG
             @ [DEBUG] got ERROR from a peer              ; DEBUG
             @ TRACE [alert] sent                         ; TRACE

@@ -168,6 +168,18 @@ class LoggerFormatsTest {
             17 | error   | {"level":3,"lvl":"error"}
             17 | error   | {"severity":"trace","level":"error"}
             17 | error   | {"level":"error","severity":"trace"}
+            17 | 50      | {"level":50,"pid":1,"msg":"pay failed","severity":"debug"}
+            17 | 40      | {"level":"debug","levelno":40}
+            17 | 50      | {"severity_number":5,"level":50}
+            0  | 3       | {"level":3,"loglevel":"debug"}
+            0  | 3       | {"severity":"debug","level":3}
+            0  | 20      | {"level":20,"pid":12,"message":"INFO in Python"}
+            0  | 20      | {"level":20,"pid":12,"time":"2026-03-04T05:06:07Z","message":"INFO in Python"}
+            0  | Debug   | {"@t":"2026-03-04T05:06:07Z","@mt":"Log level set to {Level}","Level":"Debug"}
+            5  | Debug   | {"@t":"2026-03-04T05:06:07Z","@mt":"x","@l":"Debug"}
+            5  | Debug   | {"@t":"2026-03-04T05:06:07Z","@mt":"{Level}","Level":"Debug","@l":"Debug"}
+            5  | Debug   | {"severity":7,"severity_label":"Debug"}
+            5  | debug   | {"level":"debug","levelno":10}
             17 | err     | {"severity_number":3,"severity_text":"err"}
             5  | debug   | {"level":"debug","label":"error","PRIORITY":"6"}
             5  | D       | {"level":"D"}
