@@ -11,12 +11,17 @@ import io.openwit.gateway.rules.RowRuleSupplier;
 import io.openwit.wire.otlp.answer.RuleOutcomes;
 import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.RowShaping;
+import io.openwit.wire.rules.RowShaping.Rule;
+import io.prometheus.metrics.core.datapoints.CounterDataPoint;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Tells the operator what the rules do: how many rows each matches, which one is slow, and which one lacks a zone.
@@ -39,11 +44,15 @@ public final class RuleWatch {
     private final Alarms alarms;
     private final List<Watched> workers = new CopyOnWriteArrayList<>();
     private final Map<Raised, Long> lastCauseNanos = new ConcurrentHashMap<>();
-    private AttributeNormalisation inForce = AttributeNormalisation.NONE;
     private int slot;
 
+    /// This field and [#counters] are guarded by `this`, and replaced together.
+    private AttributeNormalisation inForce = AttributeNormalisation.NONE;
+
+    private IdentityHashMap<Rule, CounterDataPoint> counters = new IdentityHashMap<>();
+
     /// @param where empty if the rule has no condition
-    /// @param rows matched since the start
+    /// @param rows matched since the start, or since the entry changed
     public record RuleRows(String rule, String where, long rows) {}
 
     /// @param seen the rule of each of the last looks; null for none
@@ -64,8 +73,10 @@ public final class RuleWatch {
 
     /// Counts what the rules have done to a request.
     void count(TenantId tenant, Signal signal, RuleOutcomes outcomes) {
+        Map<Rule, CounterDataPoint> present = counters();
         outcomes.forEachRule((rule, rows) -> {
-            metrics.ruleMatches.labelValues(rule.label()).inc(rows);
+            // A request may have begun under the previous rules.
+            Optional.ofNullable(present.get(rule)).ifPresent(counter -> counter.inc(rows));
             if (rule instanceof RowShaping.DiscardRule discard) {
                 metrics.rowsDiscarded.initLabelValues(metrics.tenant(tenant), signal.label(), discard.name());
             }
@@ -74,25 +85,17 @@ public final class RuleWatch {
     }
 
     /// The rules of `parse`, `discard` and `set` that are in force, in their order.
-    public List<RuleRows> matches() {
-        return normalisation().shaping().all().stream().map(rule -> new RuleRows(
+    public synchronized List<RuleRows> matches() {
+        counters();
+        return inForce.shaping().all().stream().map(rule -> new RuleRows(
                 rule.label(), rule.rows().where().map(Object::toString).orElse(""),
                 (long) metrics.ruleMatches.labelValues(rule.label()).get())).toList();
     }
 
     public void look() {
-        AttributeNormalisation present = normalisation();
-        boolean hasChanged = present != inForce;
-        if (hasChanged) {
-            inForce = present;
-            createSeries();
-        }
+        counters();
         long now = clocks.monotonicNanos();
-        lastCauseNanos.forEach((raised, nanos) -> {
-            if ((hasChanged || now - nanos > ALARM_LIFE.toNanos()) && lastCauseNanos.remove(raised, nanos)) {
-                alarms.clear(raised.alarm, raised.rule);
-            }
-        });
+        clearAlarms(nanos -> now - nanos > ALARM_LIFE.toNanos());
         slot = (slot + 1) % LOOKS;
         for (Watched watched : workers) {
             String running = watched.worker.running();
@@ -104,14 +107,25 @@ public final class RuleWatch {
         }
     }
 
-    /// It is the same for all tenants and signals.
-    private AttributeNormalisation normalisation() {
-        return rules.of(TenantId.DEFAULT, Signal.TRACES).normalisation();
+    /// Follows a change of the rules, and returns the counters of those in force.
+    private synchronized Map<Rule, CounterDataPoint> counters() {
+        // It is the same for all tenants and signals.
+        AttributeNormalisation present = rules.of(TenantId.DEFAULT, Signal.TRACES).normalisation();
+        if (present != inForce) {
+            inForce.shaping().all().stream().filter(old -> present.shaping().all().stream().noneMatch(
+                    rule -> rule.label().equals(old.label()) && rule.written().equals(old.written())))
+                    .forEach(old -> metrics.ruleMatches.remove(old.label()));
+            inForce = present;
+            createSeries();
+            clearAlarms(_ -> true);
+        }
+        return counters;
     }
 
     private void createSeries() {
         String tenant = TenantId.DEFAULT.value();
-        inForce.shaping().all().forEach(rule -> metrics.ruleMatches.initLabelValues(rule.label()));
+        counters = new IdentityHashMap<>();
+        inForce.shaping().all().forEach(rule -> counters.put(rule, metrics.ruleMatches.labelValues(rule.label())));
         for (Signal signal : Signal.values()) {
             inForce.shaping().of(signal).discard()
                     .forEach(rule -> metrics.rowsDiscarded.initLabelValues(tenant, signal.label(), rule.name()));
@@ -121,6 +135,14 @@ public final class RuleWatch {
         }
         inForce.redaction().find().forEach(kind -> metrics.redactions.initLabelValues(tenant, kind.toString()));
         inForce.redaction().patterns().keySet().forEach(name -> metrics.redactions.initLabelValues(tenant, name));
+    }
+
+    private void clearAlarms(LongPredicate byLastCause) {
+        lastCauseNanos.forEach((raised, nanos) -> {
+            if (byLastCause.test(nanos) && lastCauseNanos.remove(raised, nanos)) {
+                alarms.clear(raised.alarm, raised.rule);
+            }
+        });
     }
 
     private void raise(Alarm alarm, String rule, String detail) {

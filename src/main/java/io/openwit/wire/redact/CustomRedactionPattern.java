@@ -26,8 +26,11 @@ public record CustomRedactionPattern(Pattern pattern) {
     /// this make a pattern costly.
     private static final int MAX_CHEAP_REPETITIONS = 150;
 
-    /// A pattern that is tried only at the start, and whose repetitions all have a limit.
-    private static final Pattern READS_ONLY_START = Pattern.compile("^\\^(?:[^|*+,]|,\\d)*$");
+    /// An escaped character, or a class of characters.
+    private static final Pattern LITERAL = Pattern.compile("\\\\.|\\[(?:\\\\.|[^\\]\\\\])*]");
+
+    /// With one of these outside a [#LITERAL], a pattern can read more than the start of a text.
+    private static final Pattern READS_ON = Pattern.compile("^[^^]|[|*+]|,}");
 
     /// @throws IllegalArgumentException the message names the mistake
     public static CustomRedactionPattern of(String written) {
@@ -64,7 +67,8 @@ public record CustomRedactionPattern(Pattern pattern) {
     /// Whether a long text can take many times as long as with a usual pattern.
     public boolean isCostly() {
         String written = pattern.pattern();
-        return pattern.programSize() - written.length() > MAX_CHEAP_REPETITIONS && !READS_ONLY_START.matches(written);
+        return pattern.programSize() - written.length() > MAX_CHEAP_REPETITIONS
+                && READS_ON.matcher(LITERAL.matcher(written).replaceAll("x")).find();
     }
 
     /// Marks the matches.

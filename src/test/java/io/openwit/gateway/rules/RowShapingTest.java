@@ -317,6 +317,20 @@ class RowShapingTest {
                         "acme no");
     }
 
+    @Test
+    void aCountStartsAgainWhenItsEntryChangesAndEndsWithIt() throws Exception {
+        use(Signal.LOGS, "parse: [{}]\nset: [{attributes: {a: b}}]\n" + DEBUG);
+        send(request("shop", log("INFO a"), log("INFO b")));
+
+        use(Signal.LOGS, "parse: [{}]\nset: [{signal: traces, attributes: {c: d}}, {attributes: {a: b}}]");
+        send(request("shop", log("INFO c")));
+        source.gateway.ruleWatch().look();
+
+        assertThat(source.gateway.ruleWatch().matches()).extracting(each -> each.rule() + ": " + each.rows())
+                .containsExactly("parse entry 1: 3", "set entry 1: 0", "set entry 2: 1");
+        assertThat(source.telemetry.metrics().ruleMatches.collect().getDataPoints()).hasSize(3);
+    }
+
     private static String clockIn(int offsetHours, Instant time) {
         return DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(time.atOffset(ZoneOffset.ofHours(offsetHours)));
     }
@@ -486,10 +500,11 @@ class RowShapingTest {
             outputs: [{name: a, otlp.endpoint: 'http://127.0.0.1:1', select.where.logs: "regexp_matches(body, '%s')"}]
             """)
     void aCostlyPatternGetsAWarning(String yaml) throws Exception {
-        for (String pattern : List.of("word.{1,500}7", "^.*a[^b]{300}", "^.{1,500}7", "[0-9a-f]{64}.*a+")) {
+        for (String pattern : List.of("word.{1,500}7", "^.*a[^b]{300}", "^.{1,500}7", "[0-9a-f]{64}.*a+",
+                "^[^|]{1,500}word", "^a,[*+].{1,500}7", "^.{1,500}7|[a]")) {
             assertThat(CrossKeyChecks.warnings(config(yaml.formatted(pattern)), Instant.EPOCH))
                     .filteredOn(warning -> warning.contains("costly") && warning.contains(pattern))
-                    .hasSize(pattern.startsWith("word") || pattern.startsWith("^.*") ? 1 : 0);
+                    .hasSize(pattern.startsWith("word") || pattern.startsWith("^.*") || pattern.endsWith("]") ? 1 : 0);
         }
     }
 
