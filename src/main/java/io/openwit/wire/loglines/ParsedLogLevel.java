@@ -129,8 +129,8 @@ public final class ParsedLogLevel {
                 || (name.equals(LogFieldNames.ZAP_LEVEL) && !written.equals("DEBUG")));
     }
 
-    /// Whether a level wins over one below INFO, whatever their ranks. The level of syslog does not: it is often that of
-    /// a whole stream. A doubtful number does, unless the other member spells it out, as `level_name` does.
+    /// Whether a level wins over one below INFO, whatever their ranks. That of syslog does not: it is often that of
+    /// a whole stream. A doubtful number wins too, unless the other member spells it out, like `level_name`.
     private static boolean overrules(Name name, int severity, Name other, int otherSeverity) {
         boolean spellsNumber = other.rank() < LogFieldNames.SEVERITY.rank() || other.scale() == Scale.WINDOWS;
         return LogSeverities.isLow(otherSeverity) && !name.guarded() && name.scale() != Scale.SYSLOG
