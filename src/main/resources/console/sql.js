@@ -39,7 +39,8 @@ order by duration_ms desc limit 20`,
        sum(if(coalesce(attributes['http.response.status_code'], attributes['http.status_code']) >= 500,
               increase, 0)) as errors,
        sum(sum_increase) / nullif(requests, 0) as mean,
-       histogram_quantile(0.95, bucket_increases, explicit_bounds) as p95, unit
+       histogram_quantile(0.95, if(has_several_writers, null, bucket_increases), explicit_bounds) as p95,
+       unit, bool_or(has_several_writers) as is_incomplete
 from increases
 where name in ('http.server.request.duration', 'http.server.duration') and time > now() - interval '15 minutes'
 group by service_name, route, unit order by requests desc nulls last limit 100`,

@@ -89,6 +89,6 @@ create macro openwit_exponential_quantile(q, packed, total, width, threshold) as
     q, packed, total, coalesce(width, 1)::bigint, threshold,
     case when threshold > 0 then openwit_position(threshold) else 0 end);
 
--- `increases` gives each bucket of an exponential histogram both of its bounds.
-create macro openwit_is_exponential(counts, bounds) as len(counts) > 0 and len(bounds) = 2 * len(counts);
+-- `increases` gives each bucket of an exponential histogram both of its bounds. Unknown buckets are `[null]`.
+create macro openwit_is_exponential(counts, bounds) as counts[1] is not null and len(bounds) = 2 * len(counts);
 create macro openwit_is_explicit(counts, bounds) as len(counts) > 0 and len(bounds) is distinct from 2 * len(counts);

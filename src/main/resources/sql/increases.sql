@@ -1,4 +1,4 @@
--- The view `increases`. IncreasesView fills in the lookback.
+-- The view `increases`. IncreasesView fills in the durations, as nanoseconds.
 --
 -- The view is not a secure one, so that the engine applies a condition on the name before it sorts the points. It reads
 -- only the secure view `metrics`. The points are sorted with a hash in place of their series, whose columns are joined
@@ -29,9 +29,12 @@ with points as not materialized (
         lag(negative) over earlier as previous_negative,
         lag(negative_offset) over earlier as previous_negative_offset,
         lag(hash(explicit_bounds)) over earlier = hash(explicit_bounds) as has_same_bounds,
-        lead(amount) over earlier as next_amount,
-        min(amount) over (earlier rows between 5 preceding and 1 preceding) as recent_low,
-        max(amount) over (earlier rows between 1 following and 5 following) as coming_high
+        lead(time) over earlier = time and lead(amount) over earlier <> amount
+            and lead(start_time) over earlier is not distinct from start_time as is_before_tie,
+        lag(amount, 2) over earlier as second_amount,
+        lag(amount, 3) over earlier as third_amount,
+        epoch_ns(previous_time) - epoch_ns(lag(time, 2) over earlier) as last_gap,
+        epoch_ns(lag(time, 2) over earlier) - epoch_ns(lag(time, 3) over earlier) as gap_before
     from points
     -- The start time keeps apart the processes that report the same series, one after the other or side by side.
     window earlier as (partition by series, name, has_amount order by start_time, time, amount)
@@ -47,15 +50,14 @@ with points as not materialized (
             when is_delta or has_started then true
             when has_previous then amount < previous_amount and monotonic is distinct from false
             end as counts_from_zero,
-        -- The evidence that the series has several writers. Two values at one time prove it. A fall speaks for it if
-        -- the counter stays among its recent values and soon returns, and against it if the counter begins anew.
-        case when not has_amount or is_delta or not has_previous then 0
-            when time = previous_time and amount <> previous_amount then 1000000
-            when amount >= previous_amount or not monotonic then 0
-            when next_amount >= previous_amount or amount > 0 and amount >= recent_low
-                and (coming_high > previous_amount
-                    or amount > recent_low and coalesce(coming_high = previous_amount, true)) then 1
-            else -0.5 end::float as evidence
+        counts_from_zero and has_previous and not is_delta
+            and epoch_ns(time) - epoch_ns(previous_time) <= NEARBY as is_fall,
+        -- A process that restarts has had three points at even intervals, and falls back to where they began.
+        coalesce(greatest(amount, third_amount) <= second_amount and second_amount <= previous_amount
+            and last_gap between 1 and NEARBY and abs(gap_before - last_gap) <= last_gap / 10, false)
+            as is_like_restart,
+        has_amount and not is_delta
+            and (is_before_tie or has_previous and time = previous_time and amount <> previous_amount) as is_tied
     from pairs
 ), scaled as (
     -- This step and the next four subtract exponential histograms at the lower of their scales; see histograms.sql.
@@ -113,11 +115,20 @@ with points as not materialized (
             case when has_started or is_delta and start_time < time then start_time
                 when has_previous then previous_time end), 0) / 1e9 end as seconds,
         case counts_from_zero when true then sum when false then sum - previous_sum end as sum_increase,
-        evidence
+        -- True for a point that one writer does not explain. This column and the next are null for most points.
+        case when is_tied or is_fall and not is_like_restart then true end as oddity,
+        case when is_fall then previous_amount + amount end as fall_level
     from grown
 ), judged as (
     -- A second sort, which therefore comes after all steps that need many columns.
-    select *, sum(evidence) over (partition by series, name) >= 3 as has_several_writers from results
+    select *, count(fall_level) over nearby as falls, count(oddity) over nearby >= greatest(3, falls / 3)
+        -- Writers that take even turns in the order of their values look like restarts, but each round is a bit higher.
+        -- A few falls are easily on a line by chance. The upper limit excludes NaN.
+        or falls >= 3 and coalesce(corr(fall_level, epoch_ns(time)) over nearby
+            between if(falls < 6, 0.9999, 0.95) and 2, false) as has_several_writers
+    from results
+    window nearby as (partition by series, name order by epoch_ns(time)
+        range between NEARBY preceding and NEARBY following)
 ), identities as (
     select series, name, any_value(columns(['tenant', 'unit', 'type', 'service_name', 'attributes', 'resource', 'scope',
         'scope_name', 'scope_version']))

@@ -73,7 +73,8 @@ create macro histogram_quantile(q, counts, bounds) as case
     when q is null or q not between 0 and 1 then error('histogram_quantile takes a share from 0 to 1')
     when bool_or(len(counts) > 0 and counts[1] is null)
         then error('the buckets of a point are unknown, because its series has changed its bounds or has several'
-            || ' writers: leave it out with bucket_increases[1] is not null')
+            || ' writers: find it with `where bucket_increases = [null]`, or leave it out with'
+            || ' `where bucket_increases[1] is not null`')
     when sum(list_sum(counts)) filter (openwit_is_exponential(counts, bounds)) > 0 then case
         when bool_or(list_sum(counts) > 0) filter (openwit_is_explicit(counts, bounds))
             then error('the group has explicit and exponential histograms: group them by type')

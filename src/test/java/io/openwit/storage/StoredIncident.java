@@ -136,6 +136,9 @@ public final class StoredIncident {
                         .setTraceId(trace(ago))
                         .setSpanId(ByteString.copyFrom(new byte[] {1, 2, 3, 4, 5, 6, 7, (byte) service.length()}))
                         .setName("GET /" + service)
+                        .setKind(Span.SpanKind.SPAN_KIND_SERVER)
+                        .addAttributes(entry(service.equals("cart") ? "http.status_code" : "http.response.status_code",
+                                number(failed ? 500 : 200)))
                         .setStartTimeUnixNano(time)
                         .setEndTimeUnixNano(time + (service.equals("cart") ? 10_000_000 : 200_000_000))
                         .setStatus(Status.newBuilder().setCodeValue(failed ? 2 : 0))

@@ -18,9 +18,14 @@ final class IncreasesView {
     /// do not depend on the range. The margin is for series with a point an hour.
     static final Duration LOOKBACK = Duration.ofMinutes(65);
 
+    /// The points this long before and after a point tell whether it has several writers. So a query for a time range
+    /// reads this much after its end. The test of a fall looks back about three times as far, which [#LOOKBACK] covers.
+    static final Duration NEARBY = Duration.ofMinutes(15);
+
     /// Needs the view `metrics`.
     static final String STATEMENT =
-            ClasspathText.read("/sql/increases.sql").replace("LOOKBACK", Long.toString(LOOKBACK.toNanos()));
+            ClasspathText.read("/sql/increases.sql").replace("LOOKBACK", Long.toString(LOOKBACK.toNanos()))
+                    .replace("NEARBY", Long.toString(NEARBY.toNanos()));
 
     static final Row COLUMNS = new Row(List.of(
             new Member("tenant", Plain.TEXT),

@@ -1,6 +1,7 @@
 package io.openwit.storage.sql;
 
 import static io.openwit.storage.sql.IncreasesView.LOOKBACK;
+import static io.openwit.storage.sql.IncreasesView.NEARBY;
 import static io.openwit.storage.sql.SqlTree.folded;
 
 import com.google.common.math.LongMath;
@@ -101,7 +102,8 @@ final class SqlTimeFilterFinder {
                 if (value != null) {
                     Period period = periods.getOrDefault(limit.column(), Period.ALWAYS);
                     long from = LongMath.saturatedSubtract(value, place.isIncreases ? LOOKBACK.toNanos() : 0);
-                    periods.put(limit.column(), limit.earliest() ? period.from(from) : period.to(value));
+                    long to = LongMath.saturatedAdd(value, place.isIncreases ? NEARBY.toNanos() : 0);
+                    periods.put(limit.column(), limit.earliest() ? period.from(from) : period.to(to));
                 }
             }
             needed.merge(place.signal(), new QueryTimeRange(periods), QueryTimeRange::or);

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.opentelemetry.proto.metrics.v1.Gauge;
 import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.metrics.v1.Sum;
@@ -21,12 +22,16 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.sql.SqlExpressionType.Member;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.IntUnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -34,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The view `increases`, and `histogram_quantile`. Times are minutes after midnight.
 class IncreasesTest {
@@ -78,6 +84,8 @@ class IncreasesTest {
                 POINTS.sum("deltas", DELTA, true, "0:1=10 0:1=3"));
         put(storage, "odd",
                 POINTS.histogram("writers", List.of(1.0), "1=1,0 1=9,9 2=2,0 2=9,10"),
+                POINTS.histogram("two_bounds", List.of(1.0, 2.0), "1=1,0,0 1=9,9,0 2=2,0,0 2=9,10,0"),
+                POINTS.histogram("flushed", List.of(1.0), "1=0,0 2=2,0 3=3,0 3=4,0"),
                 POINTS.histogram("rebound", List.of(1.0), "1=1,0"),
                 POINTS.histogram("rebound", List.of(2.0), "2=1,9 3=2,9"),
                 POINTS.histogram("no_buckets", List.of(), "1=1 2=5"),
@@ -145,6 +153,8 @@ class IncreasesTest {
                     select histogram_quantile(1, bucket_increases, explicit_bounds) from increases where name = 'mixed' and time > '2026-07-01 00:02' having histogram_quantile(1, bucket_increases, explicit_bounds) > 0 | 1024
                     select histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'rebound' and bucket_increases[1] is not null | 1
                     select histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'no_buckets' | -
+                    select sum(increase), histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'flushed' | 4/0.5
+                    select distinct name from increases where service_name = 'odd' and bucket_increases = [null] order by 1 | rebound two_bounds writers
                     """)
     void aQueryHasTheseValues(String sql, String rows) throws Exception {
         assertThat(cells(storage, sql)).isEqualTo(rows);
@@ -159,11 +169,90 @@ class IncreasesTest {
                     histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'mixed' | group them by type
                     histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'rebound' | has changed its bounds
                     histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'writers' | several writers
+                    histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'two_bounds' | where bucket_increases = [null]
                     histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name in ('latency', 'no_buckets') | different bounds
                     histogram_quantile(0.5, m.bucket_counts, explicit_bounds) from metrics m where name = 'mixed' | has no bucket_counts
                     """)
     void aQuantileThatWouldBeWrongIsRefused(String sql, String message) {
         assertThatThrownBy(() -> storage.json("select " + sql)).hasMessageContaining(message);
+    }
+
+    @Test
+    void restartsAndDuplicatesOfOneWriterKeepTheirIncreases() throws Exception {
+        Random random = new Random(1);
+        put(storage, "alone",
+                POINTS.gauge("classes_total", minutes(720, i -> i % 180 == 0 ? 9_000 : 15_000 + i / 20)),
+                POINTS.gauge("loads_total", minutes(720, i -> Math.min(i % 180, 1))),
+                POINTS.gauge("loop_total", minutes(90, i -> i % 3 * 50)),
+                POINTS.gauge("loop_drawn_total", minutes(180, i -> i % 3 * 35 + random.nextInt(5, 30))),
+                POINTS.sum("tied", CUMULATIVE, true, minutes(700, i -> i * 10) + " 100=1001 699=6991"),
+                POINTS.sum("up_and_down", CUMULATIVE, false, minutes(61, i -> i % 2 * 9)));
+
+        assertThat(cells(storage, """
+                select name, count(*) - count(increase), if(name <> 'loop_drawn_total', sum(increase), null)
+                from increases where service_name = 'alone' group by name order by name""")).isEqualTo(
+                "classes_total/1/51086 loads_total/1/4 loop_drawn_total/1/- loop_total/1/3000"
+                        + " tied/1/6991 up_and_down/1/0");
+    }
+
+    /// Each value of one writer is far from those of the others. Every second series is idle.
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3, 4, 8, 12, 20, 50})
+    void interleavedWritersHaveNoIncrease(int writers) throws Exception {
+        Random random = new Random(writers);
+        List<Metric> metrics = new ArrayList<>();
+        for (int series = 0; series < 20; series++) {
+            Gauge.Builder gauge = Gauge.newBuilder();
+            for (int writer = 0; writer < writers; writer++) {
+                // The writers of the first series take even turns, in the order of their values.
+                long offset = series == 0 ? writer * MINUTE / writers : random.nextLong(MINUTE);
+                long base = series == 0 ? writer * 100_000L : random.nextLong(100_000, 1_000_000);
+                for (long minute = 0; minute < 15; minute++) {
+                    gauge.addDataPointsBuilder().setTimeUnixNano(MIDNIGHT + minute * MINUTE + offset)
+                            .setAsInt(base + (series % 2 == 0 ? 5 * minute : 0));
+                }
+            }
+            metrics.add(
+                    Metric.newBuilder().setName("turns%d_%d_total".formatted(writers, series)).setGauge(gauge).build());
+        }
+        put(storage, "turns" + writers, metrics.toArray(Metric[]::new));
+
+        assertThat(
+                cells(storage, "select count(distinct name), count(increase) from increases where service_name = 'turns"
+                        + writers + "'"))
+                .isEqualTo("20/0");
+    }
+
+    @Test
+    void severalWritersAffectOnlyThePointsNearThemWhateverTheRange() throws Exception {
+        put(storage, "episode", POINTS.sum("episode", CUMULATIVE, true, minutes(200, i -> i)));
+        storage.convertAll();
+        put(storage, "episode", POINTS.sum("episode", CUMULATIVE, true, "200=200 200=900 201=201 201=901"));
+        storage.convertAll();
+        String sql = "select count(increase) from increases where name = 'episode'";
+
+        assertThat(cells(storage, sql)).isEqualTo("185");
+        assertThat(cells(storage, sql + " and time < '2026-07-01 03:15'")).isEqualTo("185");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"src/main/resources/console/sql.js", "docs/sql.md"})
+    void theQueryOfRoutesAnswersBesideAMergedSeries(String file) throws Exception {
+        String name = "http.server.duration";
+        put(storage, file, POINTS.histogram(name, List.of(1.0), "1=0,0 2=4,0", "http.route=/good"),
+                POINTS.histogram(name, List.of(1.0), "1=1,0 1=9,9 2=2,0 2=9,10", "http.route=/merged"));
+        String routes = Pattern.compile("select service_name, coalesce[^`]+").matcher(Files.readString(Path.of(file)))
+                .results().findFirst().orElseThrow().group().replace("now()", "timestamptz '2026-07-01 00:05Z'");
+
+        assertThat(cells(storage,
+                "select route, requests, p95, is_incomplete from (%s) where service_name = '%s' order by 1"
+                        .formatted(routes, file)))
+                .isEqualTo("/good/4/0.95/false /merged/-/-/true");
+    }
+
+    /// A point for each minute.
+    private static String minutes(int count, IntUnaryOperator value) {
+        return IntStream.range(0, count).mapToObj(i -> i + "=" + value.applyAsInt(i)).collect(joining(" "));
     }
 
     @Test

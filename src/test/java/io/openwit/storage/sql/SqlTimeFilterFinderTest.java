@@ -108,9 +108,9 @@ class SqlTimeFilterFinderTest {
     }
 
     @Test
-    void theIncreasesOfATimeNeedThePointsOfTheLookbackBeforeIt() throws Exception {
+    void theIncreasesOfATimeNeedThePointsBeforeAndAfterIt() throws Exception {
         assertThat(needed("from increases where time between '2026-07-01 01:05' and '2026-07-02'", Signal.METRICS))
-                .isEqualTo("time 2026-07-01 to 2026-07-02");
+                .isEqualTo("time 2026-07-01 to 2026-07-02T00:15:00Z");
     }
 
     @Test
