@@ -78,6 +78,38 @@ class OutputListTest {
     }
 
     @Test
+    void aWiderConditionKeepsWaitingRowsTooAlsoAcrossAStop() throws Exception {
+        start(output("vendor", backend, KEEP));
+        send(1, "child", false);
+        send(2, "dull", false);
+
+        change(output("vendor", backend, KEEP.replace("status_code = 2", "status_code = 2 or name = 'slow'")));
+        await().atMost(LIMIT).until(() -> node.errors().contains("outputs changed"));
+        send(1, "slow", false);
+        node.stop();
+        node.startAgain();
+        send(3, "error", true);
+        sendUntil(() -> names(backend).contains("error"));
+
+        assertThat(names(backend)).containsExactlyInAnyOrder("child", "slow", "error");
+    }
+
+    @Test
+    void aSuccessorWithAnotherNameAndOtherConditionsSendsAllTracesAtFirst() throws Exception {
+        start(output("vendor", backend, KEEP));
+        send(1, "error", true);
+
+        change(output("renamed", backend, KEEP.replace("status_code = 2", "status_code > 1")));
+        await().atMost(LIMIT).until(() -> node.errors().contains("outputs changed"));
+        send(1, "late", false);
+        send(2, "last error", true);
+        sendUntil(() -> names(backend).containsAll(List.of("error", "last error")));
+
+        assertThat(names(backend)).containsOnlyOnce("error", "late");
+        assertThat(node.errors()).contains("output renamed sends all traces");
+    }
+
+    @Test
     void anEditThatIsTakenBackInTimeChangesNothing() throws Exception {
         start(output("vendor", backend, KEEP));
         send(1, "early", false);

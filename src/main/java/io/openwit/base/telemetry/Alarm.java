@@ -285,7 +285,7 @@ public enum Alarm {
             "The derived series have reached a limit, or rows have values that are too long. Rows without a series"
                     + " count in one with `otel.metric.overflow=true`, which keeps their service and status.",
             "Give the service that the alarm names fewer span names, remove the named attribute from `by`, or raise"
-                    + " `derive.max_series`."),
+                    + " `derive.max_series`. If that attribute is `service.name`, clients invent names of services."),
     DERIVE_FAILING("derive-failing", WARNING,
             "The node cannot read the WAL for the derived metrics, or cannot save their counts. The WAL keeps the rows"
                     + " until they are counted.",

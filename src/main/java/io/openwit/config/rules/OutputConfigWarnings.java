@@ -77,7 +77,7 @@ final class OutputConfigWarnings {
     private static Optional<String> spansLongerThanWait(OutputConfigEntry entry) {
         Duration wait = entry.get(KEEP_WAIT);
         return entry.get(KEEP_SPANS)
-                .filter(condition -> condition.comparesWithAtLeast(Operand.Column.DURATION, (double) wait.toMillis()))
+                .filter(condition -> condition.asksForAtLeast(Operand.Column.DURATION, (double) wait.toMillis()))
                 .map(_ -> entry.where(KEEP_SPANS) + "select.keep_traces.spans keeps spans that last longer than"
                         + " select.keep_traces.wait of " + wait.toSeconds() + " s, so their traces will lack their"
                         + " first spans: raise wait above the longest duration");

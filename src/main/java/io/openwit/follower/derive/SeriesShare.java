@@ -52,12 +52,15 @@ final class SeriesShare {
     }
 
     /// The series that must give way to a new one; empty if the new one's owners have their shares.
-    Optional<SeriesTable.Member> findVictim(SeriesTable.Group group, SeriesKey key) {
+    ///
+    /// @param safeSeries a service of this size gives way to no other service, or invented names would push it out
+    Optional<SeriesTable.Member> findVictim(SeriesTable.Group group, SeriesKey key, int safeSeries) {
         SeriesShare whole = this;
         for (Object owner : ownersOf(group, key)) {
             SeriesShare own = whole.parts.get(owner);
             long wanted = own == null ? size(1, key.length()) : own.sizeWith(1, key.length());
-            if (whole.series > 0 && whole.partsBySize.last().sizeWith(0, 0) > wanted) {
+            long safe = owner.equals(key.service()) ? size(safeSeries, 0) : 0;
+            if (whole.series > 0 && whole.partsBySize.last().sizeWith(0, 0) > Math.max(wanted, safe)) {
                 return Optional.of(whole.newestOfLargest());
             }
             if (own == null) {

@@ -30,6 +30,9 @@ final class SeriesTable {
     /// An overflow series names no longer service, so that its key stays within [#KEY_BYTES].
     private static final int MAX_OVERFLOW_SERVICE_BYTES = 200;
 
+    /// A service is small if it has at most this fraction of the limit.
+    private static final int SMALL_SERVICE_SHARE = 200;
+
     private final Map<Group, Map<SeriesKey, Series>> groups = new LinkedHashMap<>();
     private final SeriesShare shares = new SeriesShare(0);
     private final Multiset<TenantId> overflowSeries = HashMultiset.create();
@@ -94,7 +97,8 @@ final class SeriesTable {
         boolean isAdmitted = key.length() <= SeriesKey.MAX_BYTES;
         while (isAdmitted && !hasRoomFor(key.length())) {
             alarm.lackedRoom(key.length());
-            isAdmitted = shares.findVictim(group, key).filter(this::displace).isPresent();
+            isAdmitted =
+                    shares.findVictim(group, key, maxSeries / SMALL_SERVICE_SHARE).filter(this::displace).isPresent();
         }
         if (isAdmitted) {
             return begin(group, key.copy());

@@ -63,10 +63,13 @@ public final class KeptTraceTables implements KeptTraceStore {
                      and to_nanos >= ? order by number limit ?) b
             order by number limit ?""";
 
-    /// An output may need the blocks of another name. These also clean up after outputs that no node has any more.
+    /// An output may need the blocks of another name, unless its node has gone on without it. These also clean up after
+    /// outputs that no node has any more.
     private static final String FORGET = """
-            delete from openwit_kept_traces
-            where to_nanos < (select min(needed_nanos) from openwit_kept_trace_nodes where not %1$s);
+            delete from openwit_kept_traces where to_nanos < (
+                select min(needed_nanos) from openwit_kept_trace_nodes n where not %1$s and not exists (
+                    select from openwit_kept_trace_nodes later
+                    where later.node = n.node and later.reported > n.reported + interval '10 minutes'));
             delete from openwit_kept_trace_nodes n where %1$s
             and not exists (select from openwit_kept_traces b where b.output = n.output and b.node = n.node)"""
             .formatted(LONG_SILENT);

@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.logging.Logger;
 
-/// The outputs with `select.keep_traces` that are removed or have a new selection, and first send the rows that were
-/// waiting. So these rows are judged by the selection under which they arrived. Owned by the thread of [OutputList].
+/// The outputs with `select.keep_traces` that are removed, or have a new selection that keeps no more traces. They
+/// first send the rows that were waiting, so these are judged by the selection under which they arrived. Owned by the
+/// thread of [OutputList].
 final class FinishingOutputs {
     private static final Logger LOG = Logger.getLogger(FinishingOutputs.class.getName());
 

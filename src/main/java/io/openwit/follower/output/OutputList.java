@@ -10,6 +10,7 @@ import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.metastore.OutputGapSource;
 import io.openwit.follower.traces.KeptTraceFinder;
+import io.openwit.follower.traces.OutputSampling.Opening;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.FollowerCursorRegistry;
 import io.openwit.wal.WalPosition;
@@ -211,10 +212,8 @@ final class OutputList {
         Set<OutputDirectory> renamed = files.renamed(configs(fresh), names(kept));
         List<RunningOutput> atWork = new ArrayList<>();
         for (RunningOutput output : running) {
-            boolean keepsSelection = renamed.contains(output.directory) || configs(fresh).stream().anyMatch(
-                    next -> next.name().equals(output.name())
-                            && next.selection().equals(output.prepared.config.selection()));
-            if (output.keepsTraces() && !kept.contains(output) && !keepsSelection) {
+            if (output.keepsTraces() && !kept.contains(output) && !renamed.contains(output.directory)
+                    && configs(fresh).stream().noneMatch(next -> takesOverWaitingRows(next, output.prepared.config))) {
                 finishing.begin(output, at, source);
                 if (finishing.isAtWork(output, source)) {
                     atWork.add(output);
@@ -222,6 +221,13 @@ final class OutputList {
             }
         }
         return atWork;
+    }
+
+    /// A selection that keeps more must judge the waiting rows too, or it would get only the ends of its traces. The
+    /// traces that the former one has found stay kept.
+    private static boolean takesOverWaitingRows(OutputConfig next, OutputConfig former) {
+        return next.name().equals(former.name()) && (next.selection().equals(former.selection())
+                || next.selection().mayKeepMoreThan(former.selection()));
     }
 
     private void awaitRemoved(List<RunningOutput> leaving, OutputSource source, WalPosition at) throws IOException {
@@ -265,7 +271,7 @@ final class OutputList {
         List<RunningOutput> all = new ArrayList<>(kept);
         try {
             for (PreparedOutput output : fresh) {
-                all.add(new RunningOutput(context, output, !isChanging()));
+                all.add(new RunningOutput(context, output, openingOf(output.config, source)));
             }
             directories = OutputDirectory.all(context.disk(), wiring.directory().path());
             gaps = files.gapsOf(all.stream().map(output -> output.directory).toList());
@@ -279,6 +285,14 @@ final class OutputList {
         all.forEach(output -> output.handoff.limitWindow(Handoff.MAX_WINDOW / all.size()));
         all.sort(Comparator.comparingInt(output -> source.entries().indexOf(output.prepared.entry)));
         running = List.copyOf(all);
+    }
+
+    private Opening openingOf(OutputConfig output, OutputSource source) {
+        boolean replaces = running.stream().filter(RunningOutput::keepsTraces).map(each -> each.prepared.config)
+                .filter(former -> source.entries().stream().noneMatch(entry -> entry.name().equals(former.name())))
+                .anyMatch(former -> former.address().equals(output.address())
+                        && output.selection().mayKeepMoreThan(former.selection()));
+        return !isChanging() ? Opening.START : replaces ? Opening.REPLACEMENT : Opening.CHANGE;
     }
 
     private void start(List<RunningOutput> fresh, WalPosition at) throws IOException {

@@ -186,9 +186,6 @@ public final class OutputReconciler {
         }
         if (wait.isZero()) {
             followers.forget(output.finder());
-        } else {
-            // The former conditions have judged the later rows too, while the earlier ones were still waiting.
-            followers.moveBack(output.finder(), end);
         }
     }
 

@@ -88,9 +88,7 @@ final class RunningOutput {
             MetadataDatabase database, Supplier<Set<NodeId>> liveIngestNodes) {}
 
     /// Sends nothing before [#start].
-    ///
-    /// @param isStart whether the node is starting
-    RunningOutput(Context context, PreparedOutput prepared, boolean isStart) throws IOException {
+    RunningOutput(Context context, PreparedOutput prepared, OutputSampling.Opening opening) throws IOException {
         this.context = context;
         this.prepared = prepared;
         wiring = context.wiring;
@@ -98,7 +96,7 @@ final class RunningOutput {
         threads = wiring.threads();
         directory = OutputDirectory.of(context.disk, wiring.directory().path(), name());
         follower = context.node.wal().follower(directory.follower(), true);
-        sampling = openSampling(isStart);
+        sampling = openSampling(opening);
         recipient = new HandoffRecipient.Output(
                 name(), config.address(), sampling.selection(), wiring.telemetry().metrics());
         ResendTarget.Connector connector;
@@ -133,10 +131,10 @@ final class RunningOutput {
                 handoff.storedBytes());
     }
 
-    private OutputSampling openSampling(boolean isStart) throws IOException {
+    private OutputSampling openSampling(OutputSampling.Opening opening) throws IOException {
         IngestNode node = context.node;
         return new OutputSampling(
-                name(), config.selection(), follower, OutputWaitFile.read(directory).unsampledBefore(), isStart,
+                name(), config.selection(), follower, OutputWaitFile.read(directory).unsampledBefore(), opening,
                 new OutputSampling.Context(
                         node.node(), node.wal(),
                         (output, conditions) -> new KeptTraceTables(

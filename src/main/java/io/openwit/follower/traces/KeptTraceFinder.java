@@ -77,10 +77,12 @@ public final class KeptTraceFinder implements Stepper {
     enum Origin {
         /// An earlier finder has committed it.
         REPORTED,
-        /// The node has started without one. It may have lost its WAL.
-        NEW_AT_START,
-        /// The running node has got the output or its `keep_traces`.
-        NEW
+        /// The output or its `keep_traces` is new.
+        NEW,
+        /// The same, at a start that may have lost its WAL.
+        IN_EMPTY_WAL,
+        /// The same, in the place of an output whose kept traces it does not share.
+        REPLACEMENT
     }
 
     /// @param selection of the output; it has a [KeptTraceSampler]
@@ -103,6 +105,9 @@ public final class KeptTraceFinder implements Stepper {
         reportDueNanos = clocks.monotonicNanos();
         reportedNanos = reportDueNanos;
         forgetDueNanos = reportDueNanos + FORGET_NANOS;
+        if (origin == Origin.REPLACEMENT) {
+            unreported.noteDoubt(0, cursor.nowNanos(), "it replaces an output with another name and other conditions");
+        }
         cursor.listen((_, _) -> unreported.noteDoubt(notedNanos, cursor.nowNanos(), "the WAL is damaged"));
     }
 
@@ -239,8 +244,8 @@ public final class KeptTraceFinder implements Stepper {
         List<Progress> current = latestFirst.stream().filter(its -> its.position() >= reportedPosition).toList();
         boolean isComplete = switch (origin) {
             case REPORTED -> !current.isEmpty();
-            case NEW_AT_START -> latestFirst.isEmpty() || latestFirst.getFirst().hasStopped();
-            case NEW -> true;
+            case IN_EMPTY_WAL -> latestFirst.isEmpty() || latestFirst.getFirst().hasStopped();
+            case NEW, REPLACEMENT -> true;
         };
         if (!isComplete) {
             long from = latestFirst.stream().mapToLong(its -> measured.toWal(its.notedNanos())).min().orElse(0);

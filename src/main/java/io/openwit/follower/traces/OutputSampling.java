@@ -12,6 +12,7 @@ import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.traces.KeptTraceFinder.Origin;
 import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.FollowerCursorRegistry;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
@@ -40,6 +41,14 @@ public final class OutputSampling implements HandoffGate {
     /// What the alarm says at present.
     private Optional<String> cause = Optional.empty();
 
+    /// Why an output is opened.
+    public enum Opening {
+        START,
+        CHANGE,
+        /// A change in which it takes the backend of an output with another name that has kept other traces.
+        REPLACEMENT
+    }
+
     /// What all outputs of a node share.
     ///
     /// @param stores gives the store for an output's name and its [OutputRowSelection#keepingKey]
@@ -67,23 +76,26 @@ public final class OutputSampling implements HandoffGate {
     ///
     /// @param follower of the output
     /// @param unsampledBefore all traces are sent of the batches before this position
-    /// @param isStart whether the node is starting
     public OutputSampling(
             String output, OutputRowSelection selection, FollowerCursor follower, WalPosition unsampledBefore,
-            boolean isStart, Context context) throws IOException {
+            Opening opening, Context context) throws IOException {
         this.output = output;
         this.selection = selection;
         this.follower = follower;
         this.unsampledBefore = unsampledBefore;
         telemetry = context.telemetry;
-        kept = selection.keptTraces().isPresent() ? Optional.of(open(isStart, context)) : Optional.empty();
+        kept = selection.keptTraces().isPresent() ? Optional.of(open(opening, context)) : Optional.empty();
     }
 
-    private Kept open(boolean isStart, Context context) throws IOException {
+    private Kept open(Opening opening, Context context) throws IOException {
         String cursor = KeptTraceFinder.PREFIX + output;
-        Origin ifNew = isStart ? Origin.NEW_AT_START : Origin.NEW;
-        Origin origin = context.wal.followers().positions().containsKey(cursor) ? Origin.REPORTED : ifNew;
-        context.wal.followers().begin(cursor, follower.durable());
+        FollowerCursorRegistry cursors = context.wal.followers();
+        Origin origin = cursors.positions().containsKey(cursor) ? Origin.REPORTED : switch (opening) {
+            case START -> cursors.hasUndelivered(cursor, context.wal.durable()) ? Origin.NEW : Origin.IN_EMPTY_WAL;
+            case CHANGE -> Origin.NEW;
+            case REPLACEMENT -> Origin.REPLACEMENT;
+        };
+        cursors.begin(cursor, follower.durable());
         Duration wait = selection.keptTraces().orElseThrow().waitTime();
         return new Kept(
                 new KeptTraceFinder(output, selection, context.wal.follower(cursor, true), origin, context),

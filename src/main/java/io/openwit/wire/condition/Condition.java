@@ -1,6 +1,7 @@
 package io.openwit.wire.condition;
 
 import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.ScalarType;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.redact.CustomRedactionPattern;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A condition on the rows of one signal. A row meets it if `openwit query` would find the row with this `where`
@@ -58,12 +60,19 @@ public final class Condition {
         return root.leaves().flatMap(leaf -> leaf.operands().stream()).toList();
     }
 
-    /// Whether a test has both this column and a number of at least this size.
-    public boolean comparesWithAtLeast(String column, double least) {
-        return root.leaves().map(Expression.Leaf::operands).anyMatch(operands -> operands.stream()
-                .anyMatch(each -> each instanceof Operand.Column(String name, _) && name.equals(column))
-                && operands.stream().anyMatch(each -> each instanceof Operand.Literal(OperandValue value, var type)
-                        && type.isNumber() && value.number() >= least));
+    /// Whether a test asks for large values of a column: it fails for 0, and has a number of at least this size.
+    public boolean asksForAtLeast(String column, double least) {
+        OperandValue zero = new OperandValue();
+        zero.setDouble(0);
+        return root.leaves().anyMatch(leaf -> {
+            OperandValue[] values = leaf.operands().stream().flatMap(each -> switch (each) {
+                case Operand.Column(String name, _) when name.equals(column) -> Stream.of(zero);
+                case Operand.Literal(OperandValue value, ScalarType type) when type.isNumber() -> Stream.of(value);
+                case Operand.Column _,Operand.Literal _,Operand.Entry _ -> Stream.<OperandValue>empty();
+            }).toArray(OperandValue[]::new);
+            return values.length == leaf.operands().size() && leaf.test().of(values) == Expression.FALSE
+                    && Stream.of(values).anyMatch(value -> value.number() >= least);
+        });
     }
 
     /// The columns of a batch that [#on(DecodedBatchRows)] reads.

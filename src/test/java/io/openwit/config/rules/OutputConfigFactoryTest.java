@@ -471,6 +471,7 @@ class OutputConfigFactoryTest {
             status_code = 2 or 30000 <= duration_ms  | 30s | 1
             duration_ms between 2000 and 6e4         | 30s | 1
             duration_ms > 60000                      | 2m  | 0
+            status_code = 2 and duration_ms < 60000  | 30s | 0
             flags = 60000 and duration_ms > 2000     | 30s | 0
             """)
     void keepingSpansThatOutlastTheWaitIsAWarning(String condition, String wait, int warnings) throws Exception {

@@ -49,6 +49,18 @@ class SeriesTableTest {
     }
 
     @Test
+    void inventedServicesDisplaceNoSeriesOfASmallService() {
+        table.limit(2_000);
+        count("one", "checkout", FIRST, 10);
+
+        for (int service = 0; service < 3_000; service++) {
+            count("one", "job" + service, FIRST, 1);
+        }
+
+        assertThat(series("one", "checkout", FIRST)).isEqualTo(10);
+    }
+
+    @Test
     void inventedServicesLeaveOverflowSeriesForOtherTenants() {
         for (int service = 0; service < 12_000; service++) {
             count("one", "s" + service, FIRST, 1);

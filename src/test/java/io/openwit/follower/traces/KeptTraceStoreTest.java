@@ -7,6 +7,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.SharedPostgres;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.metastore.KeptTraceTables;
 import io.openwit.follower.traces.KeptTraceStore.Numbered;
@@ -51,6 +52,26 @@ class KeptTraceStoreTest {
                 long to = random.nextInt(100);
                 assertThat(pages(real, from, to)).as("seed %d", Effort.SEED).isEqualTo(pages(model, from, to));
             }
+        }
+    }
+
+    @Test
+    void anOutputThatItsNodeHasRemovedKeepsNoBlocks() throws Exception {
+        try (MetadataDatabase database = new MetadataDatabase(SharedPostgres.newMigratedDatabase(), 2)) {
+            KeptTraceStore removed = new KeptTraceTables(database, NODES.getFirst(), 1, "removed", "a");
+            KeptTraceStore staying = new KeptTraceTables(database, NODES.getFirst(), 1, "staying", "b");
+            assertThat(reports(removed)).isEmpty();
+            removed.report(List.of(), new Progress(0, 0, 0, 0, 0, false));
+            staying.report(List.of(block(1)), new Progress(0, 0, 0, 1_000, 0, false));
+            staying.forget();
+            assertThat(pages(staying, 0, 1_000)).as("in the minutes after a rename").hasSize(1);
+
+            database.change(connection -> SqlWithParameters.execute(connection,
+                    "update openwit_kept_trace_nodes set reported = now() - interval '11 minutes'"
+                            + " where output = 'removed'"));
+            staying.forget();
+
+            assertThat(pages(staying, 0, 1_000)).isEmpty();
         }
     }
 

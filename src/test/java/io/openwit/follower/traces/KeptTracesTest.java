@@ -477,6 +477,21 @@ class KeptTracesTest {
     }
 
     @Test
+    void aNewFinderInAnIntactWalCausesNoDoubtAfterACrash() throws Exception {
+        one.accept(1, "error", true);
+        pass(40);
+        OutputRowSelection keeping = one.selection;
+        one.selection = OutputRowSelection.ALL;
+        one.startAgain();
+        one.selection = keeping;
+        one.startAgain();
+        one.accept(2, "dull", false);
+        pass(40);
+
+        assertThat(sent()).containsExactly("error");
+    }
+
+    @Test
     void aNodeThatAlwaysCrashesWithinTheWaitStillSends() throws Exception {
         one.accept(1, "error", true);
 

@@ -35,6 +35,7 @@ import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputReconciler;
 import io.openwit.follower.output.OutputWaitFile;
+import io.openwit.follower.traces.OutputSampling.Opening;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.OpenedRows;
@@ -107,7 +108,7 @@ final class SamplingNode implements AutoCloseable {
         node = new NodeId(name);
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         wal = new FollowedWal(this.directory, node, clocks);
-        open(true);
+        open(Opening.START);
     }
 
     /// Sends the traces that meet the condition, and no others.
@@ -123,7 +124,7 @@ final class SamplingNode implements AutoCloseable {
     /// Nothing is saved before, so this is a start after a crash.
     void startAgain() throws IOException {
         wal.restart();
-        open(true);
+        open(Opening.START);
     }
 
     /// Opens the output anew in a node that goes on. The rows that wait get no time to leave.
@@ -131,10 +132,10 @@ final class SamplingNode implements AutoCloseable {
         sampling.close(false);
         handoff.close();
         wal.wal().followers().close(cursor -> cursor.name().endsWith(":" + opened));
-        open(false);
+        open(Opening.CHANGE);
     }
 
-    private void open(boolean isStart) throws IOException {
+    private void open(Opening opening) throws IOException {
         telemetry.alarms().clear(Alarm.OUTPUT_KEEPS_ALL, opened);
         opened = output;
         OutputConfig config = new OutputConfig(
@@ -149,7 +150,7 @@ final class SamplingNode implements AutoCloseable {
         }
         FollowerCursor cursor = wal.wal().follower("output:" + output, true);
         OutputWaitFile waiting = OutputWaitFile.read(OutputDirectory.of(new FileSystemDisk(), directory, output));
-        sampling = new OutputSampling(output, selection, cursor, waiting.unsampledBefore(), isStart,
+        sampling = new OutputSampling(output, selection, cursor, waiting.unsampledBefore(), opening,
                 new OutputSampling.Context(node, wal.wal(), (name, conditions) -> store.of(node, name, conditions),
                         () -> store.live, maxIds, new Random(1), clocks, telemetry));
         HandoffDeliveryContext<Delivery> context = new HandoffDeliveryContext<>(

@@ -56,6 +56,15 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, Lis
         return UUID.nameUUIDFromBytes(text.getBytes(UTF_8)).toString();
     }
 
+    /// Whether `select.keep_traces` may keep a trace that it did not keep in an earlier selection, which had it too.
+    public boolean mayKeepMoreThan(OutputRowSelection earlier) {
+        KeptTraceSampler before = earlier.keptTraces().orElseThrow();
+        boolean hasMoreTenants =
+                !earlier.tenants.isEmpty() && (tenants.isEmpty() || !earlier.tenants.containsAll(tenants));
+        return keptTraces().filter(now -> hasMoreTenants || !now.keeping().equals(before.keeping())
+                || now.waitTime().compareTo(before.waitTime()) > 0).isPresent();
+    }
+
     /// The selection of a running output that knows which traces are kept.
     public OutputRowSelection knowing(KeptTraceSampler.KeptTraces isKept) {
         return new OutputRowSelection(signals, tenants, conditions.stream()
