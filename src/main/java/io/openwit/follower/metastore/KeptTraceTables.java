@@ -28,7 +28,7 @@ public final class KeptTraceTables implements KeptTraceStore {
 
     private static final String REPORTS = """
             select node, position, noted_nanos, least(resume_nanos, noted_nanos), needed_nanos, ahead_nanos, stopped,
-                extract(epoch from now() - reported)::bigint
+                (extract(epoch from now() - reported) * 1000)::bigint
             from openwit_kept_trace_nodes where (output = ? or conditions = ?) and not (node = ? and %s)
             order by reported desc""".formatted(LONG_SILENT);
 
@@ -114,7 +114,7 @@ public final class KeptTraceTables implements KeptTraceStore {
     private static Report report(ResultSet row) throws SQLException {
         Progress progress = new Progress(
                 row.getLong(2), row.getLong(3), row.getLong(4), row.getLong(5), row.getLong(6), row.getBoolean(7));
-        return new Report(new NodeId(row.getString(1)), progress, Duration.ofSeconds(row.getLong(8)));
+        return new Report(new NodeId(row.getString(1)), progress, Duration.ofMillis(row.getLong(8)));
     }
 
     @Override

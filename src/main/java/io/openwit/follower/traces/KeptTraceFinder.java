@@ -205,9 +205,8 @@ public final class KeptTraceFinder implements Stepper {
         long before = cursor.nowNanos();
         Reports reports = store.reports();
         long after = cursor.nowNanos();
-        List<Progress> own = reports.latestFirst().stream().filter(report -> report.node().equals(node))
-                .map(Report::progress).toList();
-        Optional<Long> lastAhead = own.stream().findFirst().map(Progress::aheadNanos);
+        List<Report> own = reports.latestFirst().stream().filter(report -> report.node().equals(node)).toList();
+        Optional<Long> lastAhead = own.stream().findFirst().map(report -> report.progress().aheadNanos());
         // Without a report, the clock is taken as read at the end of the call, whose beginning may wait for Postgres.
         StoreClock measured = new StoreClock(
                 StoreClock.measureAhead(lastAhead.orElse(Long.MAX_VALUE), before, reports.nowNanos(), after),
@@ -240,11 +239,15 @@ public final class KeptTraceFinder implements Stepper {
 
     /// Finds out whether the store lacks traces: after a loss of the WAL or of Postgres, or an unreported commit. The
     /// first call also finds out which waits a downtime has interrupted.
-    private void checkOwnReports(List<Progress> latestFirst, StoreClock measured) {
+    private void checkOwnReports(List<Report> own, StoreClock measured) {
+        List<Progress> latestFirst = own.stream().map(Report::progress).toList();
         List<Progress> current = latestFirst.stream().filter(its -> its.position() >= reportedPosition).toList();
         boolean isComplete = switch (origin) {
             case REPORTED -> !current.isEmpty();
-            case IN_EMPTY_WAL -> latestFirst.isEmpty() || latestFirst.getFirst().hasStopped();
+            // A report since this finder has opened comes from another output of this process.
+            case IN_EMPTY_WAL -> own.stream()
+                    .filter(report -> report.silence().toNanos() > clocks.monotonicNanos() - reportedNanos)
+                    .findFirst().map(report -> report.progress().hasStopped()).orElse(true);
             case NEW, REPLACEMENT -> true;
         };
         if (!isComplete) {

@@ -491,6 +491,28 @@ class KeptTracesTest {
         assertThat(sent()).containsExactly("error");
     }
 
+    /// The store has a report of the node under another name: from a second output, or from before the WAL was lost.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEmptyWalCausesDoubtOnlyAfterAReportOfAnEarlierProcess(boolean isEarlier) throws Exception {
+        NodeId node = new NodeId("n3");
+        KeptTraceStore second = store.of(node, "second", one.selection.keepingKey());
+        KeptTraceStore.Progress running = new KeptTraceStore.Progress(0, clocks.wallNanos(), 0, 0, 0, false);
+        second.report(List.of(), running);
+        pass(2);
+        one.stop();
+        one.close();
+        one = new SamplingNode(directory, node.value(), store, maxIds, clocks, Duration.ZERO);
+        if (!isEarlier) {
+            second.report(List.of(), running);
+        }
+        pass(1);
+        other.accept(1, "dull", false);
+        pass(40);
+
+        assertThat(sent()).hasSize(isEarlier ? 1 : 0);
+    }
+
     @Test
     void aNodeThatAlwaysCrashesWithinTheWaitStillSends() throws Exception {
         one.accept(1, "error", true);
