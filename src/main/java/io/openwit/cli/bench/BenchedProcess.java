@@ -115,6 +115,10 @@ final class BenchedProcess implements AutoCloseable {
                 program.name() + " " + what + (tail.isEmpty() ? "" : "; its log ends with: " + tail));
     }
 
+    ProcessHandle handle() {
+        return process.toHandle();
+    }
+
     CpuTime cpuTime() {
         List<ProcessHandle> postgres = postgres();
         long postgresNanos = postgres.stream().mapToLong(LinuxProcessStats::cpuNanos).sum();
