@@ -11,8 +11,10 @@ import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
 
 /// Holds the small batches of each stream until the next force, and joins them. Alone, such a batch is mostly Arrow's
@@ -27,6 +29,12 @@ final class ArchiveSmallBatchJoiner {
 
     /// When all streams together hold this much, their batches are written.
     static final int MAX_HELD_BYTES = 4 << 20;
+
+    /// A builder with more memory is not used again.
+    private static final int MAX_BUILDER_BYTES = 8 << 20;
+
+    /// To grow a new builder for each join would be most of what a node allocates under a steady load.
+    private final Map<Signal, SelectedRowsBatchBuilder> builders = new EnumMap<>(Signal.class);
 
     private final SequencedMap<Key, List<Held>> held = new LinkedHashMap<>();
     private final SealedBatchDecoder decoder = new SealedBatchDecoder(MAX_OPENED_BYTES);
@@ -76,7 +84,8 @@ final class ArchiveSmallBatchJoiner {
         }
         batches.forEach(batch -> heldBytes -= batch.rows.remaining());
         for (int done = 0; done < batches.size();) {
-            SelectedRowsBatchBuilder copy = new SelectedRowsBatchBuilder();
+            SelectedRowsBatchBuilder copy = builders.computeIfAbsent(key.signal(), _ -> new SelectedRowsBatchBuilder());
+            copy.reset();
             int end = done;
             while (batches.size() > 1 && end < batches.size() && add(key.signal(), batches.get(end), copy)) {
                 end++;
@@ -85,6 +94,9 @@ final class ArchiveSmallBatchJoiner {
             writer.write(key, some.stream().map(Held::member).toList(),
                     some.size() > 1 ? copy.seal(sealer) : some.getFirst().rows);
             done += some.size();
+            if (copy.heldBytes() > MAX_BUILDER_BYTES) {
+                builders.remove(key.signal());
+            }
         }
     }
 

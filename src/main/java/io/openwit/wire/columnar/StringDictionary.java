@@ -83,7 +83,7 @@ public final class StringDictionary {
     }
 
     /// Allocated memory.
-    long heldBytes() {
+    public long heldBytes() {
         return texts.array.length
                 + ((long) slots.length + words.array.length) * Long.BYTES
                 + ((long) offsets.array.length + hashes.array.length) * Integer.BYTES;

@@ -65,7 +65,7 @@ public final class ValidityBitmap {
         }
     }
 
-    void reset() {
+    public void reset() {
         nulls = 0;
     }
 

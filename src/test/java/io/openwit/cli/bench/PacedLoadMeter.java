@@ -196,7 +196,8 @@ public final class PacedLoadMeter implements Callable<Integer> {
             StringBuilder line = new StringBuilder(format("%-17s", name));
             for (int i = 0; i < programs.size(); i++) {
                 int program = i;
-                double[] values = figures.stream().mapToDouble(round -> round.get(program).get(name)).sorted().toArray();
+                double[] values =
+                        figures.stream().mapToDouble(round -> round.get(program).get(name)).sorted().toArray();
                 line.append(format(" %9.2f %-22s", Quantiles.median().compute(values),
                         rounds == 1 ? "" : format("(%.2f to %.2f)", values[0], values[rounds - 1])));
             }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Makes a batch of rows from other batches of one signal. Its dictionaries have only the texts of these rows.
 ///
-/// Used once, by one thread.
+/// Not thread-safe.
 public final class SelectedRowsBatchBuilder {
     private final List<Copy> columns = new ArrayList<>();
 
@@ -68,6 +68,18 @@ public final class SelectedRowsBatchBuilder {
         return sealer.finish(0);
     }
 
+    /// Begins another batch of the same signal in the same memory.
+    public void reset() {
+        dictionaries.forEach(StringDictionary::reset);
+        columns.forEach(Copy::reset);
+    }
+
+    /// The memory that stays after a [#reset].
+    public long heldBytes() {
+        return dictionaries.stream().mapToLong(StringDictionary::heldBytes).sum()
+                + columns.stream().mapToLong(Copy::heldBytes).sum();
+    }
+
     /// The copied values of a column and of its children.
     private final class Copy {
         private final DecodedColumn.Kind kind;
@@ -92,6 +104,19 @@ public final class SelectedRowsBatchBuilder {
                 offsets.putInt(0);
             }
             like.members().forEach(member -> members.add(new Copy(member)));
+        }
+
+        void reset() {
+            validity.reset();
+            offsets.truncate(Math.min(offsets.size, Integer.BYTES));
+            values.truncate(0);
+            members.forEach(Copy::reset);
+            count = 0;
+            source = null;
+        }
+
+        long heldBytes() {
+            return offsets.array.length + values.array.length + members.stream().mapToLong(Copy::heldBytes).sum();
         }
 
         void add(DecodedColumn column, int from, int end) {

@@ -59,6 +59,24 @@ class SelectedRowsBatchBuilderTest {
         }
     }
 
+    /// The archive uses one builder for all tenants, so no byte of an earlier batch may stay.
+    @ParameterizedTest
+    @EnumSource
+    void aBuilderThatIsResetWritesTheSameBytesAsANewOne(Signal signal) throws Exception {
+        SealedBatchDecoder decoder = new SealedBatchDecoder(1 << 20);
+        SelectedRowsBatchBuilder used = new SelectedRowsBatchBuilder();
+        for (int count : List.of(40, 3, 17, 1, 64, 9)) {
+            ByteBuffer rows = RandomRows.of(signal, count, count).seal(new BatchSealer()).rows();
+            SelectedRowsBatchBuilder fresh = new SelectedRowsBatchBuilder();
+            fresh.add(decoder.open(signal, rows), 0, count);
+
+            used.reset();
+            used.add(decoder.open(signal, rows), 0, count);
+
+            assertThat(used.seal(new BatchSealer())).isEqualTo(fresh.seal(new BatchSealer()));
+        }
+    }
+
     @ParameterizedTest
     @EnumSource
     void rowsOfSeveralBatchesFollowOneAnother(Signal signal) throws Exception {
