@@ -33,6 +33,11 @@ public final class WalCapacity {
         this.freeSpace = freeSpace;
     }
 
+    /// Asks the file system for its free bytes, unless that was done a moment ago. No other method here waits for it.
+    public void lookAtVolume() {
+        freeSpace.refresh();
+    }
+
     long inOpenSegment() {
         return openBytes;
     }
@@ -90,7 +95,7 @@ public final class WalCapacity {
     }
 
     private boolean canHaveSegment() {
-        return spares.count() > 0 || spares.hasRoomFor(segments.config().segmentBytes());
+        return spares.count() > 0 || bytesForNewFiles() >= segments.config().segmentBytes();
     }
 
     /// The position that followers must pass to make room: the end of the oldest segment with rows.

@@ -1204,6 +1204,7 @@ class WalTest {
         assertThat(IntStream.of(4, 2, 1, 0, -1).mapToObj(segments -> {
             disk.usableBytes(reserve + segments * SEGMENT_BYTES);
             clocks.passSeconds(1);
+            wal.room().lookAtVolume();
             return Math.round(100 * wal.room().usedShare());
         })).containsExactly(0L, 50L, 75L, 100L, 100L);
     }
@@ -1216,6 +1217,7 @@ class WalTest {
         List<Long> segments = IntStream.of(90, 10, 0, -1).mapToObj(free -> {
             disk.usableBytes(reserve + free * SEGMENT_BYTES);
             clocks.passSeconds(1);
+            wal.room().lookAtVolume();
             return wal.room().capacityBytes() / SEGMENT_BYTES;
         }).toList();
 
@@ -1250,6 +1252,8 @@ class WalTest {
 
         disk.usableBytes((1 << 20) - 1);
         clocks.passSeconds(1);
+        assertThat(wal.room().whyNone(100)).as("admission does not ask the file system").isNull();
+        keepHouse();
 
         assertThat(wal.room().whyNone(100)).contains("reserve_bytes");
     }

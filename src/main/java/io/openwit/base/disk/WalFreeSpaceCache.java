@@ -3,17 +3,16 @@ package io.openwit.base.disk;
 import io.openwit.base.model.Clocks;
 import java.nio.file.Path;
 
-/// Free bytes of the WAL's volume. Admission reads it for every batch, so the value is cached for [#AGE_NANOS]. A disk
-/// can write only a small part of `processing.wal.reserve_bytes` in that time. Thread-safe.
+/// Free bytes of the WAL's volume. Admission reads them for every batch, possibly on an event loop, so only the WAL's
+/// own threads ask the file system. Thread-safe.
 public final class WalFreeSpaceCache {
-    private static final long AGE_NANOS = 5_000_000;
+    /// Other files can take only a part of `processing.wal.reserve_bytes` in this time. New segments take none of it.
+    private static final long AGE_NANOS = 100_000_000;
 
     private final Disk disk;
     private final Path directory;
     private final Clocks clocks;
     private volatile long bytes;
-
-    /// Written after [#bytes] and read before it, so that a fresh time never goes with an old value.
     private volatile long askedAtNanos;
 
     public WalFreeSpaceCache(Disk disk, Path directory, Clocks clocks) {
@@ -21,14 +20,19 @@ public final class WalFreeSpaceCache {
         this.directory = directory;
         this.clocks = clocks;
         askedAtNanos = clocks.monotonicNanos() - AGE_NANOS;
+        refresh();
     }
 
     public long bytes() {
+        return bytes;
+    }
+
+    /// Asks the file system, unless the last answer is younger than [#AGE_NANOS].
+    public void refresh() {
         long now = clocks.monotonicNanos();
         if (now - askedAtNanos >= AGE_NANOS) {
-            bytes = disk.usableBytes(directory);
             askedAtNanos = now;
+            bytes = disk.usableBytes(directory);
         }
-        return bytes;
     }
 }

@@ -43,10 +43,10 @@ final class TenantWalShares {
 
     /// Whether the WAL has room for more of this tenant, while there is room at all.
     boolean admits(TenantId tenant) {
-        long free = freeBytes();
-        if (shares.admits(tenant, 0, free)) {
+        if (shares.admits(tenant, 0, wal.room().freeBytes())) {
             return true;
         }
+        long free = freeBytes();
         forgetPassed();
         // The last piece also counts what storage has already. No tenant holds more than the whole backlog.
         return wal.durable().bytes() - wal.room().rowsHeldFrom() < free || shares.admits(tenant, 0, free);
