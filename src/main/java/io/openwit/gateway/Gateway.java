@@ -244,7 +244,8 @@ public final class Gateway implements AutoCloseable {
         return new RequestBody(permits, pool, metrics, shared.clocks(), tenant, source);
     }
 
-    /// Queues a request for a worker and returns immediately.
+    /// Passes a request to a worker, and waits for neither a disk nor a node. The calling thread may decode a small
+    /// request itself.
     ///
     /// The body is in use until the outcome is known. That takes at most the timeout of a batch plus the time for
     /// all attempts to deliver the batches to their nodes. A request with a [kept][RequestBody#keep] body may then be

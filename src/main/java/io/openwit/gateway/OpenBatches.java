@@ -159,6 +159,10 @@ final class OpenBatches {
 
     // --- closing ---
 
+    boolean isEmpty() {
+        return open.isEmpty();
+    }
+
     /// How long an idle worker may wait until a batch must be closed.
     long nanosUntilDue(long maxNanos) {
         return open.isEmpty() ? maxNanos : Math.min(maxNanos, dueNanos - clocks.monotonicNanos());

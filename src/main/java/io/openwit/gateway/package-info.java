@@ -1,8 +1,9 @@
 /// Reads the requests of all sources into batches, and delivers the batches to ingest nodes.
 ///
 /// 1. [Gateway] is the interface for the sources. It authenticates a client, and takes its [ExportRequest].
-/// 2. A [GatewayWorker] reads the request. [RequestPartsBuilder] divides its rows among the [IngestNodeRoutes] and into
-///    [RequestSections], and [RequestDedupNamer] decides which later request counts as its retry.
+/// 2. A [GatewayWorker] lets its [RequestDecoder] read the request. [RequestPartsBuilder] divides the rows among the
+///    [IngestNodeRoutes] and into [RequestSections], and [RequestDedupNamer] decides which later request counts as its
+///    retry.
 /// 3. [OpenBatches] holds each [OpenBatch] of a worker, and seals it when it is full or old.
 /// 4. [IngestNodeDelivery] sends the sealed batch, and [PendingRequest] answers the client.
 ///

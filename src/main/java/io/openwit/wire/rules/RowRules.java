@@ -12,6 +12,7 @@ public final class RowRules {
     private final AttributeNormalisation normalisation;
     private final boolean areForLines;
     private final RowRules forLines;
+    private final boolean mayBeSlow;
 
     /// @param rejectConflicts without a schema: whether a row is rejected if one of its keys had another type before
     public RowRules(Optional<DeclaredAttributeSchema> schema, boolean rejectConflicts,
@@ -26,6 +27,7 @@ public final class RowRules {
         this.rejectConflicts = rejectConflicts;
         this.normalisation = normalisation;
         this.areForLines = areForLines;
+        mayBeSlow = !normalisation.shaping().all().isEmpty() || !normalisation.redaction().patterns().isEmpty();
         forLines = areForLines || !normalisation.hasSecrets()
                 ? this
                 : new RowRules(schema, rejectConflicts, normalisation, true);
@@ -35,6 +37,11 @@ public final class RowRules {
     /// members are dropped and hashed like those of the line itself.
     public RowRules forLines() {
         return forLines;
+    }
+
+    /// Whether the rules can have patterns that the operator has written.
+    public boolean mayBeSlow() {
+        return mayBeSlow;
     }
 
     boolean areForLines() {

@@ -1,0 +1,384 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
+import io.openwit.base.telemetry.TenantRowCounter;
+import io.openwit.gateway.limits.ArrowMemoryPermits;
+import io.openwit.gateway.limits.BodyRejectedException;
+import io.openwit.gateway.limits.TranscodingBuffers;
+import io.openwit.wire.columnar.EqualRowNumbering;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.NoBufferMemoryException;
+import io.openwit.wire.loglines.NdjsonTranscoder;
+import io.openwit.wire.otlp.RejectedRowCopier;
+import io.openwit.wire.otlp.answer.BinaryBodyDetector;
+import io.openwit.wire.otlp.answer.CorrectionReason;
+import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
+import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
+import io.openwit.wire.otlp.answer.RuleOutcomes;
+import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
+import io.openwit.wire.otlp.json.TextFormatDetector;
+import io.openwit.wire.otlp.json.TextFormatDetector.Content;
+import io.openwit.wire.otlp.write.ArrowToOtlpTranscoder;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.transcode.Transcoder;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Turns a request of any encoding into rows of open batches, and counts the rows that are left out or corrected. Owned
+/// by one worker.
+final class RequestDecoder {
+    private static final Logger LOG = Logger.getLogger(RequestDecoder.class.getName());
+
+    /// A copy of rejected rows, or a long answer, takes at most this fraction of the buffer, so that it gets permits.
+    private static final int COPY_SHARE = 8;
+
+    private final long bufferBytes;
+    private final GatewayDependencies shared;
+    private final RejectedRowCopier rejectedRows;
+    private final Metrics metrics;
+    private final RequestRowOutcomes result = new RequestRowOutcomes();
+    private final RequestToColumnsReader reader;
+    private final OtlpJsonTranscoder transcoder = new OtlpJsonTranscoder();
+    private final NdjsonTranscoder lines = new NdjsonTranscoder();
+    private final EmptyRequestExplainer emptyRequests = new EmptyRequestExplainer();
+    private final TranscodingBuffers transcodingMemory;
+    private final ByteSink transcoded;
+    private final ArrowMemoryPermits arrowMemory;
+    private final EqualRowNumbering ordinals = new EqualRowNumbering();
+    private final OpenBatches open;
+
+    RequestDecoder(GatewayDependencies shared, OpenBatches open) {
+        this.shared = shared;
+        this.open = open;
+        GatewayConfig config = shared.config();
+        bufferBytes = config.keys().get(GatewaySettings.BUFFER_BYTES);
+        metrics = shared.telemetry().metrics();
+        reader = new RequestToColumnsReader(shared, result);
+        shared.ruleWatch().watch(result.rules());
+        rejectedRows = new RejectedRowCopier(config.reader());
+        transcodingMemory = new TranscodingBuffers(shared.permits(), shared.buffers());
+        arrowMemory = new ArrowMemoryPermits(shared.permits());
+        transcoded = new ByteSink(Math.min(config.maxRequestBytes(), ByteSink.MAX_BYTES), transcodingMemory);
+    }
+
+    /// What the rules have done to the last request.
+    RuleOutcomes ruleOutcomes() {
+        return result.rules();
+    }
+
+    /// Reads a request and reports the outcome, whatever happens.
+    void read(PendingRequest pending) {
+        ExportRequest request = pending.request();
+        RequestPartsBuilder inProgress =
+                new RequestPartsBuilder(pending, shared.routes().get(), open, ordinals, metrics);
+        Outcome outcome;
+        try (var timing = shared.telemetry().begin(Stage.DECODE).in(request.trace())) {
+            timing.with(StageSpanAttribute.TENANT, request.caller().tenant().value())
+                    .with(StageSpanAttribute.BYTES, request.body().length());
+            outcome = decode(request, inProgress);
+        } catch (RuntimeException | Error e) {
+            // This is a mistake in the code, and the columns may be half written. They are dropped, including the rows
+            // of other requests.
+            inProgress.discard();
+            metrics.requestRefused(request.source(), request.caller().tenant(), "failure");
+            boolean itsContent = OpenBatches.isForContent(e);
+            outcome = new Unavailable("the gateway failed to read the request", itsContent ? e : null);
+            // The Kafka source retries records and logs the failure itself.
+            if (!itsContent || request.record() == null) {
+                LOG.log(
+                        Level.SEVERE,
+                        "request not read: tenant=" + request.caller().tenant() + " signal=" + request.signal().label()
+                                + " source=" + request.source() + " bytes=" + request.body().length(),
+                        e);
+            }
+        }
+        if (!pending.keepsBody()) {
+            request.body().releaseArray();
+        }
+        pending.decoded(result.received());
+        pending.done(outcome);
+        // Before the batch closes, so that a client which has its answer finds its attributes counted.
+        reader.publishCounts();
+    }
+
+    /// Returns the outcome of reading the request. The outcomes of its parts are added when their batches have been
+    /// delivered.
+    private Outcome decode(ExportRequest sent, RequestPartsBuilder inProgress) {
+        result.clear();
+        byte[] bytes = sent.body().array();
+        int length = sent.body().length();
+        // Log shippers and scripts post their lines as application/json.
+        Content content = sent.encoding() == RequestEncoding.JSON && sent.signal() == Signal.LOGS
+                ? TextFormatDetector.content(bytes, 0, length)
+                : Content.REQUEST;
+        ExportRequest request = content == Content.REQUEST ? sent : sent.in(RequestEncoding.NDJSON);
+        if (request.apart()
+                && (request.encoding() == RequestEncoding.NDJSON || request.encoding() == RequestEncoding.PROTOBUF)) {
+            result.locateRejections();
+        }
+        TimeUniquenessChecker.Precision times;
+        try {
+            rejectBinary(request.encoding(), bytes, length);
+            RowRules rules = applyRules(request);
+            if (!request.encoding().isProtobuf()) {
+                length = transcode(request, bytes, length, rules);
+                bytes = transcoded.array();
+            }
+            if (content == Content.ONE_LINE && result.rejected() > 0) {
+                throw new MalformedRequestException(result.firstReason());
+            }
+            arrowMemory.release();
+            inProgress.length(length);
+            times = reader.read(request.signal(), bytes, length, inProgress);
+            rejectRecordWithoutLines(request);
+            String notUnderstood =
+                    times == TimeUniquenessChecker.Precision.NONE ? notUnderstood(request, bytes, length) : "";
+            if (!notUnderstood.isEmpty()) {
+                inProgress.abandon();
+                return withoutRows(request, notUnderstood);
+            }
+            if (request.transcoder() instanceof Transcoder foreign) {
+                foreign.decoded(result);
+                times = foreign.isIdentifiedAsAWhole() ? TimeUniquenessChecker.Precision.EXACT : times;
+                request.body().cover(Math.min(foreign.answerBytes(), bufferBytes / COPY_SHARE));
+            }
+            if (result.rejected() > 0) {
+                keepRejected(inProgress.pending(), rules, bytes, length);
+            }
+        } catch (LargeRequestException e) {
+            inProgress.abandon();
+            return refused(request, Refusal.TOO_LARGE, e.getMessage());
+        } catch (MalformedRequestException e) {
+            inProgress.abandon();
+            String otherSignal = request.encoding() == RequestEncoding.PROTOBUF && request.record() == null
+                    ? emptyRequests.explain(request.signal(), bytes, 0, length, true, "")
+                    : "";
+            return otherSignal.isEmpty()
+                    ? refused(request, Refusal.MALFORMED, e.getMessage())
+                    : withoutRows(request, otherSignal);
+        } catch (BodyRejectedException e) {
+            inProgress.abandon();
+            countWithoutRoom(request);
+            return e.outcome();
+        } catch (NoBufferMemoryException e) {
+            return withoutRoom(request, e);
+        } finally {
+            arrowMemory.release();
+            transcoded.release();
+            reader.trim();
+        }
+        inProgress.finish(times);
+        inProgress.pending().firstRejections(result.firstRejections());
+        countLeftOut(inProgress.pending());
+        countCorrected(request);
+        shared.ruleWatch().count(request.caller().tenant(), request.signal(), result.rules());
+        return new Accepted(0, 0, result.rejected(), result.notice(request.encoding().isText()));
+    }
+
+    private static void rejectBinary(RequestEncoding encoding, byte[] body, int length)
+            throws MalformedRequestException {
+        if (encoding == RequestEncoding.ARROW || encoding == RequestEncoding.FOREIGN) {
+            return;
+        }
+        String cause = BinaryBodyDetector.findFormat(body, length, encoding.isText());
+        if (cause.isEmpty() && encoding.isText()) {
+            int start = TextFormatDetector.open(body, 0, length);
+            // The parser of JSON finds other faults itself.
+            if (encoding.isPlainText() || !TextFormatDetector.beginsJson(body, start, length)) {
+                cause = BinaryBodyDetector.findNoise(body, start, length, true);
+            }
+        }
+        if (!cause.isEmpty()) {
+            throw new MalformedRequestException(cause);
+        }
+    }
+
+    private RowRules applyRules(ExportRequest request) {
+        TenantId tenant = request.caller().tenant();
+        RowRules ofTenant = shared.rules().of(tenant, request.signal());
+        RowRules applied = request.hasLogLines() ? ofTenant.forLines() : ofTenant;
+        lines.rules(applied);
+        reader.prepare(applied, shared.schemas().counters(tenant, request.signal()));
+        return applied;
+    }
+
+    /// Rejects a Kafka record of which no line can be read, so that `on_error` of its topic decides.
+    private void rejectRecordWithoutLines(ExportRequest request) throws MalformedRequestException {
+        long lines = result.rejected(RejectReason.LINE_INVALID);
+        if (request.record() != null && lines > 0 && lines == result.received()) {
+            throw new MalformedRequestException(result.firstReason() + "; a topic of plain text needs format: text");
+        }
+    }
+
+    /// Explains a request that has no row with a time, if nothing of it was understood.
+    ///
+    /// @return empty if the request is empty or was understood
+    /// @throws MalformedRequestException the request is a Kafka record. It becomes a dead letter, because its topic is
+    ///     probably configured for another signal or format
+    private String notUnderstood(ExportRequest request, byte[] bytes, int length) throws MalformedRequestException {
+        String names = request.encoding() == RequestEncoding.JSON ? transcoder.unknownNames().toString() : "";
+        boolean hasRows = result.received() > 0;
+        String explanation = emptyRequests.explain(request.signal(), bytes, 0, length, hasRows, names);
+        if (!explanation.isEmpty() && request.record() != null) {
+            throw new MalformedRequestException("the record has no " + request.signal().label()
+                    + ": check the signal and the format of its topic in the configuration (" + explanation + ")");
+        }
+        return explanation;
+    }
+
+    /// Answers a request of which nothing was understood. It is accepted, because OTLP requires that receivers ignore
+    /// unknown fields, but the client is told.
+    private Outcome withoutRows(ExportRequest request, String explanation) {
+        metrics.requestsNotUnderstood
+                .labelValues(metrics.tenant(request.caller().tenant()), request.signal().label(), request.source())
+                .inc();
+        return new Accepted(0, 0, 0, explanation);
+    }
+
+    /// Copies the rejected rows, because the request's bytes are released after reading. The copy has permits until
+    /// the request is answered. It can be larger than the request, if values are hashed or lines were transcoded.
+    private void keepRejected(PendingRequest pending, RowRules rules, byte[] bytes, int length)
+            throws BodyRejectedException {
+        ExportRequest request = pending.request();
+        int maxBytes = (int) Math.min(shared.rejects().maxBytes(request), bufferBytes / COPY_SHARE);
+        if (maxBytes == 0) {
+            return;
+        }
+        rejectedRows.rules(rules, request.encoding().isRedacted());
+        // A redacted dead letter that is rejected again has hashes, also if no rule hashes them at present.
+        boolean isRedacted = rejectedRows.isRedacted() || request.encoding().isRedacted();
+        List<RejectedRowSink.Rows> rows = new ArrayList<>();
+        long lines = result.rejected(RejectReason.LINE_INVALID);
+        if (lines > 0) {
+            byte[] text = request.body().array();
+            byte[] copy = rejectedRows.lines(text, result, maxBytes);
+            RequestEncoding encoding = isRedacted ? RequestEncoding.NDJSON_REDACTED : RequestEncoding.NDJSON;
+            rows.add(copied(lines, result.firstReason(), encoding, copy));
+        }
+        if (result.rejected() > lines) {
+            RequestEncoding encoding = isRedacted ? RequestEncoding.PROTOBUF_REDACTED : RequestEncoding.PROTOBUF;
+            byte[] copy = rejectedRows.request(request.signal(), bytes, 0, length, result, maxBytes);
+            rows.add(copied(result.rejected() - lines, result.rowReasons(), encoding, copy));
+        }
+        request.body().cover(rows.stream().mapToLong(each -> each.value().length).sum());
+        pending.rejects(() -> shared.rejects().keep(request, rows));
+    }
+
+    /// The last copy of [#rejectedRows], with a reason that says if rows are missing from it.
+    private RejectedRowSink.Rows copied(long rejected, String reason, RequestEncoding encoding, byte[] copy) {
+        boolean isPart = copy.length > 0 && rejectedRows.copied() < rejected;
+        String missing = isPart ? " (only " + rejectedRows.copied() + " rows are kept)" : "";
+        return new RejectedRowSink.Rows(rejected, reason + missing, encoding, copy);
+    }
+
+    private Outcome refused(ExportRequest request, Refusal refusal, @Nullable String detail) {
+        metrics.requestRefused(request.source(), request.caller().tenant(), refusal.label());
+        return new Rejected(refusal, String.valueOf(detail));
+    }
+
+    /// Answers a request that could not be converted to protobuf for lack of room. It is rejected if its
+    /// JSON or its Arrow rows and its protobuf together exceed the whole buffer.
+    private Outcome withoutRoom(ExportRequest request, NoBufferMemoryException e) {
+        long needed = transcodingMemory.permitsFor(request.body().length(), e.bytes()) + arrowMemory.neededBytes();
+        if (needed > bufferBytes) {
+            return refused(
+                    request, Refusal.TOO_LARGE, "the request and its protobuf are larger than the buffer for requests");
+        }
+        metrics.requestRefused(request.source(), request.caller().tenant(), "overload");
+        return shared.permits().throttled("the buffer for requests is full");
+    }
+
+    /// Converts a request to protobuf in [#transcoded].
+    ///
+    /// @return number of bytes
+    private int transcode(ExportRequest request, byte[] bytes, int length, RowRules rules)
+            throws MalformedRequestException {
+        return switch (request.encoding()) {
+            case JSON -> transcoder.toProtobuf(request.signal(), bytes, 0, length, transcoded);
+            case NDJSON, NDJSON_REDACTED -> lines.toProtobuf(bytes, 0, length, transcoded, result);
+            case ARROW ->
+                ArrowToOtlpTranscoder.toProtobuf(
+                        request.signal(), request.caller().tenant(), bytes, length, transcoded, arrowMemory);
+            case TEXT, TEXT_REDACTED -> lines.plainToProtobuf(bytes, 0, length, transcoded);
+            case FOREIGN -> {
+                if (!(request.transcoder() instanceof Transcoder foreign)) {
+                    throw new MalformedRequestException("the dead letter is not OTLP: post it to its protocol's path");
+                }
+                foreign.toProtobuf(bytes, length, rules, transcoded, result);
+                yield transcoded.length();
+            }
+            case PROTOBUF, PROTOBUF_REDACTED -> throw new IllegalArgumentException("the request is protobuf already");
+        };
+    }
+
+    /// Counts the rows of a request that was decoded, but has found no room for the copy of its rejected rows.
+    private void countWithoutRoom(ExportRequest request) {
+        TenantRowCounter rowCounter = metrics.balances.account(request.caller().tenant());
+        long rows = result.received();
+        rowCounter.received(request.signal(), request.source(), rows);
+        rowCounter.refused(request.signal(), request.source(), rows);
+    }
+
+    /// Counts the rejected and the discarded rows; the others are counted with their parts. They are in flight until
+    /// the request is answered. If the client must retry the request, they count as refused, so each is left out once.
+    private void countLeftOut(PendingRequest pending) {
+        long rows = result.rejected() + result.rules().discarded();
+        if (rows == 0) {
+            return;
+        }
+        Map<String, Long> byReason = new HashMap<>();
+        for (RejectReason reason : RejectReason.values()) {
+            if (result.rejected(reason) > 0) {
+                byReason.put(reason.label(), (long) result.rejected(reason));
+            }
+        }
+        Map<String, Long> byRule = result.rules().discardedByRule();
+        ExportRequest request = pending.request();
+        TenantRowCounter rowCounter = metrics.balances.account(request.caller().tenant());
+        rowCounter.received(request.signal(), request.source(), rows);
+        pending.beforeAnswer(outcome -> {
+            switch (outcome) {
+                case Accepted _,Rejected _ -> {
+                    byReason.forEach((reason, count) -> rowCounter.rejected(request.signal(), reason, count));
+                    byRule.forEach((rule, count) -> rowCounter.discarded(request.signal(), rule, count));
+                }
+                case Throttled _,Unavailable _ -> rowCounter.refused(request.signal(), request.source(), rows);
+            }
+        });
+    }
+
+    private void countCorrected(ExportRequest request) {
+        if (result.rules().parsed() + result.rules().unparsed() > 0) {
+            String tenant = metrics.tenant(request.caller().tenant());
+            metrics.bodiesParsed.labelValues(tenant, "parsed").inc(result.rules().parsed());
+            metrics.bodiesParsed.labelValues(tenant, "unchanged").inc(result.rules().unparsed());
+        }
+        for (CorrectionReason reason : CorrectionReason.values()) {
+            if (result.corrected(reason) > 0) {
+                String tenant = metrics.tenant(request.caller().tenant());
+                metrics.rowsCorrected
+                        .labelValues(tenant, request.signal().label(), reason.label())
+                        .inc(result.corrected(reason));
+            }
+        }
+    }
+}
