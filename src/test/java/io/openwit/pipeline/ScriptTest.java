@@ -21,7 +21,7 @@ class ScriptTest {
     private static final String USES_CACHE = "-XX:AOTCache=";
     private static final String JAVA = """
             #!/bin/sh
-            echo "core=$(ulimit -c) $*" >>"$CALLS"
+            echo "core=$(ulimit -c) arenas=${MALLOC_ARENA_MAX:-} $*" >>"$CALLS"
             for word; do
                 case $word in
                     -XX:AOTConfiguration=*) [ -n "${FAIL:-}" ] || : >"$(dirname "${word#*=}")/trained"; echo noise ;;
@@ -61,6 +61,14 @@ class ScriptTest {
         environment.put("OPENWIT_JAVA_OPTS", "-Xms800m");
 
         assertThat(jvms("run").getLast()).containsSubsequence("-Xmx896m", "-Xms800m").doesNotContain("provisional");
+    }
+
+    @Test
+    void aNodeLimitsTheArenasOfTheCLibraryUnlessTheUserDoes() throws Exception {
+        assertThat(jvms("run").getLast()).containsPattern(" arenas=[1-9]");
+
+        environment.put("MALLOC_ARENA_MAX", "977");
+        assertThat(jvms("run").getLast()).contains(" arenas=977 ");
     }
 
     @Test

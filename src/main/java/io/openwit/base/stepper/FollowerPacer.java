@@ -6,17 +6,21 @@ import java.util.concurrent.locks.LockSupport;
 /// Keeps the rounds of a follower apart, so that each round finds many batches. The first batch after a quiet time
 /// does not wait. Owned by one thread.
 ///
-/// While small rounds follow each other, the interval doubles up to a limit. A large round or a quiet time resets it.
+/// The interval is the time in which [#LARGE_ROUND_BYTES] arrive, within its limits. From one round to the next it
+/// doubles at most, and a quiet time resets it.
 ///
 /// Design note: a follower that wakes for each group of the WAL spends more on waking, on system calls and on cold
 /// caches than on the batches.
 public final class FollowerPacer {
     /// A round with this many bytes of the WAL is worth its cost.
-    static final long LARGE_ROUND_BYTES = 256 << 10;
+    static final long LARGE_ROUND_BYTES = 512 << 10;
 
     private final long shortestNanos;
     private final long longestNanos;
     private long intervalNanos;
+
+    /// The interval before the present round.
+    private long gatheredNanos;
     private long nextRoundNanos;
     private long roundBytes;
     private boolean hasRested;
@@ -33,13 +37,12 @@ public final class FollowerPacer {
     public void worked(long nowNanos, long bytes) {
         boolean wasQuiet = nowNanos - nextRoundNanos >= longestNanos;
         if (hasRested || wasQuiet) {
-            intervalNanos = Math.min(2 * intervalNanos, longestNanos);
+            gatheredNanos = wasQuiet ? 0 : intervalNanos;
             roundBytes = 0;
         }
         roundBytes += bytes;
-        if (wasQuiet || roundBytes >= LARGE_ROUND_BYTES) {
-            intervalNanos = shortestNanos;
-        }
+        long forLargeRound = gatheredNanos * LARGE_ROUND_BYTES / Math.max(roundBytes, LARGE_ROUND_BYTES / 2);
+        intervalNanos = Math.clamp(forLargeRound, shortestNanos, longestNanos);
         nextRoundNanos = nowNanos + intervalNanos;
         hasRested = false;
     }

@@ -90,8 +90,8 @@ public final class Telemetry {
 
     /// The histogram of one follower.
     private static final class Lag {
-        /// An exemplar costs many times as much as an observation, and a histogram keeps only one for each bucket.
-        private static final long EXEMPLAR_NANOS = 10_000_000L;
+        /// Each exemplar wakes a thread of the Prometheus client, and a histogram keeps only one for each bucket.
+        private static final long EXEMPLAR_NANOS = 1_000_000_000L;
 
         private final DistributionDataPoint seconds;
         private long exemplarNanos = -EXEMPLAR_NANOS;

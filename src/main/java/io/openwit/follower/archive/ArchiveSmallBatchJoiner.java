@@ -27,6 +27,9 @@ final class ArchiveSmallBatchJoiner {
 
     private static final int MAX_SEALED_BYTES = 32 << 10;
 
+    /// A join of more sealed bytes hardly compresses better, and its dictionaries outgrow the processor's cache.
+    static final int MAX_JOINED_BYTES = 512 << 10;
+
     /// When all streams together hold this much, their batches are written.
     static final int MAX_HELD_BYTES = 4 << 20;
 
@@ -65,7 +68,7 @@ final class ArchiveSmallBatchJoiner {
         heldBytes += rows.remaining();
         if (heldBytes >= MAX_HELD_BYTES) {
             flush();
-        } else if (batches.size() == JoinedBatchHeader.MAX_MEMBERS) {
+        } else if (batches.size() == JoinedBatchHeader.MAX_MEMBERS || bytesOf(batches) >= MAX_JOINED_BYTES) {
             flush(key);
         }
         return true;
@@ -82,7 +85,7 @@ final class ArchiveSmallBatchJoiner {
         if (batches == null) {
             return;
         }
-        batches.forEach(batch -> heldBytes -= batch.rows.remaining());
+        heldBytes -= bytesOf(batches);
         for (int done = 0; done < batches.size();) {
             SelectedRowsBatchBuilder copy = builders.computeIfAbsent(key.signal(), _ -> new SelectedRowsBatchBuilder());
             copy.reset();
@@ -98,6 +101,14 @@ final class ArchiveSmallBatchJoiner {
                 builders.remove(key.signal());
             }
         }
+    }
+
+    private static int bytesOf(List<Held> batches) {
+        int bytes = 0;
+        for (Held batch : batches) {
+            bytes += batch.rows.remaining();
+        }
+        return bytes;
     }
 
     /// @return false if the batch expands beyond the limit, or differs from its header; it is then written as it is

@@ -13,9 +13,19 @@ class FollowerPacerTest {
     private long now;
 
     @Test
-    void smallRoundsMoveApartUntilALargeOneComes() {
-        assertThat(LongStream.of(1, 1, 1, 1, 1, 1, FollowerPacer.LARGE_ROUND_BYTES).map(this::millisOfRestAfter))
+    void smallRoundsMoveApartUntilAFloodComes() {
+        assertThat(LongStream.of(1, 1, 1, 1, 1, 1, 10 * FollowerPacer.LARGE_ROUND_BYTES).map(this::millisOfRestAfter))
                 .containsExactly(20L, 40L, 80L, 160L, 200L, 200L, 20L);
+    }
+
+    @Test
+    void atASteadyRateTheRoundsSettleWhereEachIsLarge() {
+        long bytesPerMilli = FollowerPacer.LARGE_ROUND_BYTES / 128;
+
+        LongStream rests =
+                LongStream.iterate(millisOfRestAfter(1), millis -> millisOfRestAfter(millis * bytesPerMilli));
+
+        assertThat(rests.limit(7)).containsExactly(20L, 40L, 80L, 128L, 128L, 128L, 128L);
     }
 
     @Test
@@ -30,7 +40,9 @@ class FollowerPacerTest {
 
     @Test
     void aLargeRoundMayConsistOfSmallSteps() {
-        for (int step = 0; step < 8; step++) {
+        LongStream.of(1, 1, 1, 1, 1).forEach(this::millisOfRestAfter);
+
+        for (int step = 0; step < 80; step++) {
             pace.worked(now, FollowerPacer.LARGE_ROUND_BYTES / 8);
         }
 

@@ -1,6 +1,7 @@
 package io.openwit.follower.archive;
 
 import static io.openwit.follower.archive.SmallArchives.large;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -248,6 +249,23 @@ class ArchiveWriterTest {
 
         assertThat(allTexts().equals(sent)).as("the archive has the texts that were sent").isTrue();
         assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aJoinEndsAtItsLimitOfBytes() throws Exception {
+        SplittableRandom random = new SplittableRandom(7);
+        int length = ArchiveSmallBatchJoiner.MAX_JOINED_BYTES / 25;
+        List<String> sent =
+                Stream.generate(() -> new String(random.ints(length, ' ', '~').toArray(), 0, length)).limit(30)
+                        .toList();
+        for (String text : sent) {
+            wal.append(TestBatches.logs(ACME, text));
+        }
+
+        drain();
+
+        assertThat(allTexts().equals(sent)).as("the archive has the texts that were sent").isTrue();
+        assertThat(Files.readString(streams().getFirst(), ISO_8859_1).split("openwit.joined")).hasSize(1 + 2);
     }
 
     /// The checksum in the note of a large batch is derived from the one in its frame, unless rows were removed.

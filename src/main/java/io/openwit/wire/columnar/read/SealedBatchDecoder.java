@@ -107,7 +107,12 @@ public final class SealedBatchDecoder {
     /// @param count number of rows, or of the elements in the lists to which the field belongs
     private DecodedColumn column(SealedColumnReader from, Field field, int count) {
         require(count >= 0 && from.values(field) == count, field, "has a wrong number of values");
-        byte[] validity = validity(from, field, count);
+        int nulls = from.nulls(field);
+        require(nulls <= 0 || field.isNullable(), field, "has a null");
+        if (nulls == count && field.getDictionary() != null) {
+            return unusedIndices(field, count);
+        }
+        byte[] validity = nulls > 0 ? atLeast(count + 7L >>> 3, read(from, field, VALIDITY), field) : NO_BYTES;
         return switch (field.getType()) {
             case ArrowType.Utf8 _ when field.getDictionary() != null -> indices(from, field, count, validity);
             case ArrowType.Utf8 _ -> {
@@ -131,12 +136,14 @@ public final class SealedBatchDecoder {
         };
     }
 
-    private byte[] validity(SealedColumnReader from, Field field, int count) {
-        if (!from.hasNulls(field)) {
-            return NO_BYTES;
-        }
-        require(field.isNullable(), field, "has a null");
-        return atLeast(count + 7L >>> 3, read(from, field, VALIDITY), field);
+    /// About half of the columns with a dictionary have no value. For a small batch, to read their buffers would take
+    /// as long as to read the others.
+    private DecodedColumn unusedIndices(Field field, int count) {
+        Bytes zeros = nextBuffer((long) count * Integer.BYTES);
+        zeros.truncate(0);
+        zeros.putZeros(count * Integer.BYTES);
+        DecodedColumn noTexts = DecodedColumn.sized(field.getName(), Kind.TEXT, 0, NO_BYTES, NO_BYTES, new int[1]);
+        return DecodedColumn.indices(field.getName(), count, count == 0 ? NO_BYTES : zeros.array, zeros.array, noTexts);
     }
 
     private DecodedColumn fixed(SealedColumnReader from, Field field, Kind kind, int count, byte[] validity, int bits) {

@@ -167,8 +167,8 @@ public final class SealedColumnReader {
         return Math.toIntExact(rows.batch().nodes(place(field).node).length());
     }
 
-    boolean hasNulls(Field field) {
-        return rows.batch().nodes(place(field).node).nullCount() > 0;
+    int nulls(Field field) {
+        return Math.toIntExact(rows.batch().nodes(place(field).node).nullCount());
     }
 
     private Place place(Field field) {
@@ -181,7 +181,7 @@ public final class SealedColumnReader {
     /// @return whether there are such bits; if not, no value is null
     public boolean readValidity(Field field, Bytes into) {
         read(field, 0, into);
-        if (into.size == 0 && hasNulls(field)) {
+        if (into.size == 0 && nulls(field) > 0) {
             // Other programs may leave the bits out if all values are null.
             into.putZeros(values(field) + 7 >>> 3);
         }

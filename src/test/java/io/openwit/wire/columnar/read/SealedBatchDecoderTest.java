@@ -11,6 +11,7 @@ import io.openwit.wire.columnar.RandomRows;
 import io.openwit.wire.otlp.OtlpRequests;
 import io.openwit.wire.otlp.Reading;
 import java.nio.ByteBuffer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /// Tests the memory of the opener. `OtlpRequestWriterTest` covers the values and damaged bytes.
@@ -26,6 +27,16 @@ class SealedBatchDecoderTest {
         byte[] bodies = opener.open(Signal.LOGS, sealed).column("body").bytes();
 
         assertThat(opener.open(Signal.LOGS, sealed).column("body").bytes()).isSameAs(bodies);
+    }
+
+    @Test
+    void aColumnWithoutValuesShowsNothingOfTheBatchBefore() throws Exception {
+        opener.open(Signal.LOGS, RandomRows.of(Signal.LOGS, 100, 7).seal(new BatchSealer()).rows());
+
+        DecodedColumn levels = opener.open(Signal.LOGS, longBodies(2)).column("severity_text");
+
+        assertThat(IntStream.range(0, levels.count()).mapToObj(levels::isNull)).containsExactly(true, true);
+        assertThat(levels.dictionarySize()).isZero();
     }
 
     @Test
