@@ -3,10 +3,12 @@ package io.openwit.gateway;
 import io.openwit.base.fairness.TenantFairQueue;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.Wakeup;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.wire.otlp.answer.RuleOutcomes;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 
 /// Reads requests into the columns of its open batches. There is one worker for each core, and each has its own thread.
@@ -22,7 +24,7 @@ final class GatewayWorker implements Stepper {
     private static final int BYTES_PER_STEP = 256 << 10;
 
     /// Most bytes of a request that the offering thread reads, which may be an event loop.
-    static final int MAX_READ_AT_ONCE_BYTES = 128 << 10;
+    static final int MAX_READ_AT_ONCE_BYTES = 64 << 10;
 
     /// The pools are emptied this often, so that the memory of a burst is returned. To fill them takes milliseconds.
     static final Duration POOL_LIFE = Duration.ofMinutes(1);
@@ -39,6 +41,9 @@ final class GatewayWorker implements Stepper {
 
     /// Has a permit while the worker's thread sleeps without an open batch. The thread that takes it owns the worker.
     private final Semaphore vacant = new Semaphore(0);
+
+    /// Sets the state of the worker's loop, so that a read by another thread counts as its work.
+    private Consumer<State> loopState = _ -> {};
 
     private final OpenBatches open;
     private final RequestDecoder decoder;
@@ -86,9 +91,11 @@ final class GatewayWorker implements Stepper {
             if (!open.isEmpty() || waiting.size() > 0 || !arrived.isEmpty()) {
                 return false;
             }
+            loopState.accept(State.BUSY);
             readAndClose(request);
             return true;
         } finally {
+            loopState.accept(State.IDLE);
             if (!open.isEmpty()) {
                 wakeup.wake(); // the worker's thread closes the batch when it is due
             }
@@ -170,6 +177,7 @@ final class GatewayWorker implements Stepper {
     public void awaitWork(long maxNanos) {
         long nanos = open.nanosUntilDue(maxNanos);
         if (open.isEmpty()) {
+            loopState = shared.telemetry().loopTimes().forOtherThreads();
             vacant.release();
             wakeup.await(nanos);
             vacant.acquireUninterruptibly();

@@ -51,6 +51,9 @@ public final class GatewayFixture implements AutoCloseable {
     /// Whether the node considers its clock suspect.
     volatile boolean clockSuspect;
 
+    /// Runs when a request is decoded.
+    volatile Runnable whileReading = () -> {};
+
     /// The rules for all tenants.
     volatile RowRules rules = RowRules.NONE;
 
@@ -102,7 +105,10 @@ public final class GatewayFixture implements AutoCloseable {
                 () -> routes,
                 new FingerprintKey(1, 2),
                 clocks,
-                () -> clockSuspect,
+                () -> {
+                    whileReading.run();
+                    return clockSuspect;
+                },
                 (_, _) -> rules,
                 RejectedRowSink.COUNTED,
                 telemetry,

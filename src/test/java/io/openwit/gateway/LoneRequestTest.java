@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.gateway.GatewayFixture.Call;
 import io.openwit.wire.redact.CustomRedactionPattern;
 import io.openwit.wire.rules.AttributeNormalisation;
@@ -27,8 +28,11 @@ import org.junit.jupiter.api.Test;
 /// A thread that finds the worker asleep reads its small request itself.
 class LoneRequestTest {
     private final GatewayFixture fixture = new GatewayFixture();
-    private final Thread sleeper =
-            Thread.ofPlatform().daemon().unstarted(() -> fixture.worker.awaitWork(Duration.ofHours(1).toNanos()));
+    private final Thread sleeper = Thread.ofPlatform().daemon().unstarted(() -> {
+        fixture.telemetry.loopTimes().begin("gateway-1");
+        fixture.telemetry.loopTimes().enter(State.IDLE);
+        fixture.worker.awaitWork(Duration.ofHours(1).toNanos());
+    });
 
     @AfterEach
     void end() {
@@ -45,6 +49,19 @@ class LoneRequestTest {
                 .isEqualTo(new Accepted(5, 0, 0, ""));
         assertThat(sleeper.isAlive()).isTrue();
         fixture.assertBooksBalance();
+    }
+
+    @Test
+    void theReadCountsAsWorkOfTheWorker() {
+        fallAsleep();
+        fixture.node().answerAll();
+        fixture.whileReading = () -> fixture.clocks.advance(Duration.ofSeconds(3));
+
+        fixture.export(LogsRequest.of(5), ACME, "grpc", RequestEncoding.PROTOBUF, null);
+
+        fixture.clocks.advance(Duration.ofSeconds(10));
+        fixture.telemetry.metrics().refresh();
+        assertThat(fixture.telemetry.metrics().loopSeconds.labelValues("gateway-1", "busy").get()).isEqualTo(3);
     }
 
     @Test

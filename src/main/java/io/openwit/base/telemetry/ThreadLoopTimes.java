@@ -4,6 +4,7 @@ import io.openwit.base.model.Clocks;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /// Divides the time of each loop into busy, idle and blocked, for `openwit_loop_seconds_total`. Thread-safe.
 ///
@@ -51,6 +52,12 @@ public final class ThreadLoopTimes {
         }
     }
 
+    /// Returns [#enter] of the calling thread's loop, for a thread that does its work while it sleeps.
+    public Consumer<State> forOtherThreads() {
+        Watch watch = ofThread.get();
+        return watch == null ? _ -> {} : watch::enter;
+    }
+
     /// Removes the series of a loop, because loops for other nodes come and go.
     public synchronized void end(String loop) {
         running.remove(loop);
@@ -68,7 +75,7 @@ public final class ThreadLoopTimes {
         }
     }
 
-    /// The times of one loop. Only the loop's thread changes the state, so that thread may read it without the monitor.
+    /// The times of one loop. One thread at a time changes the state, and may read it without the monitor.
     private final class Watch {
         private final String loop;
         private State state = State.BUSY;

@@ -124,17 +124,16 @@ final class WriteLoop implements Stepper {
             return false;
         }
         try {
+            wal.room().lookAtVolume();
             answerLookups();
             queue.take(group, wal.erased());
             if (group.isEmpty()) {
-                wal.room().lookAtVolume();
                 // This takes no stamp, because a stamp can end the suspicion of the clock without any evidence.
                 deduplicator.moveTo(wal.clock().ageAt(clocks.monotonicNanos()));
                 deduplicator.report();
                 return markEndIfIdle();
             }
             write();
-            wal.room().lookAtVolume();
             return true;
         } catch (Throwable e) {
             // After any failure it is unknown which bytes are durable.

@@ -39,7 +39,7 @@ public final class RowRules {
         return forLines;
     }
 
-    /// Whether the rules can have patterns that the operator has written.
+    /// Whether there are `redact.patterns`, or rules of `parse`, `discard` or `set`, which can have patterns too.
     public boolean mayBeSlow() {
         return mayBeSlow;
     }
