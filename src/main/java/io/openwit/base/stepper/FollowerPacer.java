@@ -6,17 +6,18 @@ import java.util.concurrent.locks.LockSupport;
 /// Keeps the rounds of a follower apart, so that each round finds many batches. The first batch after a quiet time
 /// does not wait. Owned by one thread.
 ///
-/// The interval is the time in which [#LARGE_ROUND_BYTES] arrive, within its limits. From one round to the next it
-/// doubles at most, and a quiet time resets it.
+/// The interval is the time in which the bytes of a large round arrive, within its limits. From one round to the
+/// next it doubles at most, and a quiet time resets it.
 ///
 /// Design note: a follower that wakes for each group of the WAL spends more on waking, on system calls and on cold
 /// caches than on the batches.
 public final class FollowerPacer {
-    /// A round with this many bytes of the WAL is worth its cost.
+    /// A round with this many bytes of the WAL is usually worth its cost.
     static final long LARGE_ROUND_BYTES = 512 << 10;
 
     private final long shortestNanos;
     private final long longestNanos;
+    private final long largeRoundBytes;
     private long intervalNanos;
 
     /// The interval before the present round.
@@ -27,6 +28,11 @@ public final class FollowerPacer {
 
     /// @param nowNanos the monotonic clock
     public FollowerPacer(Duration shortest, Duration longest, long nowNanos) {
+        this(shortest, longest, LARGE_ROUND_BYTES, nowNanos);
+    }
+
+    public FollowerPacer(Duration shortest, Duration longest, long largeRoundBytes, long nowNanos) {
+        this.largeRoundBytes = largeRoundBytes;
         shortestNanos = shortest.toNanos();
         longestNanos = longest.toNanos();
         intervalNanos = shortestNanos;
@@ -41,7 +47,7 @@ public final class FollowerPacer {
             roundBytes = 0;
         }
         roundBytes += bytes;
-        long forLargeRound = gatheredNanos * LARGE_ROUND_BYTES / Math.max(roundBytes, LARGE_ROUND_BYTES / 2);
+        long forLargeRound = gatheredNanos * largeRoundBytes / Math.max(roundBytes, largeRoundBytes / 2);
         intervalNanos = Math.clamp(forLargeRound, shortestNanos, longestNanos);
         nextRoundNanos = nowNanos + intervalNanos;
         hasRested = false;

@@ -89,7 +89,10 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     /// Without a backlog, each round takes the batches of this time.
     private static final Duration GATHER = Duration.ofMillis(50);
 
-    private static final Duration LONGEST_GATHER = Duration.ofMillis(400);
+    private static final Duration LONGEST_GATHER = Duration.ofNanos(COMMIT_NANOS);
+
+    /// Enough for several joins. The first one of a round finds the processor's caches cold, and takes twice as long.
+    private static final long LARGE_ROUND_BYTES = 8L * ArchiveSmallBatchJoiner.MAX_JOINED_BYTES;
 
     private final ArchiveConfig config;
     private final FollowerCursor follower;
@@ -163,7 +166,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         archivedBytes = readTo.bytes();
         commitAtNanos = clocks.monotonicNanos();
         nextCommitNanos = commitAtNanos;
-        pace = new FollowerPacer(GATHER, LONGEST_GATHER, commitAtNanos);
+        pace = new FollowerPacer(GATHER, LONGEST_GATHER, LARGE_ROUND_BYTES, commitAtNanos);
     }
 
     /// Records as a gap the part of the WAL that was recycled while the archive was disabled. Call this before the
@@ -238,6 +241,9 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         int followed = stall.isFull() || pace.isResting(now) ? 0 : follow(now);
         if (followed > 0) {
             pace.worked(now, uncommittedBytes - bytesBefore);
+            if (followed < FRAMES_PER_STEP && commitAtNanos - now < pace.intervalNanos()) {
+                commitAtNanos = now; // no further round would come before the commit
+            }
         }
         if (!uncommittedBatches.isEmpty() && isCommitDue(now)) {
             commit();
@@ -455,7 +461,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             uncommittedBatches.add(new Arrived(frame.id(), frame.arrivalNanos()));
             readTo = frame.end();
             if (uncommittedBatches.size() == 1) {
-                commitAtNanos = now + COMMIT_NANOS;
+                // The longer the batch has gathered, the sooner it is forced.
+                commitAtNanos = now + COMMIT_NANOS + GATHER.toNanos() - pace.intervalNanos();
             }
         }
         return FRAMES_PER_STEP;

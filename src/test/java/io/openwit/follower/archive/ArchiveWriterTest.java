@@ -88,6 +88,23 @@ class ArchiveWriterTest {
     }
 
     @Test
+    void underSteadyTrafficEachBatchIsForcedWithinASecondOfItsArrival() throws Exception {
+        int ticksOfASecond = 25;
+        List<Long> ends = new ArrayList<>();
+        for (int tick = 0; tick < 5 * ticksOfASecond; tick++) {
+            wal.append(TestBatches.logs(ACME, "row " + tick));
+            ends.add(wal.endBytes());
+            archive.step();
+            archive.awaitWork(0);
+            if (tick >= ticksOfASecond) {
+                assertThat(archive.archivedBytes()).as("at tick " + tick)
+                        .isGreaterThanOrEqualTo(ends.get(tick - ticksOfASecond));
+            }
+            clocks.advanceMillis(1_000 / ticksOfASecond);
+        }
+    }
+
+    @Test
     void duplicatesAreLeftOut() throws Exception {
         wal.append(TestBatches.logs(ACME, "a", "b"));
         wal.append(TestBatches.logs(ACME, "a", "b"));
