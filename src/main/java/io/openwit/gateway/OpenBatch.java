@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /// A batch that is being filled: its columns, and the requests that own the rows. Owned by one worker.
 final class OpenBatch {
@@ -33,8 +34,19 @@ final class OpenBatch {
     /// Design note: an ingest node reports only the number of duplicates in a batch. With `source` in the key, they can
     /// be counted by source exactly. A tenant seldom sends a signal through two sources, so this does not create more
     /// batches.
-    ///
-    record Key(TenantId tenant, Signal signal, IngestNodeRoute route, String source) {}
+    record Key(TenantId tenant, Signal signal, IngestNodeRoute route, String source) {
+        /// Spelled out for the reason in [TenantId#equals].
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Key key && tenant.equals(key.tenant) && signal == key.signal
+                    && Objects.equals(route, key.route) && source.equals(key.source);
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * (31 * tenant.hashCode() + route.name().hashCode()) + signal.ordinal();
+        }
+    }
 
     /// The rows of one request, in the order of the batch.
     record Part(PendingRequest request, int rows) {}

@@ -51,6 +51,8 @@ final class RequestDecoder {
     /// A copy of rejected rows, or a long answer, takes at most this fraction of the buffer, so that it gets permits.
     private static final int COPY_SHARE = 8;
 
+    private static final CorrectionReason[] CORRECTIONS = CorrectionReason.values();
+
     private final long bufferBytes;
     private final GatewayDependencies shared;
     private final RejectedRowCopier rejectedRows;
@@ -372,7 +374,7 @@ final class RequestDecoder {
             metrics.bodiesParsed.labelValues(tenant, "parsed").inc(result.rules().parsed());
             metrics.bodiesParsed.labelValues(tenant, "unchanged").inc(result.rules().unparsed());
         }
-        for (CorrectionReason reason : CorrectionReason.values()) {
+        for (CorrectionReason reason : CORRECTIONS) {
             if (result.corrected(reason) > 0) {
                 String tenant = metrics.tenant(request.caller().tenant());
                 metrics.rowsCorrected

@@ -31,6 +31,18 @@ public record TenantId(String value) implements Comparable<TenantId> {
         return true;
     }
 
+    /// Design note: a record's own `equals` and `hashCode` go through method handles, which are slow with cold caches.
+    /// So the keys that each request looks up spell them out.
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof TenantId tenant && value.equals(tenant.value);
+    }
+
+    @Override
+    public int hashCode() {
+        return value.hashCode();
+    }
+
     @Override
     public int compareTo(TenantId other) {
         return value.compareTo(other.value);

@@ -5,6 +5,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
+import io.prometheus.metrics.core.datapoints.GaugeDataPoint;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,7 +33,7 @@ public final class MemoryPermits {
     private final long maxBytes;
     private final int maxRequests;
     private final Clocks clocks;
-    private final Metrics metrics;
+    private final GaugeDataPoint shownBytes;
     private final Jitter jitter;
     private final AtomicLong usedBytes = new AtomicLong();
     private final AtomicInteger usedRequests = new AtomicInteger();
@@ -50,13 +51,13 @@ public final class MemoryPermits {
         this.maxBytes = maxBytes;
         this.maxRequests = maxRequests;
         this.clocks = clocks;
-        this.metrics = metrics;
         this.jitter = jitter;
         sharesOfBytes = new TenantCapacityLimiter(clocks);
         sharesOfRequests = new TenantCapacityLimiter(clocks);
         sampledNanos = clocks.monotonicNanos();
         metrics.memoryPermitsBytes.labelValues("limit").set(maxBytes);
-        metrics.memoryPermitsBytes.labelValues("used").set(0);
+        shownBytes = metrics.memoryPermitsBytes.labelValues("used");
+        shownBytes.set(0);
     }
 
     public synchronized boolean takeRequest(TenantId tenant) {
@@ -94,7 +95,7 @@ public final class MemoryPermits {
             usedBytes.addAndGet(-bytes);
             return false;
         }
-        metrics.memoryPermitsBytes.labelValues("used").inc(bytes);
+        shownBytes.inc(bytes);
         return true;
     }
 
@@ -108,7 +109,7 @@ public final class MemoryPermits {
             return;
         }
         usedBytes.addAndGet(-bytes);
-        metrics.memoryPermitsBytes.labelValues("used").dec(bytes);
+        shownBytes.dec(bytes);
         drainedBytes.addAndGet(bytes);
         sample();
     }

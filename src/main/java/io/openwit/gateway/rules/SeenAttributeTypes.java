@@ -24,7 +24,18 @@ public final class SeenAttributeTypes {
     /// Collects what does not fit. It has no room, so it stays empty.
     private final SeenAttributeKeys surplus = new SeenAttributeKeys(new AtomicInteger());
 
-    private record Stream(TenantId tenant, Signal signal) {}
+    private record Stream(TenantId tenant, Signal signal) {
+        /// Spelled out for the reason in [TenantId#equals].
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Stream stream && tenant.equals(stream.tenant) && signal == stream.signal;
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * tenant.hashCode() + signal.ordinal();
+        }
+    }
 
     /// What is known of a tenant's rows.
     ///

@@ -96,6 +96,7 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
     }
 
     /// Called once.
+    @SuppressWarnings("ReferenceEquality") // HANG_UP is a mark, and is never copied
     final void answer(HttpAnswer answer) {
         isAnswered = true;
         sinceNanos = client.touch();
@@ -103,7 +104,7 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
         HttpAnswer whole = adapted.with(moreHeaders);
         adaptation = UnaryOperator.identity();
         moreHeaders = Map.of();
-        if (adapted.equals(HttpAnswer.HANG_UP)) {
+        if (adapted == HttpAnswer.HANG_UP) {
             cut();
         } else {
             write(whole);
