@@ -6,23 +6,23 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/// Lets the heap shrink after a burst. G1 returns memory only in a marking cycle, and under light load it begins none:
-/// the old objects do not grow, and each young collection postpones its periodic one. Owned by one thread.
+/// Lets the heap shrink after a burst, such as the writing of a Parquet file. G1 frees old objects and returns memory
+/// only in a marking cycle, and under light load it begins none: each burst grows the heap faster than it fills it, and
+/// each young collection postpones the periodic cycle. Owned by one thread.
 public final class HeapShrinker {
     public static final Duration PERIOD = Duration.ofMinutes(1);
 
     /// A smaller heap is not worth a cycle.
     private static final long SMALL_HEAP_BYTES = 64L << 20;
 
-    /// A heap whose collections take longer in a period is needed.
-    private static final long BUSY_MILLIS = PERIOD.toMillis() / 200;
+    /// With 2 % of the time in collections, G1 would grow the heap again at once (`GCTimeRatio` in the script).
+    private static final long BUSY_MILLIS = PERIOD.toMillis() / 50;
 
     private final LongSupplier heapBytes;
     private final LongSupplier collectedMillis;
     private final Runnable cycle;
 
-    /// The first period counts as busy.
-    private long millisBefore = -BUSY_MILLIS;
+    private long millisBefore;
 
     HeapShrinker(LongSupplier heapBytes, LongSupplier collectedMillis, Runnable cycle) {
         this.heapBytes = heapBytes;

@@ -12,14 +12,13 @@ class HeapShrinkerTest {
     @Test
     void onlyALargeHeapWithLittleWorkGetsACycle() {
         HeapShrinker heap = new HeapShrinker(() -> heapBytes, () -> collectedMillis, () -> cycles++);
+        collectedMillis += 1_500;
         heap.check();
-        collectedMillis += 1_000;
-        heap.check();
-        assertThat(cycles).as("at the start and under load").isZero();
+        assertThat(cycles).as("under load").isZero();
 
-        collectedMillis += 50;
+        collectedMillis += 600;
         heap.check();
-        assertThat(cycles).isOne();
+        assertThat(cycles).as("while 10,000 rows a second are stored").isOne();
 
         heapBytes = 48 << 20;
         heap.check();
