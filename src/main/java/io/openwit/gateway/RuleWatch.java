@@ -102,7 +102,7 @@ public final class RuleWatch {
             watched.seen[slot] = running;
             if (running != null && Arrays.stream(watched.seen).filter(running::equals).count() > LOOKS / 2) {
                 raise(Alarm.RULE_SLOW, running, "the rule `" + running + "` takes most of a worker's time, so other"
-                        + " requests wait: simplify its pattern");
+                        + " requests wait: simplify its pattern or expression");
             }
         }
     }

@@ -9,9 +9,11 @@ import io.openwit.wire.rules.RowShaping.DiscardRule;
 import io.openwit.wire.rules.RowShaping.ParseRule;
 import io.openwit.wire.rules.RowShaping.Rows;
 import io.openwit.wire.rules.RowShaping.SetRule;
+import io.openwit.wire.rules.RowShaping.SetValue;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -40,8 +42,12 @@ final class BenchRowShaping {
     /// One constant for the resource, and one for the row.
     static RowRules set() {
         SetRule rule = new SetRule(
-                1, ALL, new TreeMap<>(Map.of("cloud.region", "eu")), new TreeMap<>(Map.of("team", "money")), false);
+                1, ALL, constant("cloud.region", "eu"), constant("team", "money"), new TreeMap<>(), false);
         return of(new RowShaping(List.of(), List.of(), List.of(rule)));
+    }
+
+    private static SortedMap<String, SetValue> constant(String key, String text) {
+        return new TreeMap<>(Map.of(key, new SetValue.Constant(text)));
     }
 
     static RowRules parse() {

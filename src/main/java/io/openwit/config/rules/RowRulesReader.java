@@ -27,14 +27,17 @@ import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.gateway.rules.RowRuleSettings.OnConflict;
 import io.openwit.gateway.rules.StableAttributeNames;
 import io.openwit.wire.redact.CustomRedactionPattern;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.RedactionRules;
+import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -70,12 +73,26 @@ public final class RowRulesReader {
     }
 
     static List<String> mistakes(Config config) {
+        List<String> mistakes = new ArrayList<>(revealedSecrets(config));
         try {
             RedactConfigCheck.readKey(config);
-            return List.of();
         } catch (InvalidConfigFileException e) {
-            return List.of(config.about(HASH_KEY_FILE) + ": " + e.getMessage());
+            mistakes.add(config.about(HASH_KEY_FILE) + ": " + e.getMessage());
         }
+        return mistakes;
+    }
+
+    /// Finds the values of `set` that are made from what `drop` or `hash` hides.
+    private static List<String> revealedSecrets(Config config) {
+        AttributeDropAndHashRules secrets =
+                new AttributeDropAndHashRules(new RowRules(Optional.empty(), false, normalisation(config)));
+        return config.get(SET).stream().flatMap(rule -> rule.expressions().stream()
+                .flatMap(expression -> expression.keysRead().stream()).flatMap(path -> secrets.hidden(path).stream())
+                .distinct()
+                .map(key -> config.where(SET) + rule.label() + " makes a value from "
+                        + key.replaceAll("\\p{Cntrl}", " ")
+                        + ", which normalisation.drop or normalisation.hash hides: remove one of the two"))
+                .toList();
     }
 
     static RedactionRules redaction(Config config) {

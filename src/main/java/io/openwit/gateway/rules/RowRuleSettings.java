@@ -76,8 +76,8 @@ public final class RowRuleSettings {
     public static final ConfigKey<List<ParseRule>> PARSE = SECTION.key(
             "normalisation.parse", RowShapingReader.PARSE, List.of(),
             "turns the fields in the body of a log into columns and attributes, such as [{where: \"service_name ="
-                    + " 'shop'\", format: json}]; format is json, text or auto, and a pattern with named groups can"
-                    + " take its place; zone, such as Europe/Berlin, is that of times that name none; the first entry"
+                    + " 'shop'\", format: json}]; format is json, logfmt, text or auto, and a pattern with"
+                    + " named groups can take its place; zone, such as Europe/Berlin, is that of times that name none; the first entry"
                     + " that matches applies; read again when the file changes");
     public static final ConfigKey<List<DiscardRule>> DISCARD = SECTION.key(
             "normalisation.discard", RowShapingReader.DISCARD, List.of(),
@@ -86,7 +86,8 @@ public final class RowRuleSettings {
     public static final ConfigKey<List<SetRule>> SET = SECTION.key(
             "normalisation.set", RowShapingReader.SET, List.of(),
             "texts that rows or their resources get as attributes, such as [{resource: {deployment.environment.name:"
-                    + " prod}}]; an existing value stays unless overwrite is true; read again when the file changes");
+                    + " prod}}]; {sql: EXPRESSION} computes a text; an existing value stays unless overwrite is"
+                    + " true; columns replaces name or severity_text; read again when the file changes");
 
     public static final ConfigKey<List<String>> DROP = SECTION.key(
             "normalisation.drop", list(ATTRIBUTE_KEY), List.of(),

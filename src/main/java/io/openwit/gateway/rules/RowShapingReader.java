@@ -1,7 +1,9 @@
 package io.openwit.gateway.rules;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 
+import com.google.common.collect.Maps;
 import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.keys.YamlStructureReader;
 import io.openwit.base.keys.YamlValue;
@@ -10,6 +12,7 @@ import io.openwit.base.keys.YamlValue.Fields;
 import io.openwit.base.keys.YamlValue.Text;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.condition.Condition;
+import io.openwit.wire.condition.ValueExpression;
 import io.openwit.wire.redact.CustomRedactionPattern;
 import io.openwit.wire.rules.RowShaping;
 import io.openwit.wire.rules.RowShaping.DiscardRule;
@@ -17,15 +20,18 @@ import io.openwit.wire.rules.RowShaping.Format;
 import io.openwit.wire.rules.RowShaping.ParseRule;
 import io.openwit.wire.rules.RowShaping.Rows;
 import io.openwit.wire.rules.RowShaping.SetRule;
+import io.openwit.wire.rules.RowShaping.SetValue;
 import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// Reads one entry of `normalisation.parse`, `discard` or `set`, and notes each mistake with its line.
 final class RowShapingReader {
@@ -34,7 +40,7 @@ final class RowShapingReader {
     static final ConfigValueType<List<DiscardRule>> DISCARD =
             listOf(List.of("name", "signal", "where"), RowShapingReader::discard);
     static final ConfigValueType<List<SetRule>> SET =
-            listOf(List.of("signal", "where", "resource", "attributes", "overwrite"), RowShapingReader::set);
+            listOf(List.of("signal", "where", "resource", "attributes", "columns", "overwrite"), RowShapingReader::set);
 
     /// Limits a key and a value of `set`, because an output writes them for each row.
     private static final int MAX_SET_CHARS = 1_000;
@@ -109,11 +115,17 @@ final class RowShapingReader {
     }
 
     private SetRule set() {
-        if (!fields.containsKey("resource") && !fields.containsKey("attributes")) {
-            form.wrong(line, "an entry of set needs resource or attributes");
+        if (Stream.of("resource", "attributes", "columns").noneMatch(fields::containsKey)) {
+            form.wrong(line, "an entry of set needs resource or attributes, or columns");
+        }
+        Optional<Signal> signal = signal();
+        SortedMap<String, SetValue> columns = values("columns", signal);
+        if (!columns.keySet().stream().allMatch(signal.map(SetRule::columnOf).orElse("")::equals)) {
+            form.wrong(requireNonNull(fields.get("columns")).line(),
+                    "columns takes name with signal: traces or metrics, and severity_text with signal: logs");
         }
         return new SetRule(
-                number, rows(signal()), constants("resource"), constants("attributes"),
+                number, rows(signal), values("resource", signal), values("attributes", signal), columns,
                 form.value(fields, "overwrite", ConfigValueType.BOOLEAN).orElse(false));
     }
 
@@ -129,22 +141,38 @@ final class RowShapingReader {
                 signal.flatMap(known -> form.made(fields, "where", text -> Condition.parse(known, text))));
     }
 
-    private SortedMap<String, String> constants(String name) {
-        SortedMap<String, String> constants = new TreeMap<>();
+    private SortedMap<String, SetValue> values(String name, Optional<Signal> signal) {
+        SortedMap<String, SetValue> values = new TreeMap<>();
         Field section = fields.get(name);
         if (section != null && section.value() instanceof Fields(Map<String, Field> entries, _)) {
             entries.forEach((key, field) -> {
-                if (field.value() instanceof Text(String text, _) && !key.isEmpty()
-                        && Math.max(key.length(), text.length()) <= MAX_SET_CHARS) {
-                    constants.put(key, text);
+                boolean isKey = !key.isEmpty() && key.length() <= MAX_SET_CHARS;
+                if (isKey && field.value() instanceof Text(String text, _) && text.length() <= MAX_SET_CHARS) {
+                    values.put(key, new SetValue.Constant(text));
+                } else if (isKey && field.value() instanceof Fields(Map<String, Field> inner, _)
+                        && inner.keySet().equals(Set.of("sql"))) {
+                    form.made(inner, "sql", sql -> computed(sql, signal)).ifPresent(value -> values.put(key, value));
                 } else {
                     form.wrong(field.line(), "each entry of " + name + " must be KEY: TEXT, both of at most "
-                            + MAX_SET_CHARS + " characters; write a key with dots in one piece, such as a.b: c");
+                            + MAX_SET_CHARS + " characters, or KEY: {sql: EXPRESSION}; write a key with dots in one"
+                            + " piece, such as a.b: c");
                 }
             });
         } else if (section != null) {
             form.wrong(section.line(), name + " must be {KEY: TEXT, …}, not " + section.value().kind());
         }
-        return constants;
+        return values;
+    }
+
+    /// Without a signal, the expression must fit all three.
+    private static SetValue computed(String sql, Optional<Signal> signal) {
+        List<Signal> signals = signal.map(List::of).orElse(List.of(Signal.values()));
+        try {
+            return new SetValue.Computed(sql, Maps.toMap(signals, each -> ValueExpression.parse(each, sql)));
+        } catch (IllegalArgumentException e) {
+            throw signal.isPresent() ? e
+                    : new IllegalArgumentException(e.getMessage() + "; the entry has no signal, so it applies to all",
+                            e);
+        }
     }
 }

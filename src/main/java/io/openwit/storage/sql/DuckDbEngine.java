@@ -15,6 +15,7 @@ import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.ParquetFileSummary;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.ParquetWriter;
+import io.openwit.wire.columnar.ScalarType;
 import io.openwit.wire.condition.Operand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -187,13 +188,20 @@ final class DuckDbEngine implements AutoCloseable {
         parts.addAll(queries);
         String seen = switch (signal) {
             case LOGS -> "*";
-            case TRACES -> "*, try(epoch_ns(end_time) - epoch_ns(start_time)) / 1e6 as " + Operand.Column.DURATION;
+            case TRACES -> "*, try(epoch_ns(end_time) - epoch_ns(start_time)) / 1e6 as " + Operand.Column.DURATION
+                    + Operand.Column.OF_EXCEPTION.stream().map(DuckDbEngine::ofException).collect(Collectors.joining());
             // Storage has whole numbers only in `value_int`.
             case METRICS -> "* replace (coalesce(value, value_int::double) as value)";
         };
         // A secure view. With an ordinary view the engine can reveal facts about rows that the view filters out.
         return "create temp secure view " + signal.label() + " as select " + seen + " from ("
                 + String.join(" union all ", parts) + ")";
+    }
+
+    private static String ofException(String column) {
+        return ", list_filter(events, lambda event: event.name = " + text(Operand.Column.EXCEPTION)
+                + ")[-1].attributes["
+                + text(new Operand.Column(column, ScalarType.TEXT).attribute().orElseThrow()) + "] as " + column;
     }
 
     private static String shape(Signal signal) {

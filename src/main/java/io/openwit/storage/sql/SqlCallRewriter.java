@@ -49,6 +49,10 @@ final class SqlCallRewriter {
         if (TAKE_BYTES.contains(name)) {
             arguments.forEach(comparisons::idToBytes);
         }
+        if (name.equals("->>") && !arguments.isEmpty() && comparisons.typeOf(arguments.getFirst()) == Plain.TEXT) {
+            // One body that is no JSON would otherwise fail the query.
+            edits.replace(arguments.getFirst(), text -> SqlTreeEditor.cast(text, "JSON", true));
+        }
         Optional<SqlExpressionType> passed = arguments.isEmpty() ? Optional.empty() : passOn(call, name, arguments);
         if (passed.isPresent()) {
             return passed.get();

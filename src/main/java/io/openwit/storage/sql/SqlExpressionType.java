@@ -111,6 +111,7 @@ sealed interface SqlExpressionType {
         }
         if (signal == Signal.TRACES) {
             columns.add(new Member(Operand.Column.DURATION, Plain.NUMBER));
+            Operand.Column.OF_EXCEPTION.forEach(name -> columns.add(new Member(name, Plain.TEXT)));
         }
         return new Row(columns, true);
     }

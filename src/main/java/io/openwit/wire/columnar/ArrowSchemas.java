@@ -46,6 +46,8 @@ public final class ArrowSchemas {
         }
         if (signal == Signal.TRACES) {
             meanings.put("duration_ms", "`end_time` minus `start_time`, in milliseconds. Only in the view.");
+            meanings.put("exception_type", "`exception.type` of the last event named `exception`. Only in the view.");
+            meanings.put("exception_message", "`exception.message` of that event. Only in the view.");
         }
         return meanings;
     }

@@ -1,5 +1,7 @@
 package io.openwit.wire.condition;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.MapKeyFinder;
@@ -9,6 +11,7 @@ import java.util.stream.Stream;
 /// Reads operands from the columns of a batch, as the SQL view shows them. Owned by one thread.
 final class ColumnOperands implements OperandReader.Source {
     private static final int ABSENT = MapKeyFinder.ABSENT;
+    private static final byte[] EXCEPTION = Operand.Column.EXCEPTION.getBytes(UTF_8);
 
     private final DecodedBatchRows rows;
     private int row;
@@ -17,15 +20,16 @@ final class ColumnOperands implements OperandReader.Source {
         this.rows = rows;
     }
 
-    /// The columns from which an operand is read.
+    /// The columns from which one of [Operand#leaves] is read.
     static Stream<String> columnsOf(Operand operand) {
         return switch (operand) {
             case Operand.Column(String name, _) when name.equals(Operand.Column.DURATION) ->
                 Stream.of("start_time", "end_time");
             case Operand.Column(String name, _) when name.equals("value") -> Stream.of("value", "value_int");
-            case Operand.Column(String name, _) -> Stream.of(name);
+            case Operand.Column(String name, _) ->
+                Stream.of(Operand.Column.OF_EXCEPTION.contains(name) ? "events" : name);
             case Operand.Entry(String map, _) -> Stream.of(map);
-            case Operand.Literal _ -> Stream.empty();
+            case Operand.Literal _,Operand.Call _ -> Stream.empty();
         };
     }
 
@@ -39,6 +43,7 @@ final class ColumnOperands implements OperandReader.Source {
             case Operand.Column.DURATION -> duration(rows.column("start_time"), rows.column("end_time"));
             case "value" -> value(rows.column("value"), rows.column("value_int"));
             case "count", "zero_count" -> unsigned(rows.column(column.name()));
+            case "exception_type", "exception_message" -> exception(column.attribute().orElseThrow());
             default -> new ColumnReader(rows.column(column.name()), () -> row);
         };
     }
@@ -47,6 +52,20 @@ final class ColumnOperands implements OperandReader.Source {
     public OperandReader of(Operand.Entry entry) {
         MapKeyFinder finder = new MapKeyFinder(rows.column(entry.map()), entry.key());
         return new ColumnReader(finder.values(), () -> finder.find(row));
+    }
+
+    private OperandReader exception(String key) {
+        DecodedColumn events = rows.column("events");
+        DecodedColumn names = events.elements().member("name");
+        MapKeyFinder finder = new MapKeyFinder(events.elements().member("attributes"), key);
+        return new ColumnReader(finder.values(), () -> {
+            for (int event = events.end(row) - 1; event >= events.first(row); event--) {
+                if (!names.isNull(event) && names.isText(event, EXCEPTION)) {
+                    return finder.find(event);
+                }
+            }
+            return ABSENT;
+        });
     }
 
     private OperandReader duration(DecodedColumn starts, DecodedColumn ends) {

@@ -28,7 +28,7 @@ public final class Condition {
         this.text = text;
         ConditionParser parser = new ConditionParser(signal, text);
         root = parser.parse();
-        patterns = List.copyOf(parser.patterns);
+        patterns = parser.patterns();
     }
 
     /// @throws IllegalArgumentException the message names the mistake and its place in the text
@@ -51,13 +51,20 @@ public final class Condition {
         };
     }
 
-    /// Those of `regexp_matches`.
+    /// Those of `regexp_matches` and the other functions.
     public List<CustomRedactionPattern> patterns() {
         return patterns;
     }
 
+    /// Whether it has a pattern or a function, which can take long with a long text.
+    public boolean mayBeSlow() {
+        return !patterns.isEmpty()
+                || root.leaves().flatMap(leaf -> leaf.operands().stream()).anyMatch(Operand.Call.class::isInstance);
+    }
+
+    /// Its columns, attributes and literals.
     public List<Operand> operands() {
-        return root.leaves().flatMap(leaf -> leaf.operands().stream()).toList();
+        return root.leaves().flatMap(leaf -> leaf.operands().stream()).flatMap(Operand::leaves).toList();
     }
 
     /// Whether a test asks for large values of a column: it fails for 0, and has a number of at least this size.
@@ -68,7 +75,7 @@ public final class Condition {
             OperandValue[] values = leaf.operands().stream().flatMap(each -> switch (each) {
                 case Operand.Column(String name, _) when name.equals(column) -> Stream.of(zero);
                 case Operand.Literal(OperandValue value, ScalarType type) when type.isNumber() -> Stream.of(value);
-                case Operand.Column _,Operand.Literal _,Operand.Entry _ -> Stream.<OperandValue>empty();
+                case Operand.Column _,Operand.Literal _,Operand.Entry _,Operand.Call _ -> Stream.<OperandValue>empty();
             }).toArray(OperandValue[]::new);
             return values.length == leaf.operands().size() && leaf.test().of(values) == Expression.FALSE
                     && Stream.of(values).anyMatch(value -> value.number() >= least);

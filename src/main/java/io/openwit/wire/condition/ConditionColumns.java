@@ -28,6 +28,7 @@ public final class ConditionColumns {
         types.keySet().removeIf(OF_STORAGE.asMatchPredicate());
         if (signal == Signal.TRACES) {
             types.put(Operand.Column.DURATION, ScalarType.DOUBLE);
+            Operand.Column.OF_EXCEPTION.forEach(name -> types.put(name, ScalarType.TEXT));
         }
         return types;
     }

@@ -4,16 +4,15 @@ import static io.openwit.wire.condition.Comparison.EQUAL;
 import static io.openwit.wire.condition.Comparison.GREATER;
 import static io.openwit.wire.condition.Comparison.LESS;
 
-import com.google.re2j.Pattern;
-import io.openwit.base.keys.NameSuggester;
+import com.google.common.collect.Sets;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.ScalarType;
 import io.openwit.wire.condition.ConditionTokens.Kind;
 import io.openwit.wire.redact.CustomRedactionPattern;
-import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /// Parses one condition. It refuses what SQL could not answer for every row.
@@ -23,34 +22,30 @@ import java.util.function.Supplier;
 /// all      one { and one }
 /// one      not one │ ( any ) │ function ( operand , operand ) │ operand [ test ]
 /// test     sign operand │ is [not] null │ [not] ( between operand and operand │ in ( operand , … ) │ like 'text' )
-/// operand  column │ map [ 'key' ] │ 'text' │ number │ true │ false
 /// ```
+///
+/// [OperandParser] reads the operands.
 final class ConditionParser {
-    static final int MAX_CHARS = 4_096;
-    static final int MAX_LEVELS = 32;
-
-    /// The integers of SQL have so many digits.
-    private static final int MAX_INTEGER_DIGITS = 38;
-
-    private static final List<String> FUNCTIONS = List.of("regexp_matches", "contains", "starts_with");
+    static final List<String> FUNCTIONS = List.of("regexp_matches", "contains", "starts_with");
     private static final Map<String, Integer> SIGNS = Map.of(
             "=", EQUAL, "==", EQUAL, "<>", LESS | GREATER, "!=", LESS | GREATER,
             "<", LESS, "<=", LESS | EQUAL, ">", GREATER, ">=", GREATER | EQUAL);
 
-    /// The patterns that [#parse] has come across.
-    final List<CustomRedactionPattern> patterns = new ArrayList<>();
+    /// What can follow an operand, but not a condition.
+    private static final Set<String> AFTER_OPERAND = Sets.union(
+            SIGNS.keySet(), Set.of("||", "->>", "is", "not", "between", "in", "like", "ilike"));
 
-    private final Signal signal;
-    private final Map<String, ScalarType> columns;
     private final ConditionTokens tokens;
+    private final OperandParser operands;
 
     ConditionParser(Signal signal, String text) {
-        if (text.length() > MAX_CHARS) {
-            throw new IllegalArgumentException("it has more than " + MAX_CHARS + " characters");
-        }
-        this.signal = signal;
-        columns = ConditionColumns.of(signal);
         tokens = new ConditionTokens(text);
+        operands = new OperandParser(signal, tokens);
+    }
+
+    /// The patterns that [#parse] has come across.
+    List<CustomRedactionPattern> patterns() {
+        return List.copyOf(operands.patterns);
     }
 
     Expression parse() {
@@ -75,13 +70,12 @@ final class ConditionParser {
 
     private Expression one(int level) {
         int position = tokens.position();
-        if (level > MAX_LEVELS) {
-            throw tokens.mistake(position, "the condition has more than " + MAX_LEVELS + " levels");
-        }
+        tokens.checkLevel(level);
         if (tokens.take("not")) {
             return new Expression.Not(one(level + 1));
         }
-        if (tokens.take("(")) {
+        if (tokens.is("(") && !AFTER_OPERAND.contains(tokens.behindBrackets())) {
+            tokens.advance();
             Expression inner = any(level + 1);
             tokens.expect(")");
             return inner;
@@ -91,20 +85,20 @@ final class ConditionParser {
                 return call(function, position);
             }
         }
-        return test(operand(), position);
+        return test(operands.next(), position);
     }
 
     private Expression call(String function, int position) {
         tokens.expect("(");
-        Operand text = operand();
+        Operand text = operands.next();
         tokens.expect(",");
         Expression call;
         if (function.equals("regexp_matches")) {
             String pattern = tokens.expect(Kind.TEXT, "a regular expression in single quotes");
-            call = made(position, () -> ValueTests.regexp(text, pattern(pattern)));
+            call = tokens.made(position, () -> ValueTests.regexp(text, operands.pattern(pattern)));
         } else {
-            Operand part = operand();
-            call = made(position, () -> ValueTests.part(text, part, function.equals("starts_with")));
+            Operand part = operands.next();
+            call = tokens.made(position, () -> ValueTests.part(text, part, function.equals("starts_with")));
         }
         tokens.expect(")");
         return call;
@@ -114,8 +108,8 @@ final class ConditionParser {
         Integer orders = tokens.kind() == Kind.SIGN ? SIGNS.get(tokens.text()) : null;
         if (orders != null) {
             tokens.advance();
-            Operand right = operand();
-            return made(position, () -> ValueTests.comparison(left, orders, right));
+            Operand right = operands.next();
+            return tokens.made(position, () -> ValueTests.comparison(left, orders, right));
         }
         if (tokens.take("is")) {
             boolean isNegated = tokens.take("not");
@@ -123,116 +117,32 @@ final class ConditionParser {
             return isNegated ? new Expression.Not(ValueTests.isNull(left)) : ValueTests.isNull(left);
         }
         if (left.type() == ScalarType.BOOLEAN && List.of("not", "between", "in").stream().noneMatch(tokens::is)) {
-            return ValueTests.comparison(left, EQUAL, truth(true));
+            return ValueTests.comparison(left, EQUAL, OperandParser.truth(true));
         }
         return tokens.take("not") ? new Expression.Not(wordTest(left, position)) : wordTest(left, position);
     }
 
     private Expression wordTest(Operand left, int position) {
         if (tokens.take("between")) {
-            Operand low = operand();
+            Operand low = operands.next();
             tokens.expect("and");
-            Operand high = operand();
-            return made(position, () -> ValueTests.between(left, low, high));
+            Operand high = operands.next();
+            return tokens.made(position, () -> ValueTests.between(left, low, high));
         }
         if (tokens.take("in")) {
-            List<Operand> operands = new ArrayList<>(List.of(left));
+            List<Operand> all = new ArrayList<>(List.of(left));
             tokens.expect("(");
             do {
-                operands.add(operand());
+                all.add(operands.next());
             } while (tokens.take(","));
             tokens.expect(")");
-            return made(position, () -> ValueTests.in(operands));
+            return tokens.made(position, () -> ValueTests.in(all));
         }
         boolean ignoresCase = tokens.take("ilike");
         if (!ignoresCase && !tokens.take("like")) {
             throw tokens.expected("=, <>, <, <=, >, >=, `between`, `in`, `like`, `ilike` or `is null`");
         }
         String pattern = tokens.expect(Kind.TEXT, "a pattern in single quotes");
-        return made(position, () -> ValueTests.like(left, TextPattern.like(pattern, ignoresCase)));
-    }
-
-    /// Gives the mistake of a test its place.
-    private Expression made(int position, Supplier<Expression> test) {
-        try {
-            return test.get();
-        } catch (IllegalArgumentException e) {
-            throw tokens.mistake(position, String.valueOf(e.getMessage()));
-        }
-    }
-
-    private Operand operand() {
-        if (tokens.is("null")) {
-            throw tokens.mistake(tokens.position(), "no value equals null: write `is null` or `is not null`");
-        }
-        if (tokens.take("true")) {
-            return truth(true);
-        }
-        if (tokens.take("false")) {
-            return truth(false);
-        }
-        if (tokens.take("-")) {
-            return number("-");
-        }
-        return switch (tokens.kind()) {
-            case TEXT -> new Operand.Literal(OperandValue.ofText(tokens.expect(Kind.TEXT, "a text")), ScalarType.TEXT);
-            case NUMBER -> number("");
-            case WORD, NAME -> column();
-            case SIGN, END -> throw tokens.expected("a column, a number, or a text in single quotes");
-        };
-    }
-
-    private static Operand truth(boolean isTrue) {
-        return new Operand.Literal(OperandValue.ofText(isTrue ? "1" : "0"), ScalarType.BOOLEAN);
-    }
-
-    /// SQL reads a number with an exponent as a double, and others exactly. Within the limits, a fraction has a double
-    /// of its own, so it can be compared like an integer.
-    private Operand number(String sign) {
-        int position = tokens.position();
-        String digits = tokens.expect(Kind.NUMBER, "a number");
-        boolean isDouble = digits.contains("e");
-        int limit = digits.contains(".") ? OperandValue.EXACT_DIGITS : MAX_INTEGER_DIGITS;
-        if (isDouble ? Double.isInfinite(Double.parseDouble(digits)) : digitsOf(new BigDecimal(digits)) > limit) {
-            throw tokens.mistake(position, "the number is too large, or has more than " + limit + " digits");
-        }
-        return new Operand.Literal(OperandValue.ofText(sign + digits),
-                isDouble ? ScalarType.DOUBLE : ScalarType.INTEGER);
-    }
-
-    private static int digitsOf(BigDecimal number) {
-        return Math.max(number.precision(), number.scale());
-    }
-
-    private Pattern pattern(String written) {
-        try {
-            patterns.add(CustomRedactionPattern.of(written));
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("not a valid pattern of RE2: " + e.getMessage(), e);
-        }
-        return patterns.getLast().pattern();
-    }
-
-    private Operand column() {
-        int position = tokens.position();
-        String name = tokens.text();
-        if (ConditionColumns.MAPS.contains(name)) {
-            tokens.advance();
-            if (!tokens.take("[")) {
-                throw tokens.mistake(position, "write " + name + "['KEY']");
-            }
-            String key = tokens.expect(Kind.TEXT, "a key in single quotes");
-            tokens.expect("]");
-            return new Operand.Entry(name, key);
-        }
-        ScalarType type = columns.get(name);
-        if (type == null) {
-            throw tokens.mistake(position, tokens.isBeforeBracket()
-                    ? "a condition has no function " + name + "; the nearest known one is "
-                            + NameSuggester.of(name, FUNCTIONS).orElseThrow()
-                    : ConditionColumns.whyNot(signal, name + tokens.restOfPath()));
-        }
-        tokens.advance();
-        return new Operand.Column(name, type);
+        return tokens.made(position, () -> ValueTests.like(left, TextPattern.like(pattern, ignoresCase)));
     }
 }

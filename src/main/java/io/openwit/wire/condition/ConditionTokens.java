@@ -1,15 +1,19 @@
 package io.openwit.wire.condition;
 
 import java.util.Locale;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// The tokens of a condition, read one by one. Not thread-safe.
 final class ConditionTokens {
+    static final int MAX_CHARS = 4_096;
+    private static final int MAX_LEVELS = 32;
+
     private static final Pattern TOKEN = Pattern.compile("""
             (?<TEXT>'(?:[^']++|'')*+')|(?<NAME>"[^"]*+")|(?<WORD>[\\p{L}_][\\p{L}\\d_]*+)\
             |(?<NUMBER>(?:\\d++\\.?+\\d*+|\\.\\d++)(?:[eE][+-]?\\d++)?+(?![\\p{L}\\d_.]))\
-            |(?<SIGN><>|[!<>=]=|[=<>(),\\[\\]]|-(?!-))""");
+            |(?<SIGN><>|[!<>=]=|[=<>(),\\[\\]]|\\|\\||->>|-(?![->]))""");
 
     private static final Pattern REST_OF_PATH = Pattern.compile("(?:\\.\\w++)*+");
 
@@ -31,6 +35,9 @@ final class ConditionTokens {
     private int end;
 
     ConditionTokens(String condition) {
+        if (condition.length() > MAX_CHARS) {
+            throw new IllegalArgumentException("it has more than " + MAX_CHARS + " characters");
+        }
         this.condition = condition;
         matcher = TOKEN.matcher(condition);
         advance();
@@ -62,6 +69,20 @@ final class ConditionTokens {
     /// Whether an opening bracket follows the current token.
     boolean isBeforeBracket() {
         return condition.substring(end).stripLeading().startsWith("(");
+    }
+
+    /// The keyword or sign behind the bracket that closes the current one; empty if there is none.
+    String behindBrackets() {
+        int start = from;
+        int open = 0;
+        do {
+            open += is("(") ? 1 : is(")") ? -1 : 0;
+            advance();
+        } while (open > 0 && kind != Kind.END);
+        String behind = kind == Kind.WORD || kind == Kind.SIGN ? text() : "";
+        end = start;
+        advance();
+        return behind;
     }
 
     /// What follows the current token in a path such as `status.code`; otherwise empty.
@@ -111,12 +132,29 @@ final class ConditionTokens {
             throw mistake(from, switch (condition.charAt(from)) {
                 case '\'', '"' -> "the quote is not closed";
                 case '.' -> "write an attribute as attributes['KEY'] or resource['KEY']";
-                default -> "a condition has only comparisons, which `and`, `or` and `not` join";
+                default -> condition.startsWith("->", from) ? "write ->> with the whole path, such as '$.user.id'"
+                        : "a condition has only comparisons, which `and`, `or` and `not` join, and a value only"
+                                + " functions of texts, `||` and `->>`";
             });
         }
         end = matcher.end();
         for (Kind each : Kind.values()) {
             kind = each != Kind.END && matcher.start(each.name()) >= 0 ? each : kind;
+        }
+    }
+
+    void checkLevel(int level) {
+        if (level > MAX_LEVELS) {
+            throw mistake(from, "it has more than " + MAX_LEVELS + " levels");
+        }
+    }
+
+    /// Gives the mistake of a test or a call its place.
+    <T> T made(int position, Supplier<T> making) {
+        try {
+            return making.get();
+        } catch (IllegalArgumentException e) {
+            throw mistake(position, String.valueOf(e.getMessage()));
         }
     }
 

@@ -27,9 +27,7 @@ final class OperandCheck implements Expression.Check {
 
     private OperandCheck(Expression.Leaf leaf, @Nullable OperandReader[] readers) {
         test = leaf.isCostly() ? new TextResultCache(leaf.test()) : leaf.test();
-        values = leaf.operands().stream()
-                .map(operand -> operand instanceof Operand.Literal literal ? literal.value() : new OperandValue())
-                .toArray(OperandValue[]::new);
+        values = leaf.operands().stream().map(Operand::newValue).toArray(OperandValue[]::new);
         first = readers[0];
         others = Stream.of(readers).skip(1).anyMatch(Objects::nonNull) ? readers : Arrays.copyOf(readers, 1);
         // The correction of a text changes no ASCII character before the first other one.
@@ -42,11 +40,8 @@ final class OperandCheck implements Expression.Check {
         @Nullable
         OperandReader[] readers = new OperandReader[leaf.operands().size()];
         for (int i = 0; i < readers.length; i++) {
-            readers[i] = switch (leaf.operands().get(i)) {
-                case Operand.Column column -> source.of(column);
-                case Operand.Entry entry -> source.of(entry);
-                case Operand.Literal _ -> null;
-            };
+            Operand operand = leaf.operands().get(i);
+            readers[i] = operand instanceof Operand.Literal ? null : source.ofAny(operand);
         }
         List<OperandReader> read = Stream.of(readers).filter(Objects::nonNull).toList();
         OperandCheck check = new OperandCheck(leaf, readers);

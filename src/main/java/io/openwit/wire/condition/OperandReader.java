@@ -22,5 +22,14 @@ public interface OperandReader {
         OperandReader of(Operand.Column column);
 
         OperandReader of(Operand.Entry entry);
+
+        default OperandReader ofAny(Operand operand) {
+            return switch (operand) {
+                case Operand.Column column -> of(column);
+                case Operand.Entry entry -> of(entry);
+                case Operand.Call call -> new CallReader(call, this);
+                case Operand.Literal literal -> into -> into.set(literal.value());
+            };
+        }
     }
 }

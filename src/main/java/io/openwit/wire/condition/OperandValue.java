@@ -53,10 +53,9 @@ public final class OperandValue {
     private double number;
     private boolean hasNumber;
 
-    static OperandValue ofText(String text) {
-        byte[] utf8 = text.getBytes(UTF_8);
+    public static OperandValue ofText(String text) {
         OperandValue value = new OperandValue();
-        value.setText(utf8, Slice.of(0, utf8.length));
+        value.setText(text);
         var _ = value.number();
         return value;
     }
@@ -83,6 +82,30 @@ public final class OperandValue {
         from = Slice.at(text);
         end = Slice.end(text);
         hasNumber = false;
+    }
+
+    public void setText(String text) {
+        byte[] utf8 = text.getBytes(UTF_8);
+        setText(utf8, Slice.of(0, utf8.length));
+    }
+
+    /// @param other has been corrected; its text is borrowed
+    public void set(OperandValue other) {
+        setText(other.bytes, other.text());
+        kind = other.kind;
+        integer = other.integer;
+        number = other.number;
+        hasNumber = other.hasNumber;
+    }
+
+    /// The array that has the [#text].
+    public byte[] bytes() {
+        return bytes;
+    }
+
+    /// A [Slice] of [#bytes].
+    public long text() {
+        return Slice.of(from, end - from);
     }
 
     /// Sets a text that may not be valid UTF-8.
@@ -131,12 +154,12 @@ public final class OperandValue {
         hasNumber = true;
     }
 
-    boolean isNull() {
+    public boolean isNull() {
         return kind == NULL;
     }
 
     /// The nearest double; NaN for a text that is no number.
-    double number() {
+    public double number() {
         if (!hasNumber) {
             number = parse();
             hasNumber = true;
@@ -144,8 +167,13 @@ public final class OperandValue {
         return number;
     }
 
-    String string() {
+    public String string() {
         return new String(bytes, from, end - from, UTF_8);
+    }
+
+    /// A text, or the digits of a whole number.
+    String printed() {
+        return kind == INTEGER ? Long.toString(integer) : kind == UNSIGNED ? Long.toUnsignedString(integer) : string();
     }
 
     int compareText(OperandValue other) {
@@ -170,7 +198,7 @@ public final class OperandValue {
             case INTEGER -> BigDecimal.valueOf(integer);
             case UNSIGNED -> new BigDecimal(Long.toUnsignedString(integer));
             case DOUBLE, NULL -> BigDecimal.valueOf(number);
-            default -> end - from > ConditionParser.MAX_CHARS
+            default -> end - from > ConditionTokens.MAX_CHARS
                     ? BigDecimal.valueOf(number)
                     : new BigDecimal(trimmed().replace("_", "")).setScale(0, RoundingMode.HALF_UP);
         };

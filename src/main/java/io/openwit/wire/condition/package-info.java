@@ -1,5 +1,5 @@
-/// Conditions on rows, written as the `where` clause of `openwit query`. Read [io.openwit.wire.condition.Condition]
-/// first.
+/// Conditions on rows and values made from them, written as in `openwit query`. Read
+/// [io.openwit.wire.condition.Condition] and [io.openwit.wire.condition.ValueExpression] first.
 @NullMarked
 package io.openwit.wire.condition;
 

@@ -1,5 +1,6 @@
 package io.openwit.wire.loglines;
 
+import io.openwit.wire.rules.LogSeverities;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;

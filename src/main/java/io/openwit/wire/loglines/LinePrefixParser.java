@@ -2,6 +2,7 @@ package io.openwit.wire.loglines;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.openwit.wire.rules.LogSeverities;
 import java.time.Instant;
 import java.time.Month;
 import java.time.ZoneId;

@@ -1,6 +1,7 @@
 package io.openwit.wire.loglines;
 
 import io.openwit.wire.loglines.LinePrefixParser.Head;
+import io.openwit.wire.rules.LogSeverities;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;

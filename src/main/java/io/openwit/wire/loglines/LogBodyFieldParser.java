@@ -16,6 +16,8 @@ import io.openwit.wire.encoding.TextScans;
 import io.openwit.wire.loglines.LinePrefixParser.Head;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.otlp.shaping.LogBodyParser;
+import io.openwit.wire.otlp.shaping.LogfmtLine;
+import io.openwit.wire.rules.LogSeverities;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping.Format;
 import io.openwit.wire.rules.RowShaping.ParseRule;
@@ -24,6 +26,8 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.HexFormat;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
@@ -34,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogBodyFieldParser implements LogBodyParser {
     private static final int MAX_BYTES = NdjsonTranscoder.MAX_GROWTH * NdjsonTranscoder.MAX_LINE_BYTES;
 
-    /// The time and the level of a text are looked for in so many bytes of its first line.
+    /// The time, the level and the ids of a text are looked for in so many bytes of its first line.
     private static final int MAX_HEAD_BYTES = 4 << 10;
 
     /// So many attributes of a record are compared with those of its body.
@@ -147,8 +151,21 @@ public final class LogBodyFieldParser implements LogBodyParser {
         hasNewBody = false;
         return rule.pattern().isPresent()
                 ? groups.match(rule.pattern().get().pattern(), bytes, body) && readGroups()
-                : rule.format() != Format.TEXT && readJson(bytes, body)
-                        || rule.format() != Format.JSON && readText(bytes, body);
+                : rule.format().tries(Format.JSON) && readJson(bytes, body)
+                        || rule.format().tries(Format.LOGFMT) && readPairs(rule.format(), bytes, body)
+                        || rule.format().tries(Format.TEXT) && readText(bytes, body);
+    }
+
+    private boolean readPairs(Format format, byte[] bytes, long body) throws MalformedRequestException {
+        LogfmtLine pairs = new LogfmtLine(bytes, Slice.at(body), Slice.end(body));
+        if (!pairs.fits(format)) {
+            return false;
+        }
+        if (!pairs.isComplete()) {
+            filled.add(Field.BODY);
+        }
+        groups.take(pairs, bytes, body);
+        return readGroups();
     }
 
     private void findFilled(ProtobufReader protobuf, long sent) throws MalformedRequestException {
@@ -232,7 +249,8 @@ public final class LogBodyFieldParser implements LogBodyParser {
         }
         int from = Slice.at(text);
         int end = TextScans.endOfLine(bytes, from, from + Math.min(Slice.length(text), MAX_HEAD_BYTES));
-        Head head = prefixes.read(new String(bytes, from, end - from, ISO_8859_1));
+        String first = new String(bytes, from, end - from, ISO_8859_1);
+        Head head = prefixes.read(first);
         if (head.nanos() != LogTimeParser.NONE && !filled.contains(Field.TIME)) {
             found.putFixed64Field(LogTag.TIME_UNIX_NANO, head.nanos());
         }
@@ -241,7 +259,19 @@ public final class LogBodyFieldParser implements LogBodyParser {
             found.putVarintField(LogTag.SEVERITY_NUMBER, LogSeverities.ofName(head.level()));
             found.putField(LogTag.SEVERITY_TEXT, level, Slice.of(0, level.length));
         }
-        return head.nanos() != LogTimeParser.NONE || !head.level().isEmpty();
+        Optional<LineTraceFinder.Ids> ids =
+                filled.contains(Field.TRACE_ID) ? Optional.empty() : LineTraceFinder.find(first);
+        if (ids.isPresent()) {
+            putId(LogTag.TRACE_ID, "trace_id", ids.get().trace());
+            putId(LogTag.SPAN_ID, "span_id", filled.contains(Field.SPAN_ID) ? "" : ids.get().span());
+        }
+        return head.nanos() != LogTimeParser.NONE || !head.level().isEmpty() || ids.isPresent();
+    }
+
+    private void putId(int tag, String key, String digits) throws MalformedRequestException {
+        if (!digits.isEmpty() && !groups.isListed(key)) {
+            found.putField(tag, HexFormat.of().parseHex(digits), Slice.of(0, digits.length() / 2));
+        }
     }
 
     /// Writes the fields of the record that stay. Together with those of its body, only attributes occur twice.

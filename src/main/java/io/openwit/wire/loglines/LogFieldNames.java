@@ -2,7 +2,7 @@ package io.openwit.wire.loglines;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.wire.loglines.LogSeverities.Scale;
+import io.openwit.wire.rules.LogSeverities.Scale;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -17,6 +17,7 @@ import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.loglines.LogFieldNames.Name;
+import io.openwit.wire.rules.LogSeverities;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Set;

@@ -1,7 +1,8 @@
 package io.openwit.wire.loglines;
 
 import io.openwit.wire.loglines.LogFieldNames.Name;
-import io.openwit.wire.loglines.LogSeverities.Scale;
+import io.openwit.wire.rules.LogSeverities;
+import io.openwit.wire.rules.LogSeverities.Scale;
 
 /// The level of a log line, and what it means. Reused; not thread-safe.
 ///

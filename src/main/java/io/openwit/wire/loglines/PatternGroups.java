@@ -9,6 +9,7 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.TextScans;
+import io.openwit.wire.otlp.shaping.LogfmtLine;
 import io.openwit.wire.otlp.shaping.SecretGroups;
 import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.redact.PatternInput;
@@ -21,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Writes the named groups of a pattern as a JSON line. Reused; not thread-safe.
+/// Writes the named groups of a pattern, or the pairs of logfmt, as a JSON line. Reused; not thread-safe.
 final class PatternGroups {
     private final SecretLogMemberFinder secrets;
     private final ByteSink json;
@@ -31,6 +32,7 @@ final class PatternGroups {
     private final List<Group> groups = new ArrayList<>();
 
     private byte[] matched = {};
+    private long whole;
     private boolean redactsSecrets;
 
     private @Nullable SecretGroups hidden;
@@ -50,6 +52,7 @@ final class PatternGroups {
     /// Searches a text, and writes [#json] if the pattern is found.
     boolean match(Pattern pattern, byte[] bytes, long slice) throws MalformedRequestException {
         matched = Arrays.copyOfRange(bytes, Slice.at(slice), Slice.end(slice));
+        whole = Slice.of(0, matched.length);
         PatternInput input = new PatternInput(matched, 0, matched.length);
         Matcher matcher = find(pattern, input);
         if (matcher == null) {
@@ -70,6 +73,17 @@ final class PatternGroups {
         return true;
     }
 
+    /// Writes [#json] for the pairs of a text.
+    ///
+    /// @param bytes borrowed until the next call; `line` has been read from its `slice`
+    void take(LogfmtLine line, byte[] bytes, long slice) throws MalformedRequestException {
+        matched = bytes;
+        whole = slice;
+        // Unlike a group, a value keeps its key in the text, where `redact` finds it.
+        hidden = secrets.hasAny() ? new SecretGroups(line, bytes, this::isListed) : null;
+        LogfmtPairs.writeJson(bytes, line, json);
+    }
+
     /// Tries the first line on its own unless a match begins in it, because `$` does not match before a stack trace.
     private static @Nullable Matcher find(Pattern pattern, PatternInput input) {
         Matcher whole = pattern.matcher(input.string());
@@ -84,9 +98,13 @@ final class PatternGroups {
     }
 
     private boolean isSecret(String group) {
-        byte[] name = group.getBytes(UTF_8);
-        return secrets.of(null, name, Slice.of(0, name.length)).isSecret()
-                || redactsSecrets && FieldNameRedactionHint.of(group).namesSecret();
+        return isListed(group) || redactsSecrets && FieldNameRedactionHint.of(group).namesSecret();
+    }
+
+    /// Whether `drop` or `hash` lists a key.
+    boolean isListed(String key) {
+        byte[] name = key.getBytes(UTF_8);
+        return secrets.of(null, name, Slice.of(0, name.length)).isSecret();
     }
 
     /// The lines around the match stay with the message, as a stack trace must.
@@ -101,7 +119,7 @@ final class PatternGroups {
                 json.put(',');
             }
             byte[] name = group.name.getBytes(UTF_8);
-            putString(name, name.length);
+            LogfmtPairs.putString(name, Slice.of(0, name.length), false, json);
             json.put(':');
             text.clear();
             if (earlierLines > 0 && isMessage(name)) {
@@ -115,22 +133,9 @@ final class PatternGroups {
             if (laterLines < matched.length - 1 && isMessage(name)) {
                 others.write(laterLines, matched.length, text);
             }
-            putString(text.array(), text.length());
+            LogfmtPairs.putString(text.array(), Slice.of(0, text.length()), false, json);
         }
         json.put('}');
-    }
-
-    /// The reader of log lines takes control characters without an escape, but not the end of a line.
-    private void putString(byte[] bytes, int length) throws MalformedRequestException {
-        json.put('"');
-        for (int i = 0; i < length; i++) {
-            int escape = "\"\\\n\r".indexOf(bytes[i]);
-            if (escape >= 0) {
-                json.put('\\');
-            }
-            json.put(escape >= 0 ? "\"\\nr".charAt(escape) : bytes[i]);
-        }
-        json.put('"');
     }
 
     private static boolean isMessage(byte[] name) {
@@ -148,7 +153,7 @@ final class PatternGroups {
 
     ByteSink textWithoutSecrets() throws MalformedRequestException {
         text.clear();
-        requireNonNull(hidden).write(0, matched.length, text);
+        requireNonNull(hidden).write(Slice.at(whole), Slice.end(whole), text);
         return text;
     }
 

@@ -41,6 +41,10 @@ public final class SecretLogMemberFinder {
         isSuspended = suspended;
     }
 
+    boolean hasAny() {
+        return !secrets.isEmpty();
+    }
+
     /// The verdict on a key, which is a [Slice] of `from`.
     ///
     /// @param owner the verdict on the object that has the key; null for the line itself

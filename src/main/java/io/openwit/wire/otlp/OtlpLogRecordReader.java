@@ -13,6 +13,7 @@ import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
+import io.openwit.wire.otlp.shaping.SetRuleValues;
 import io.openwit.wire.rules.AttributeDropAndHashRules;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -103,7 +104,7 @@ final class OtlpLogRecordReader extends OtlpRowReader {
         textsFrom = texts.size();
         walk(i, Slice.at(message), Slice.end(message));
         endAttributes(i);
-        if (rows.isTooLarge(Slice.length(message))) {
+        if (rows.isTooLarge()) {
             cut(i, body[i], severityText, event);
         }
         readBody(i);
@@ -312,8 +313,7 @@ final class OtlpLogRecordReader extends OtlpRowReader {
         }
         long all = Column.all(count);
         out.observedTime.appendTimes(observed, 0, count);
-        out.severity.append(severity, 0, all, count);
-        row.names.append(out.severityText, severityText, count, severities);
+        storeSeverities(out, count);
         out.traceId.append(bytes, trace, 0, row.ids(trace, 0, count, 16), count);
         out.spanId.append(bytes, span, 0, row.ids(span, 0, count, 8), count);
         out.flags.append(flags, 0, all, count);
@@ -322,6 +322,19 @@ final class OtlpLogRecordReader extends OtlpRowReader {
         if (out.correctedTexts() != correctedBefore) {
             noteCorrected(count);
         }
+    }
+
+    private void storeSeverities(LogColumns out, int count) {
+        if (hasNewTexts) {
+            for (int i = 0; i < count; i++) {
+                severity[i] = SetRuleValues.severityOf(StoredKeyNames.text(protobuf.bytes(), newText(i)), severity[i]);
+            }
+            replaceTexts(severityText, count);
+            row.names.append(out.severityText, severityText, 0, count);
+        } else {
+            row.names.append(out.severityText, severityText, count, severities);
+        }
+        out.severity.append(severity, 0, Column.all(count), count);
     }
 
     private void addFields(int count) {

@@ -198,7 +198,7 @@ final class OtlpMetricReader extends OtlpRowReader {
         points.monotonic[i] = monotonic;
         fields.read(kind, i, from, end);
         endAttributes(i);
-        if (rows.isTooLarge(end - from)) {
+        if (rows.isTooLarge()) {
             cut(i, 0);
         }
         validate(i);
@@ -319,6 +319,7 @@ final class OtlpMetricReader extends OtlpRowReader {
         out.exemplars.list.append(exemplars.ends, withExemplars, count);
         keepTimes(points.start, count);
         keepTimes(points.time, count);
+        replaceTexts(points.name, count);
         points.store(out, row.names, count);
         if (out.correctedTexts() != correctedBefore) {
             noteCorrected(count);

@@ -4,6 +4,7 @@ import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.shaping.AddedAttributes;
 import java.util.Arrays;
 
@@ -21,6 +22,9 @@ abstract sealed class OtlpRowReader permits OtlpLogRecordReader, OtlpSpanReader,
 
     /// For each row of the block: what the rules have added to its attributes.
     private final AddedAttributes[] added = new AddedAttributes[RowBlockCollector.ROWS];
+
+    /// Whether a row of the block may get another text in a column.
+    boolean hasNewTexts;
 
     /// Whether a row of the block may have a time out of range, which must be cleared before it is stored.
     boolean hasTimeOutOfRange;
@@ -50,6 +54,7 @@ abstract sealed class OtlpRowReader permits OtlpLogRecordReader, OtlpSpanReader,
         if (added[i] != ofRules) {
             added[i] = ofRules; // to store a reference costs more than to compare it
         }
+        hasNewTexts |= ofRules.column != 0;
         attributes.end(ofRules);
     }
 
@@ -67,11 +72,26 @@ abstract sealed class OtlpRowReader permits OtlpLogRecordReader, OtlpSpanReader,
         for (int i = 0; i < count; i++) {
             rows.correct(i, attributes.corrections(i));
         }
+        for (int i = 0; i < count && hasNewTexts; i++) {
+            rows.correct(i, newText(i) == added[i].column ? 0 : CorrectionReason.TRUNCATED.bit());
+        }
         for (NestedRows kind : inner) {
             kind.attributes.read();
             for (int i = 0; i < count; i++) {
                 rows.correct(i, kind.corrections(i));
             }
+        }
+    }
+
+    /// The text that `set` gives a column of a row, within the limit; 0 if the column stays.
+    final long newText(int i) {
+        return row.cut(added[i].column);
+    }
+
+    /// Puts the texts of `set` in the place of those that were sent. Call it when the fingerprints have these.
+    final void replaceTexts(long[] column, int count) {
+        for (int i = 0; i < count && hasNewTexts; i++) {
+            column[i] = added[i].column == 0 ? column[i] : newText(i);
         }
     }
 
@@ -140,6 +160,7 @@ abstract sealed class OtlpRowReader permits OtlpLogRecordReader, OtlpSpanReader,
             kind.attributes.entries.addLengths(row.lengths);
         }
         row.lengths.add(body);
+        row.lengths.add(added[i].column);
         for (long[] text : texts) {
             row.lengths.add(text[i]);
         }
@@ -158,5 +179,6 @@ abstract sealed class OtlpRowReader permits OtlpLogRecordReader, OtlpSpanReader,
             kind.attributes.clear();
         }
         hasTimeOutOfRange = false;
+        hasNewTexts = false;
     }
 }

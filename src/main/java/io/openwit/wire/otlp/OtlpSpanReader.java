@@ -70,7 +70,7 @@ final class OtlpSpanReader extends OtlpRowReader {
         int i = rows.begin(end - from);
         readFields(i, from, end);
         endAttributes(i);
-        if (rows.isTooLarge(end - from)) {
+        if (rows.isTooLarge()) {
             cut(i, 0, name, state, statusMessage);
         }
         validate(i);
@@ -257,7 +257,12 @@ final class OtlpSpanReader extends OtlpRowReader {
         out.parentSpanId.append(bytes, parent, 0, row.ids(parent, 0, count, 8), count);
         row.names.append(out.traceState, state, 0, count);
         out.flags.append(flags, 0, all, count);
-        row.names.append(out.name, name, count, names);
+        if (hasNewTexts) {
+            replaceTexts(name, count);
+            row.names.append(out.name, name, 0, count);
+        } else {
+            row.names.append(out.name, name, count, names);
+        }
         out.kind.append(kind, 0, all, count);
         keepTimes(start, count);
         keepTimes(finish, count);

@@ -7,6 +7,7 @@ import io.openwit.wire.columnar.FingerprintHasher;
 import io.openwit.wire.columnar.PointColumns;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MetricKind;
+import io.openwit.wire.encoding.RowBlockArrayLimits;
 import java.util.Arrays;
 
 /// The fields of a block's metric points. [OtlpMetricReader] fills them, and they are stored together. Not thread-safe.

@@ -12,6 +12,7 @@ import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.StatusTag;
 import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.otlp.shaping.LogfmtLine;
 import io.openwit.wire.otlp.shaping.SecretGroups;
 import io.openwit.wire.redact.CustomRedactionPattern;
 import io.openwit.wire.redact.FieldNameRedactionHint;
@@ -23,6 +24,8 @@ import io.openwit.wire.rules.AttributeKeyRules;
 import io.openwit.wire.rules.JsonMemberRedactor;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.RowShaping.Format;
+import io.openwit.wire.rules.RowShaping.ParseRule;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -42,6 +45,8 @@ final class RedactingRequestCopier {
     /// Those of `parse`, whatever their conditions.
     private List<CustomRedactionPattern> patterns = List.of();
 
+    private List<Format> formats = List.of();
+
     private boolean redactsSecrets;
 
     /// @param limits of the reader, because they determine the text that is hashed
@@ -58,6 +63,8 @@ final class RedactingRequestCopier {
     void rules(RowRules next, boolean keepsHashes) {
         row.rules(next);
         patterns = next.normalisation().shaping().parse().stream().flatMap(rule -> rule.pattern().stream()).toList();
+        formats = next.normalisation().shaping().parse().stream().filter(rule -> rule.pattern().isEmpty())
+                .map(ParseRule::format).filter(format -> format.tries(Format.LOGFMT)).toList();
         redactsSecrets = next.normalisation().redaction().find().contains(SensitiveKind.SECRET);
         row.hashedValues.hashes.keepHashes(keepsHashes);
     }
@@ -175,16 +182,23 @@ final class RedactingRequestCopier {
         }
     }
 
-    /// Copies the field with a body, without the [SecretGroups] of the patterns.
+    /// Copies the field with a body, without the [SecretGroups] of `parse`.
     private void body(int from, int end, ByteSink out) throws MalformedRequestException {
         ProtobufReader protobuf = row.protobuf;
         long sent = row.sent.stringOf(protobuf.slice(ProtobufReader.behind(protobuf.head(from, end)), end));
         long field = Slice.of(from, end - from);
-        if (sent != 0 && !patterns.isEmpty()) {
+        if (sent != 0 && patterns.size() + formats.size() > 0) {
             byte[] text = Arrays.copyOfRange(protobuf.bytes(), Slice.at(sent), Slice.end(sent));
             ByteSink hidden = new ByteSink(ByteSink.MAX_BYTES);
             for (CustomRedactionPattern each : patterns) {
                 new SecretGroups(each.pattern(), text, this::isSecret).write(0, text.length, hidden);
+                text = Arrays.copyOf(hidden.array(), hidden.length());
+                hidden.clear();
+            }
+            LogfmtLine pairs = new LogfmtLine(text, 0, text.length);
+            if (formats.stream().anyMatch(pairs::fits)) {
+                new SecretGroups(pairs, text, key -> row.rules.secrets().of(key).isSecret()).write(0, text.length,
+                        hidden);
                 text = Arrays.copyOf(hidden.array(), hidden.length());
                 hidden.clear();
             }

@@ -8,6 +8,7 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.encoding.RowBlockArrayLimits;
 import java.util.Arrays;
 
 /// The values of a repeated number field for the rows of a block, packed or not, before they are stored in a list

@@ -12,6 +12,7 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.encoding.ProtobufValidator;
+import io.openwit.wire.encoding.RowBlockArrayLimits;
 import io.openwit.wire.encoding.TruncationLengthFinder;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
@@ -353,8 +354,11 @@ final class RequestReaderState {
 
     /// Whether a string of the request may have members of JSON that the rules look for.
     boolean mayHaveKeys(long text) {
-        return rules.secrets().searchesJson()
-                && JsonMemberRedactor.mayHaveKeys(protobuf.bytes(), Slice.at(text), Slice.end(text));
+        return mayHaveKeys(protobuf.bytes(), text);
+    }
+
+    private boolean mayHaveKeys(byte[] bytes, long text) {
+        return rules.secrets().searchesJson() && JsonMemberRedactor.mayHaveKeys(bytes, Slice.at(text), Slice.end(text));
     }
 
     /// Returns a string of the request without the secrets in it; null if it has none.
@@ -363,14 +367,17 @@ final class RequestReaderState {
     /// @param maxBytes a longer result is incomplete
     @Nullable
     Bytes redacted(long text, @Nullable Verdict owner, int maxBytes) {
-        if (owner == null) {
-            return null;
-        }
+        return owner == null ? null : redacted(protobuf.bytes(), text, owner, maxBytes);
+    }
+
+    /// The same for a string anywhere.
+    @Nullable
+    Bytes redacted(byte[] bytes, long text, Verdict owner, int maxBytes) {
         // The redactor must see the whole of a value that the limit will cut.
-        Bytes rest = !mayHaveKeys(text) ? null : JsonMemberRedactor.of(
-                rules.secrets(), hashedValues.hashes, owner, protobuf.bytes(), Slice.at(text), Slice.end(text),
+        Bytes rest = !mayHaveKeys(bytes, text) ? null : JsonMemberRedactor.of(
+                rules.secrets(), hashedValues.hashes, owner, bytes, Slice.at(text), Slice.end(text),
                 redactor.isOn() ? Redactor.MAX_TEXT_BYTES : maxBytes);
-        return redacted(protobuf.bytes(), text, rest, owner.hint(), maxBytes);
+        return redacted(bytes, text, rest, owner.hint(), maxBytes);
     }
 
     /// Applies the redactor to a text, or to what `drop` and `hash` have left of it.

@@ -116,7 +116,7 @@ final class RowBlockCollector {
     private boolean scopeStored;
     private boolean sharedStored;
 
-    /// Length of the open row's message.
+    /// Length of the open row's message, with what the rules add.
     private int rowBytes;
 
     /// End of the last row. The bytes between it and the next row count as part of the next row.
@@ -250,9 +250,10 @@ final class RowBlockCollector {
 
     /// Begins a row. A row that is larger than the limit of a block has a block to itself.
     ///
-    /// @param length length of the row's message
+    /// @param messageBytes length of the row's message
     /// @return its index in the block, 0 to [#ROWS] - 1
-    int begin(int length) throws MalformedRequestException {
+    int begin(int messageBytes) throws MalformedRequestException {
+        int length = messageBytes + added().bytes;
         rowBytes = length;
         if (block.count() == ROWS || blockBytes + length > maxBlockBytes) {
             store();
@@ -280,8 +281,8 @@ final class RowBlockCollector {
     }
 
     /// Whether the open row must be cut to fit in a message. Such a row is alone in its block.
-    boolean isTooLarge(int length) {
-        return length > maxRowBytes;
+    boolean isTooLarge() {
+        return rowBytes > maxRowBytes;
     }
 
     /// Limits the length of values so that the row fits in a message. [RequestReaderState#lengths] has the lengths of

@@ -2,6 +2,7 @@ package io.openwit.wire.otlp;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.condition.OperandReader;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
@@ -11,6 +12,7 @@ import io.openwit.wire.otlp.answer.RuleOutcomes;
 import io.openwit.wire.otlp.shaping.AddedAttributes;
 import io.openwit.wire.otlp.shaping.LogBodyParser;
 import io.openwit.wire.otlp.shaping.SetRuleEntries;
+import io.openwit.wire.otlp.shaping.SetRuleValues;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping;
 import io.openwit.wire.rules.RowShaping.SetRule;
@@ -20,18 +22,21 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Applies `parse`, `discard` and `set` to each row of one signal, before the row is decoded. Not thread-safe.
 ///
 /// The request is not rewritten, so positions in it still name the rows for answers and dead letters. What the rules
-/// add stands behind the request, in the same array: the attributes of `set`, and the latest parsed records.
+/// add stands behind the request, in the same array: the constants of `set`, and the latest parsed records and
+/// computed values.
 final class RowShaper {
     /// The result of [#shape] for a row that is not decoded.
     static final long DISCARDED = -1;
 
-    /// When the parsed records take so many bytes, they are stored and their room is used again.
-    private static final int MAX_PARSED_BYTES = 64 << 10;
+    /// When parsed records and computed values take so many bytes, their rows are stored and the room is used again.
+    private static final int MAX_APPENDED_BYTES = 64 << 10;
 
     private final RequestReaderState row;
     private final ProtobufReader protobuf;
@@ -49,13 +54,17 @@ final class RowShaper {
     private final BooleanSupplier[] discards;
     private final BooleanSupplier[] sets;
 
+    private final SetRuleValues values;
     private final SetRuleEntries ofRows;
     private final SetRuleEntries ofResources;
 
     /// The rules of `set` without a condition, one bit for each.
     private long unconditional;
 
-    /// Whether there are no other rules, so that all rows get what [#open] has prepared.
+    /// The rules of `set` that have an expression or a column.
+    private long computing;
+
+    /// Whether all rules add constants to all rows, so that all rows get what [#open] has prepared.
     private final boolean hasOnlyConstants;
 
     /// The rules of `discard` that read nothing of the row itself, one bit for each.
@@ -74,13 +83,15 @@ final class RowShaper {
     /// For each rule of `parse`: its label, or null if it has no pattern.
     private final @Nullable String[] parseLabels;
 
+    private final String[] setLabels;
+
     private RuleOutcomes outcomes = new RuleOutcomes();
     private long rowNumber;
 
-    /// The latest parsed records lie side by side between these positions.
-    private int parsedFrom;
+    /// The latest parsed records and computed values lie side by side between these positions.
+    private int appendedFrom;
 
-    private int parsedEnd;
+    private int appendedEnd;
 
     /// The last attributes that `parse` has found for a resource.
     private long lastParsedResource;
@@ -96,29 +107,36 @@ final class RowShaper {
         this.bodies = rules.parse().isEmpty() ? null : Objects.requireNonNull(bodies, "parse needs a parser");
         protobuf = row.protobuf;
         sent = row.sent;
-        parses = conditions(rules.parse());
-        discards = conditions(rules.discard());
-        sets = conditions(rules.set());
-        ofRows = new SetRuleEntries(protobuf, rules.set(), SetRule::attributes);
-        ofResources = new SetRuleEntries(protobuf, rules.set(), SetRule::resource);
+        UndecodedOperands operands = new UndecodedOperands(signal, sent, row);
+        values = new SetRuleValues(signal, rules.set(), new OperandsWithoutSecrets(operands, row));
+        parses = conditions(rules.parse(), _ -> operands);
+        discards = conditions(rules.discard(), _ -> operands);
+        // An entry with only constants is judged without the constants before it, so their order does not matter.
+        sets = conditions(rules.set(), i -> values.before(i, !rules.set().get(i).isConstant(), operands));
+        ofRows = new SetRuleEntries(protobuf, this::append, values, true);
+        ofResources = new SetRuleEntries(protobuf, this::append, values, false);
+        setLabels = rules.set().stream().map(SetRule::label).toArray(String[]::new);
         all = rules.all();
         matched = new long[all.size()];
         parseLabels = rules.parse().stream().map(rule -> rule.pattern().isPresent() ? rule.label() : null)
                 .toArray(String[]::new);
-        UndecodedOperands operands = new UndecodedOperands(signal, sent, row);
         for (int i = 0; i < discards.length; i++) {
             ofEnvelopes |= rules.discard().get(i).rows().where().filter(operands::readsNoRow).isPresent() ? 1L << i : 0;
         }
         for (int i = 0; i < sets.length; i++) {
             unconditional |= rules.set().get(i).rows().where().isEmpty() ? 1L << i : 0;
+            computing |= rules.set().get(i).isConstant() ? 0 : 1L << i;
         }
-        hasOnlyConstants = parses.length + discards.length == 0 && Long.bitCount(unconditional) == sets.length;
+        hasOnlyConstants =
+                parses.length + discards.length == 0 && computing == 0 && Long.bitCount(unconditional) == sets.length;
     }
 
-    private BooleanSupplier[] conditions(List<? extends RowShaping.Rule> ofRules) {
-        UndecodedOperands operands = new UndecodedOperands(signal, sent, row);
-        return ofRules.stream().map(rule -> rule.rows().where()
-                .map(where -> where.patterns().isEmpty() ? where.on(operands) : named(rule.label(), where.on(operands)))
+    private BooleanSupplier[] conditions(
+            List<? extends RowShaping.Rule> ofRules, IntFunction<OperandReader.Source> operands) {
+        return IntStream.range(0, ofRules.size()).mapToObj(i -> ofRules.get(i).rows().where()
+                .map(where -> where.mayBeSlow()
+                        ? named(ofRules.get(i).label(), where.on(operands.apply(i)))
+                        : where.on(operands.apply(i)))
                 .orElse(() -> true)).toArray(BooleanSupplier[]::new);
     }
 
@@ -141,10 +159,10 @@ final class RowShaper {
         Arrays.fill(matched, 0);
         ofRows.open();
         ofResources.open();
-        forgetParsed();
+        forgetAppended();
         // The first resource is read with these attributes, so that it is usually read only once.
-        ofResources.of(unconditional, 0);
-        ofRows.of(unconditional, 0);
+        ofResources.of(unconditional & ~computing, 0);
+        ofRows.of(unconditional & ~computing, 0);
     }
 
     /// Ends a pass that has read the whole request.
@@ -178,17 +196,12 @@ final class RowShaper {
     }
 
     private long apply(long message) throws MalformedRequestException {
+        makeRoom();
         sent.moveTo(message);
         int parse = bodies == null ? -1 : parse(bodies);
         // The rows of such a dead letter have passed `discard`, whose conditions would now see hashes and masks.
         int discard = row.isRedacted || discards.length == 0 ? -1 : firstDiscard();
-        long set = discard < 0 ? unconditional : 0;
-        for (int i = 0; i < sets.length && discard < 0; i++) {
-            if ((set >>> i & 1) == 0 && sets[i].getAsBoolean()) {
-                set |= 1L << i;
-                matched[firstSet() + i]++;
-            }
-        }
+        long set = discard < 0 ? set() : 0;
         if (outcomes.wantsNote(rowNumber)) {
             note(parse, sent.message != message, discard, set);
         }
@@ -202,6 +215,24 @@ final class RowShaper {
             ofResources.of(set, sent.parsedResource);
         }
         return sent.message;
+    }
+
+    /// @return the rules of `set` that the row meets
+    private long set() throws MalformedRequestException {
+        long met = unconditional;
+        values.clear();
+        for (int i = 0; i < sets.length; i++) {
+            if ((met >>> i & 1) == 0 && sets[i].getAsBoolean()) {
+                met |= 1L << i;
+                matched[firstSet() + i]++;
+            }
+            if (computing != 0 && (met >>> i & 1) != 0) {
+                outcomes.run(setLabels[i]);
+                values.meet(i);
+                outcomes.run(null);
+            }
+        }
+        return met;
     }
 
     /// What the rules add to the last row that they have kept.
@@ -256,7 +287,6 @@ final class RowShaper {
                 outcomes.noteMissingZone(all.get(rule).label(), ZoneOffset.ofTotalSeconds(parser.missingZoneSeconds()));
             }
             row.hasLostText |= rules.parse().get(rule).pattern().isPresent();
-            makeRoom();
             sent.moveTo(noteAppended(parser.appendLogRecord(protobuf)));
             useParsedResource(parser.resource().length() == 0 ? 0 : appendIfNew(parser.resource()));
         }
@@ -269,32 +299,37 @@ final class RowShaper {
     }
 
     private void makeRoom() throws MalformedRequestException {
-        if (parsedEnd - parsedFrom >= MAX_PARSED_BYTES) {
+        if (appendedEnd - appendedFrom >= MAX_APPENDED_BYTES) {
             rows.store();
-            protobuf.takeBack(parsedFrom, parsedEnd);
-            forgetParsed();
+            protobuf.takeBack(appendedFrom, appendedEnd);
+            forgetAppended();
         }
     }
 
-    private void forgetParsed() {
-        parsedFrom = 0;
-        parsedEnd = 0;
+    private void forgetAppended() {
+        appendedFrom = 0;
+        appendedEnd = 0;
         lastParsedResource = 0;
         useParsedResource(0);
-        ofResources.forgetParsed();
+        ofRows.forgetAppended();
+        ofResources.forgetAppended();
     }
 
     private long appendIfNew(ByteSink resource) throws MalformedRequestException {
         if (!Arrays.equals(protobuf.bytes(), Slice.at(lastParsedResource), Slice.end(lastParsedResource),
                 resource.array(), 0, resource.length())) {
-            lastParsedResource = noteAppended(protobuf.append(resource.array(), resource.length()));
+            lastParsedResource = append(resource);
         }
         return lastParsedResource;
     }
 
+    private long append(ByteSink bytes) throws MalformedRequestException {
+        return noteAppended(protobuf.append(bytes.array(), bytes.length()));
+    }
+
     private long noteAppended(long slice) {
-        parsedFrom = Slice.at(slice) == parsedEnd ? parsedFrom : Slice.at(slice);
-        parsedEnd = Slice.end(slice);
+        appendedFrom = Slice.at(slice) == appendedEnd ? appendedFrom : Slice.at(slice);
+        appendedEnd = Slice.end(slice);
         return slice;
     }
 

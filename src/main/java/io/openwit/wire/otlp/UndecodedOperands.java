@@ -1,8 +1,7 @@
 package io.openwit.wire.otlp;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.ScalarType;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.condition.Condition;
 import io.openwit.wire.condition.Operand;
@@ -11,6 +10,7 @@ import io.openwit.wire.condition.OperandValue;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.MetricKind;
 import io.openwit.wire.encoding.OtlpTags.BucketsTag;
+import io.openwit.wire.encoding.OtlpTags.EventTag;
 import io.openwit.wire.encoding.OtlpTags.ExponentialTag;
 import io.openwit.wire.encoding.OtlpTags.HistogramTag;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
@@ -23,6 +23,7 @@ import io.openwit.wire.encoding.OtlpTags.SpanTag;
 import io.openwit.wire.encoding.OtlpTags.StatusTag;
 import io.openwit.wire.encoding.OtlpTags.SummaryTag;
 import io.openwit.wire.encoding.ProtobufReader;
+import java.util.function.IntSupplier;
 
 /// Reads the operands of conditions from a [UndecodedRow], with the values that the SQL view would show without rules.
 record UndecodedOperands(Signal signal, UndecodedRow sent, RequestReaderState row) implements OperandReader.Source {
@@ -90,11 +91,8 @@ record UndecodedOperands(Signal signal, UndecodedRow sent, RequestReaderState ro
 
     /// Whether a condition has one result for all rows of a resource, a scope and a metric.
     boolean readsNoRow(Condition condition) {
-        return condition.operands().stream().allMatch(operand -> switch (operand) {
-            case Operand.Column column -> isOfNoRow(of(column));
-            case Operand.Entry entry -> isOfNoRow(of(entry));
-            case Operand.Literal _ -> true;
-        });
+        return condition.operands().stream()
+                .allMatch(operand -> operand instanceof Operand.Literal || isOfNoRow(ofAny(operand)));
     }
 
     private static boolean isOfNoRow(OperandReader reader) {
@@ -109,6 +107,25 @@ record UndecodedOperands(Signal signal, UndecodedRow sent, RequestReaderState ro
             case "scope" -> ofScope(into -> sent.setAttribute(sent.entry(sent.scope, ScopeTag.ATTRIBUTES, key), into));
             default -> new AttributeReader(this, key);
         };
+    }
+
+    /// Where the current row has the KeyValues of a map.
+    record AttributeList(Fields fields, IntSupplier tag) {
+        interface Fields {
+            long get() throws MalformedRequestException;
+        }
+    }
+
+    AttributeList listOf(String map) {
+        return switch (map) {
+            case "resource" -> new AttributeList(() -> sent.resource, () -> ResourceTag.ATTRIBUTES);
+            case "scope" -> new AttributeList(() -> sent.scope, () -> ScopeTag.ATTRIBUTES);
+            default -> new AttributeList(() -> sent.message, this::attributesTag);
+        };
+    }
+
+    AttributeList listOfException() {
+        return new AttributeList(sent::lastException, () -> EventTag.ATTRIBUTES);
     }
 
     private long resourceEntry(UndecodedRow.Key key) throws MalformedRequestException {
@@ -210,8 +227,14 @@ record UndecodedOperands(Signal signal, UndecodedRow sent, RequestReaderState ro
                 into.setDuration(start, end);
                 keepIf(start != 0 && end != 0, into);
             };
+            case "exception_type", "exception_message" -> ofException(new Operand.Column(column, ScalarType.TEXT));
             default -> throw new IllegalArgumentException("traces have no column " + column);
         };
+    }
+
+    private OperandReader ofException(Operand.Column column) {
+        UndecodedRow.Key key = new UndecodedRow.Key(column.attribute().orElseThrow());
+        return into -> sent.setAttribute(sent.entry(sent.lastException(), EventTag.ATTRIBUTES, key), into);
     }
 
     private OperandReader ofMetric(String column) {
@@ -315,9 +338,8 @@ record UndecodedOperands(Signal signal, UndecodedRow sent, RequestReaderState ro
 
     /// An empty text is null.
     private static void set(String text, OperandValue into) {
-        byte[] utf8 = text.getBytes(UTF_8);
-        into.setText(utf8, Slice.of(0, utf8.length));
-        keepIf(utf8.length > 0, into);
+        into.setText(text);
+        keepIf(!text.isEmpty(), into);
     }
 
     private static void keepIf(boolean isPresent, OperandValue value) {

@@ -5,11 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.condition.Operand;
 import io.openwit.wire.condition.OperandValue;
 import io.openwit.wire.encoding.KeyValueWriter;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.MetricKind;
+import io.openwit.wire.encoding.OtlpTags.EventTag;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.SpanTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import java.util.Arrays;
@@ -20,6 +23,8 @@ import java.util.Arrays;
 /// Design note: a field is read where it first occurs, so that a condition on the severity need not walk the whole
 /// record. The decoder takes the last occurrence, but no encoder writes a field twice.
 final class UndecodedRow {
+    private static final byte[] EXCEPTION = Operand.Column.EXCEPTION.getBytes(UTF_8);
+
     private final RequestReaderState row;
     private final ProtobufReader protobuf;
 
@@ -111,6 +116,19 @@ final class UndecodedRow {
         passedTag = tag;
         passedTo = at + Long.BYTES;
         return row.inRange(protobuf.fixed64(at, end));
+    }
+
+    /// The span's last event that is an exception; 0 if it has none.
+    long lastException() throws MalformedRequestException {
+        long found = 0;
+        int tag = SpanTag.EVENTS;
+        for (long event = protobuf.first(tag, message); event != 0; event = protobuf.after(event, tag, message)) {
+            long name = content(event, EventTag.NAME);
+            if (Arrays.equals(protobuf.bytes(), Slice.at(name), Slice.end(name), EXCEPTION, 0, EXCEPTION.length)) {
+                found = event;
+            }
+        }
+        return found;
     }
 
     /// Sets the stored text of the row's attribute; null if the row has none.

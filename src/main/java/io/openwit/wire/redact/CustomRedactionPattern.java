@@ -18,10 +18,6 @@ public record CustomRedactionPattern(Pattern pattern) {
     private static final Pattern UNFOLDABLE = Pattern.compile("-\\\\?[\\x{1C80}-\\x{10FFFF}]|[\\x{1C80}-\\x{1C8F}]"
             + "|(?i:-\\\\x\\{0*(?:1[c-f]|[2-9a-f]\\w|1\\w\\w)\\w\\w|\\\\x\\{0*1c8)");
 
-    /// One search is linear, but a pattern such as `a.*b|a` reads to the end for each match. After so many reads for
-    /// each character, the rest of the text counts as a match.
-    private static final int MAX_READS = 64;
-
     /// A search can have a state for each instruction at each character. Counts in `{}` that add more instructions than
     /// this make a pattern costly.
     private static final int MAX_CHEAP_REPETITIONS = 150;
@@ -76,47 +72,16 @@ public record CustomRedactionPattern(Pattern pattern) {
     /// @param searched `marked`, or its original
     void mark(SearchedText searched, SearchedText marked, int kind) {
         PatternInput input = new PatternInput(searched.bytes, searched.offset, searched.length());
-        Chars chars = new Chars(input.string());
+        CountedChars chars = new CountedChars(input.string());
         Matcher matcher = pattern.matcher(chars);
         boolean hasReadTooMuch = false;
         while (!hasReadTooMuch && matcher.find()) {
-            hasReadTooMuch = chars.reads > MAX_READS * (chars.length() + 16L);
+            hasReadTooMuch = chars.hasBeenReadTooOften();
             int from = searched.origin(input.position(matcher.start()));
             int to = searched.origin(input.position(hasReadTooMuch ? chars.length() : matcher.end()));
             if (from < to) {
                 marked.mark(marked.position(from), marked.position(to - 1) + 1, kind);
             }
-        }
-    }
-
-    /// The characters of a text, which count how often they are read.
-    private static final class Chars implements CharSequence {
-        private final String string;
-        private long reads;
-
-        Chars(String string) {
-            this.string = string;
-        }
-
-        @Override
-        public char charAt(int i) {
-            reads++;
-            return string.charAt(i);
-        }
-
-        @Override
-        public int length() {
-            return string.length();
-        }
-
-        @Override
-        public CharSequence subSequence(int from, int to) {
-            return string.subSequence(from, to);
-        }
-
-        @Override
-        public String toString() {
-            return string;
         }
     }
 }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -132,6 +133,24 @@ public final class AttributeDropAndHashRules {
             known.put(key, verdict);
         }
         return verdict;
+    }
+
+    /// The first key of a path whose value is dropped or hashed.
+    ///
+    /// @param path the key of an attribute, or an empty key for the body, and then the keys inside its value
+    public Optional<String> hidden(List<String> path) {
+        boolean isOfBody = path.getFirst().isEmpty();
+        Verdict verdict = of(isOfBody ? "body" : path.getFirst());
+        if (verdict.isSecret() && !isOfBody) {
+            return Optional.of(path.getFirst());
+        }
+        for (String key : path.subList(1, path.size())) {
+            verdict = ofMember(verdict, key);
+            if (verdict.isSecret()) {
+                return Optional.of(key);
+            }
+        }
+        return Optional.empty();
     }
 
     /// The verdict on a key inside a nested value.

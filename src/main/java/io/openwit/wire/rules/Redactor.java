@@ -40,6 +40,7 @@ public final class Redactor {
     private long[] hits = {};
     private long grownBytes;
     private boolean hasCut;
+    private boolean counts = true;
 
     public Redactor(Sha256TextHasher hashes) {
         this.hashes = hashes;
@@ -76,6 +77,12 @@ public final class Redactor {
         Arrays.fill(hits, 0);
         grownBytes = 0;
         hasCut = false;
+        counts = true;
+    }
+
+    /// Sets whether the next texts count for the request. A text that is only read is redacted again when it is stored.
+    public void count(boolean wanted) {
+        counts = wanted;
     }
 
     /// Passes on the request's hits by the names of their kinds.
@@ -140,7 +147,7 @@ public final class Redactor {
             edited.replace(from + length, Slice.end(slice), new byte[0]);
         }
         Bytes copy = edited.finish();
-        if (copy != null) {
+        if (copy != null && counts) {
             grownBytes += Math.max(0, copy.size() - length);
             hasCut |= copy.size() > maxBytes || length < Slice.length(slice);
         }
@@ -171,7 +178,7 @@ public final class Redactor {
                 replacement = (quote + '<' + names.get(kind) + hash + '>' + quote).getBytes(US_ASCII);
             }
             edited.replace(offset + text.origin(from), offset + text.origin(to), replacement);
-            hits[kind]++;
+            hits[kind] += counts ? 1 : 0;
         }
     }
 }

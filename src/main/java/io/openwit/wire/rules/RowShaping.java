@@ -1,7 +1,9 @@
 package io.openwit.wire.rules;
 
+import com.google.common.collect.Maps;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.condition.Condition;
+import io.openwit.wire.condition.ValueExpression;
 import io.openwit.wire.redact.CustomRedactionPattern;
 import java.time.ZoneId;
 import java.util.LinkedHashMap;
@@ -41,7 +43,12 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
     public enum Format {
         AUTO,
         JSON,
-        TEXT
+        LOGFMT,
+        TEXT;
+
+        public boolean tries(Format reader) {
+            return this == AUTO || this == reader;
+        }
     }
 
     /// An entry of one of the lists.
@@ -55,7 +62,7 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
             return rows().where().map(Condition::patterns).orElse(List.of());
         }
 
-        /// The fields of the entry in the configuration. Each value is a text, or a map of texts.
+        /// The fields of the entry in the configuration. Each value is a text, or a map of such values.
         Map<String, Object> written();
     }
 
@@ -101,20 +108,63 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
         }
     }
 
+    /// What `set` gives a key or a column.
+    public sealed interface SetValue {
+        record Constant(String text) implements SetValue {}
+
+        /// @param bySignal for each signal of the entry
+        record Computed(String sql, Map<Signal, ValueExpression> bySignal) implements SetValue {}
+
+        private Object written() {
+            return switch (this) {
+                case Constant constant -> constant.text;
+                case Computed computed -> Map.of("sql", computed.sql);
+            };
+        }
+    }
+
     /// @param number its place in the list, from 1
+    /// @param columns at most the [#columnOf] its signal
     public record SetRule(
-            int number, Rows rows, SortedMap<String, String> resource, SortedMap<String, String> attributes,
-            boolean overwrite) implements Rule {
+            int number, Rows rows, SortedMap<String, SetValue> resource, SortedMap<String, SetValue> attributes,
+            SortedMap<String, SetValue> columns, boolean overwrite) implements Rule {
+        /// The one column that `set` can replace.
+        public static String columnOf(Signal signal) {
+            return signal == Signal.LOGS ? "severity_text" : "name";
+        }
+
         @Override
         public String label() {
             return "set entry " + number;
         }
 
+        public List<ValueExpression> expressions() {
+            return Stream.of(resource, attributes, columns).flatMap(part -> part.values().stream())
+                    .flatMap(value -> value instanceof SetValue.Computed computed
+                            ? computed.bySignal.values().stream().limit(1)
+                            : Stream.empty())
+                    .toList();
+        }
+
+        /// Whether it only adds constant attributes.
+        public boolean isConstant() {
+            return columns.isEmpty() && expressions().isEmpty();
+        }
+
+        @Override
+        public List<CustomRedactionPattern> patterns() {
+            return Stream.concat(Rule.super.patterns().stream(),
+                    expressions().stream().flatMap(each -> each.patterns().stream())).toList();
+        }
+
         @Override
         public Map<String, Object> written() {
             Map<String, Object> fields = rows.written();
-            fields.put("resource", resource);
-            fields.put("attributes", attributes);
+            fields.put("resource", Maps.transformValues(resource, SetValue::written));
+            fields.put("attributes", Maps.transformValues(attributes, SetValue::written));
+            if (!columns.isEmpty()) {
+                fields.put("columns", Maps.transformValues(columns, SetValue::written));
+            }
             fields.put("overwrite", Boolean.toString(overwrite));
             return fields;
         }

@@ -1,5 +1,6 @@
 package io.openwit.wire.condition;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -9,6 +10,7 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.ScopeLogs;
+import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
@@ -23,6 +25,8 @@ import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.RowShaping;
 import io.openwit.wire.rules.RowShaping.DiscardRule;
 import io.openwit.wire.rules.RowShaping.Rows;
+import io.openwit.wire.rules.RowShaping.SetRule;
+import io.openwit.wire.rules.RowShaping.SetValue;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -34,18 +38,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// A condition finds the same rows in `query`, in the `select` of an output, and in the rules of the gateway.
+/// A condition finds the same rows in `query`, in the `select` of an output, and in the rules of the gateway. An
+/// expression gives the same values there.
 @Tag(Effort.SLOW)
 class ConditionAgainstSqlTest {
     private static final Set<String> LISTS_OF_ROWS = Set.of("log_records", "spans", "data_points");
     private static final int ROWS = 400;
+    private static final List<String> ALL_TEXTS =
+            Stream.concat(DrawnCondition.TEXTS.stream(), DrawnExpression.JSON.stream()).toList();
 
     private final Random random = new Random(Effort.SEED);
     private final List<Message> requests = new ArrayList<>();
@@ -85,10 +96,7 @@ class ConditionAgainstSqlTest {
     /// Among random conditions, too few have a pattern, and a column whose texts it can tell apart.
     @Test
     void randomPatternsFindTheTextsThatSqlFinds() throws Exception {
-        ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
-        ScopeLogs.Builder logs = request.addResourceLogsBuilder().addScopeLogsBuilder();
-        DrawnCondition.TEXTS.forEach(text -> logs.addLogRecordsBuilder().getBodyBuilder().setStringValue(text));
-        DecodedBatchRows rows = DecodedBatchRows.open(new Reading(Signal.LOGS).read(request.build()).seal(), 1 << 24);
+        DecodedBatchRows rows = withBodies(DrawnCondition.TEXTS);
         try (Connection duckDb = DriverManager.getConnection("jdbc:duckdb:");
                 Statement query = duckDb.createStatement()) {
             query.execute("set threads = 1; create table logs as select unnest(" + DrawnCondition.TEXTS.stream()
@@ -110,6 +118,106 @@ class ConditionAgainstSqlTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void randomExpressionsGiveWhatSqlGives(Signal signal, @TempDir Path directory) throws Exception {
+        while (numbered < ROWS) {
+            requests.add(number(new DrawnOtlp(random, ALL_TEXTS).draw(signal).toBuilder()).build());
+        }
+        Batch batch = read(signal, RowShaping.NONE).seal();
+        SealedBatchDecoder decoder = new SealedBatchDecoder(1 << 28);
+        List<String> drawn = new ArrayList<>(signal == Signal.TRACES ? Operand.Column.OF_EXCEPTION : List.of());
+        Stream.generate(() -> new DrawnCondition(signal, random).expressions().draw(3)).limit(Effort.of(40, 1_000))
+                .forEach(drawn::add);
+
+        try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(directory))) {
+            StoredIncident.put(storage, signal, 1, batch);
+            storage.convertAll();
+            for (String sql : drawn) {
+                ValueExpression expression = ValueExpression.parse(signal, sql);
+                List<@Nullable String> expected = new ObjectMapper().readTree(storage.json(
+                        "select " + sql + " as v from " + signal.label() + " order by attributes['row']::int"))
+                        .valueStream().map(row -> row.get("v").textValue()).toList();
+
+                assertThat(
+                        values(expression, decoder.open(signal, batch.rows(), expression.columns().toList()::contains)))
+                        .as("by, seed %d: %s", Effort.SEED, sql).isEqualTo(expected);
+                SetRule rule = new SetRule(1, new Rows(Optional.of(signal), Optional.empty()), new TreeMap<>(),
+                        new TreeMap<>(Map.of("out", new SetValue.Computed(sql, Map.of(signal, expression)))),
+                        new TreeMap<>(), false);
+                assertThat(read(signal, new RowShaping(List.of(), List.of(), List.of(rule))).rows())
+                        .as("set, seed %d: %s", Effort.SEED, sql)
+                        .<Object>map(row -> ((Map<?, ?>) row.get("attributes")).get("out")).isEqualTo(expected);
+                assertThat(!sql.matches("exception_\\w+") || expected.stream().distinct().count() > 3).isTrue();
+            }
+        }
+    }
+
+    /// Without storage, a test has the time for many more expressions.
+    @Test
+    void eachFunctionGivesWhatSqlGivesForEachText() throws Exception {
+        List<String> texts = new ArrayList<>(ALL_TEXTS);
+        texts.addAll(
+                List.of("GET /users/17/orders/7", "/a/7", "a b  c", "ab.ab-17_a", "A&d,[e]^{", "\t a\u00a0\u3000"));
+        texts.add("a 🚀 ".repeat(30));
+        // Of these, a pattern tells only some apart.
+        " -./017:@GX[]_abgx{}\n".chars().forEach(each -> texts.add("a" + (char) each + "7"));
+        DrawnCondition patterns = new DrawnCondition(Signal.LOGS, random);
+        DrawnExpression expressions = new DrawnExpression(
+                random, () -> "body", () -> random.nextInt(3) == 0 ? patterns.regexp() : patterns.plainRegexp(2));
+
+        assertSameAsSql(texts, IntStream.range(0, Effort.of(1_500, 30_000))
+                .mapToObj(n -> n % 3 == 0 ? expressions.replace("body") : expressions.draw(1))
+                // `query` rewrites these for the engine.
+                .filter(sql -> !sql.matches("(?s)nullif.*\\d\\)|.*(?<!body)->>.*")).toList());
+    }
+
+    @Test
+    void theCasesOfAllLettersAreThoseOfSql() throws Exception {
+        assertSameAsSql(
+                IntStream.range(1, 0x1f000)
+                        .filter(each -> Character.isDefined(each) && !Character.isSurrogate((char) each))
+                        .boxed().gather(Gatherers.windowFixed(64))
+                        .map(some -> some.stream().map(Character::toString).collect(joining())).toList(),
+                List.of("lower(body)", "upper(body)"));
+    }
+
+    private static void assertSameAsSql(List<String> texts, List<String> expressions) throws Exception {
+        DecodedBatchRows rows = withBodies(texts);
+        try (Connection duckDb = DriverManager.getConnection("jdbc:duckdb:");
+                Statement query = duckDb.createStatement()) {
+            query.execute("set threads = 1; create table logs as select unnest("
+                    + texts.stream().map(DrawnCondition::quoted).toList() + ") as body");
+            for (String sql : expressions) {
+                List<@Nullable String> expected = new ArrayList<>();
+                try (ResultSet result = query.executeQuery(
+                        "select " + sql.replace("body->>", "try_cast(body as json)->>") + " from logs")) {
+                    while (result.next()) {
+                        expected.add(result.getString(1));
+                    }
+                }
+
+                List<@Nullable String> actual = values(ValueExpression.parse(Signal.LOGS, sql), rows);
+                for (int i = 0; i < texts.size(); i++) {
+                    assertThat(actual.get(i)).as("seed %d: %s of %s", Effort.SEED, sql, texts.get(i))
+                            .isEqualTo(expected.get(i));
+                }
+            }
+        }
+    }
+
+    private static List<@Nullable String> values(ValueExpression expression, DecodedBatchRows rows) {
+        return IntStream.range(0, rows.rows()).mapToObj(expression.on(rows))
+                .map(value -> value.isNull() ? null : value.string()).toList();
+    }
+
+    private static DecodedBatchRows withBodies(List<String> texts) throws Exception {
+        ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
+        ScopeLogs.Builder logs = request.addResourceLogsBuilder().addScopeLogsBuilder();
+        texts.forEach(text -> logs.addLogRecordsBuilder().getBodyBuilder().setStringValue(text));
+        return DecodedBatchRows.open(new Reading(Signal.LOGS).read(request.build()).seal(), 1 << 24);
+    }
+
     private Condition draw(Signal signal) {
         while (true) {
             try {
@@ -121,7 +229,7 @@ class ConditionAgainstSqlTest {
         }
     }
 
-    /// Gives each row the attribute `row` with its number.
+    /// Gives each row the attribute `row` with its number, and makes half of the events exceptions.
     private Message.Builder number(Message.Builder message) {
         message.getAllFields().forEach((field, value) -> {
             if (value instanceof Message inner) {
@@ -134,6 +242,11 @@ class ConditionAgainstSqlTest {
                     FieldDescriptor attributes = inner.getDescriptorForType().findFieldByName("attributes");
                     inner.addRepeatedField(attributes, KeyValue.newBuilder().setKey("row")
                             .setValue(AnyValue.newBuilder().setIntValue(numbered++)).build());
+                }
+                if (inner instanceof Span.Event.Builder event) {
+                    event.setName(random.nextBoolean() ? "exception" : event.getName());
+                    event.getAttributesBuilderList().stream().limit(2).forEach(attribute -> attribute
+                            .setKey(random.nextBoolean() ? "exception.type" : "exception.message"));
                 }
                 message.setRepeatedField(field, i, number(inner).build());
             }

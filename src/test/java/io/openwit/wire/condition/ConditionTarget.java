@@ -11,11 +11,15 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.DrawnOtlp;
 import io.openwit.wire.otlp.Reading;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Fuzz target: any text is refused with one line that names a place, or is a condition that can be tested on rows.
+/// Fuzz target: any text is refused with one line that names a place, or is a condition or an expression that
+/// works on rows.
 public final class ConditionTarget {
     private static final List<DecodedBatchRows> ROWS = Stream.of(Signal.values()).map(ConditionTarget::rows).toList();
 
@@ -23,15 +27,25 @@ public final class ConditionTarget {
 
     public static void fuzzerTestOneInput(byte[] input) {
         for (DecodedBatchRows rows : ROWS) {
-            Condition condition;
-            try {
-                condition = Condition.parse(rows.signal(), new String(input, UTF_8));
-            } catch (IllegalArgumentException refused) {
-                assertThat(refused).message().matches("(at character \\d+ |at its end: |it has more than)[^\\n]*");
-                continue;
-            }
-            assertThat(IntStream.range(0, rows.rows()).filter(condition.on(rows)).toArray())
-                    .isEqualTo(IntStream.range(0, rows.rows()).filter(condition.on(rows)).toArray());
+            String text = new String(input, UTF_8);
+            parsed(() -> ValueExpression.parse(rows.signal(), text)).ifPresent(expression -> {
+                IntFunction<OperandValue> values = expression.on(rows);
+                assertThat(IntStream.range(0, rows.rows()).mapToObj(values).filter(value -> !value.isNull())
+                        .map(OperandValue::string)).allMatch(value -> value.length() <= SqlTexts.MAX_CHARS);
+            });
+            parsed(() -> Condition.parse(rows.signal(), text)).ifPresent(
+                    condition -> assertThat(IntStream.range(0, rows.rows()).filter(condition.on(rows)).toArray())
+                            .isEqualTo(IntStream.range(0, rows.rows()).filter(condition.on(rows)).toArray()));
+        }
+    }
+
+    private static <T> Optional<T> parsed(Supplier<T> parsing) {
+        try {
+            return Optional.of(parsing.get());
+        } catch (IllegalArgumentException refused) {
+            assertThat(refused).message()
+                    .matches("(at character \\d+ |at its end: |it has more than|the result must be)[^\\n]*");
+            return Optional.empty();
         }
     }
 

@@ -30,6 +30,16 @@ class ConditionTest {
             attributes = 'a'                   | write attributes['KEY']
             regex_matches(body, 'a')           | no function regex_matches; the nearest known one is regexp_matches
             regexp_matches(body, '(')          | missing closing )
+            substr(body, 1, 2) = 'a'           | there is no function substr
+            lower(severity) = 'a'              | write lower(text)
+            left(body, 1.5) = 'a'              | write left(text, number)
+            lower(contains(body, 'a')) = 'a'   | contains is a test
+            coalesce(attributes['n'], 0) > 1   | write '0' in single quotes
+            regexp_replace(body, 'a', '\\1') = 'a' | the pattern has 0
+            regexp_replace(body, 'a', '', 'x') = 'a' | letters of 'gis'
+            regexp_extract(body, body) = 'a'   | with texts in quotes
+            body->'a'->>'b' = 'a'              | write ->> with the whole path
+            body->>'$.a[*]' = 'a'              | without wildcards
             body = 'a                          | the quote is not closed
             body = null                        | write `is null`
             trace_id = 'ab'                    | an id can be tested only with
@@ -69,6 +79,9 @@ class ConditionTest {
         assertThatThrownBy(() -> Condition.parse(Signal.LOGS, deep.apply(33))).hasMessageContaining("32 levels");
         assertThatThrownBy(() -> Condition.parse(Signal.LOGS, "not ".repeat(900) + "true"))
                 .hasMessageContaining("32 levels");
+        for (String nested : List.of("lower(".repeat(500) + "body", "body" + "->>0".repeat(900))) {
+            assertThatThrownBy(() -> ValueExpression.parse(Signal.LOGS, nested)).hasMessageContaining("32 levels");
+        }
         assertThatThrownBy(() -> Condition.parse(Signal.LOGS, wide.apply(4_097)))
                 .hasMessageContaining("4096 characters");
     }

@@ -33,6 +33,11 @@ final class DrawnCondition {
     private static final List<String> ATOMS = List.of(
             "a", "A", "b", "k", "é", "É", "ß", "σ", "🚀", "支", "7", " ", "\\n", ".", "\\s", "\\S", "\\w", "\\W", "\\d",
             "\\pL", "\\PL", "[aA]", "[^a]", "[à-ü]", "\\x{fffd}");
+    private static final List<String> PLAIN_ATOMS = List.of(
+            "a", "b", "G", "/", "7", " ", "-", ".", "\\.", "\\_", "\\d", "\\W", "\\S", "[0-9]", "[^/]", "[^a]",
+            "[\\w-.]",
+            "[a-c-e]", "[+--]", "[^\\d^]", "[0-9a-f-]", "[a&&b]", "[[a]", "\\{", "}", "[]a]", "[[:alpha:]]", "\\x61",
+            "\\142", "\\x{37}", "\\p{Lu}", "\\Qa.\\E", "{01}", "(?i:g)");
     private static final List<String> KEYS = List.of("a", "a", "b", "é", "🚀", "service.name", "none");
 
     private final RandomGenerator random;
@@ -74,6 +79,19 @@ final class DrawnCondition {
         return one(List.of("", "", "(?m)", "(?i)", "(?s)", "(?mi)")) + alternatives(1);
     }
 
+    /// Has all the ways to name a character of ASCII.
+    String plainRegexp(int levels) {
+        StringBuilder pattern = new StringBuilder();
+        for (int parts = 1 + random.nextInt(3); parts > 0; parts--) {
+            pattern.append(switch (random.nextInt(levels > 0 ? 8 : 6)) {
+                case 0 -> one(List.of("^", "$", "\\b", "|"));
+                case 6, 7 -> one(List.of("(", "(?:")) + plainRegexp(levels - 1) + one(List.of(")", ")", ")?"));
+                default -> one(PLAIN_ATOMS) + one(List.of("", "", "*", "+", "?", "+?", "*?", "{2}", "{0,2}", "{1,}?"));
+            });
+        }
+        return pattern.toString();
+    }
+
     private String alternatives(int levels) {
         StringBuilder pattern = new StringBuilder();
         for (int parts = 1 + random.nextInt(4); parts > 0; parts--) {
@@ -90,10 +108,28 @@ final class DrawnCondition {
         return random.nextInt(6) == 0 ? ofRow() : literal();
     }
 
+    DrawnExpression expressions() {
+        List<String> texts = columns.keySet().stream().filter(name -> columns.get(name) == ScalarType.TEXT).toList();
+        return new DrawnExpression(random, () -> random.nextBoolean() ? one(texts) : entry(), this::regexp);
+    }
+
+    private String entry() {
+        return one(ConditionColumns.MAPS) + "[" + quoted(one(KEYS)) + "]";
+    }
+
     private String ofRow() {
+        return switch (random.nextInt(12)) {
+            case 0, 1 -> expressions().draw(2);
+            case 2 -> "length(" + expressions().draw(1) + ")";
+            case 3 -> one(List.of("coalesce(", "nullif(")) + plain() + ", " + literal() + ")";
+            default -> plain();
+        };
+    }
+
+    private String plain() {
         return random.nextBoolean()
                 ? one(List.copyOf(columns.keySet()))
-                : one(ConditionColumns.MAPS) + "[" + quoted(one(KEYS)) + "]";
+                : entry();
     }
 
     private String literal() {

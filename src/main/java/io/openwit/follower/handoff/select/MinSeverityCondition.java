@@ -3,7 +3,7 @@ package io.openwit.follower.handoff.select;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
-import io.openwit.wire.loglines.LogSeverities;
+import io.openwit.wire.rules.LogSeverities;
 import java.util.function.IntPredicate;
 
 /// Leaves out log records that are known to be less severe than a level.

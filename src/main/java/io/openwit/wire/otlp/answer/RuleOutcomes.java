@@ -88,7 +88,7 @@ public final class RuleOutcomes {
         missingZones.forEach(ruleAndAdvice);
     }
 
-    /// Notes the rule whose pattern searches a text from here on; null when the search has ended.
+    /// Notes the rule whose pattern or expression works from here on; null when it has ended.
     public void run(@Nullable String rule) {
         running.setOpaque(rule);
     }

@@ -1,19 +1,18 @@
 package io.openwit.wire.otlp.shaping;
 
 import io.openwit.wire.columnar.bytes.Slice;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /// The KeyValues that rules add to the end of an attribute list: first the defaults, which give way to an entry with
-/// the same name, and then those that overwrite it. Immutable.
+/// the same name, and then those that overwrite it. A row may also get another text in one column. Immutable.
 ///
 /// They are no part of the fingerprint, and an overwritten value still is. So a retry is recognised across a change of
 /// the rules, and two rows that differ only in an overwritten value stay two events.
 public final class AddedAttributes {
-    public static final AddedAttributes NONE = new AddedAttributes(new long[0], 0);
+    public static final AddedAttributes NONE = new AddedAttributes(new long[0], 0, 0);
 
     /// Slices of the wire.
     public final long[] entries;
@@ -21,11 +20,19 @@ public final class AddedAttributes {
     /// The number of defaults in the upper half, and that of the overwriting entries in the lower one.
     public final long code;
 
-    /// The bytes that the entries add to a row.
+    /// The slice with the text for [io.openwit.wire.rules.RowShaping.SetRule#columnOf]; 0 if the column stays.
+    public final long column;
+
+    /// The bytes that all this adds to a row.
     public final int bytes;
 
-    public AddedAttributes(long[] entries, int overwriting) {
-        bytes = Arrays.stream(entries).mapToInt(Slice::length).sum();
+    public AddedAttributes(long[] entries, int overwriting, long column) {
+        int sum = Slice.length(column);
+        for (long entry : entries) {
+            sum += Slice.length(entry);
+        }
+        bytes = sum;
+        this.column = column;
         this.entries = entries;
         code = (long) (entries.length - overwriting) << Integer.SIZE | overwriting;
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.redact.PatternInput;
@@ -12,7 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// The places of a text that the secret groups of a pattern match. Immutable.
+/// The places of a text that the secret groups of a pattern match, or the secret values of a [LogfmtLine]. Immutable.
 ///
 /// The rules find a secret by its key, which the text around a group does not have. So wherever that text is kept, a
 /// group that they drop, hash or redact by its name is replaced by `<NAME>`.
@@ -39,6 +40,18 @@ public final class SecretGroups {
             }
         }
         places.sort(Comparator.comparingInt(Place::from).thenComparingInt(place -> -place.end));
+    }
+
+    /// @param text borrowed; `line` has been read from it
+    /// @param isSecret tests a key
+    public SecretGroups(LogfmtLine line, byte[] text, Predicate<String> isSecret) {
+        this.text = text;
+        for (LogfmtLine.Pair pair : line.pairs()) {
+            String key = new String(text, Slice.at(pair.key()), Slice.length(pair.key()), UTF_8);
+            if (Slice.length(pair.value()) > 0 && isSecret.test(key)) {
+                places.add(new Place(key, Slice.at(pair.value()), Slice.end(pair.value())));
+            }
+        }
     }
 
     private void find(Matcher matcher, PatternInput input, List<String> names) {

@@ -1,12 +1,10 @@
-package io.openwit.wire.otlp;
-
-import io.openwit.wire.encoding.LargeRequestException;
+package io.openwit.wire.encoding;
 
 /// Limits the arrays in which a reader holds a block of rows, and notes whether they have become too large to keep.
 ///
 /// A block is stored before it is large, so only an extreme row reaches a limit: for example one with very many
 /// two-byte attributes, events or bucket counts, which take a hundred times their size in memory.
-final class RowBlockArrayLimits {
+public final class RowBlockArrayLimits {
     /// Most numbers, attributes or entries of one kind in a block.
     private static final int MAX_VALUES = 1 << 19;
 
@@ -22,7 +20,7 @@ final class RowBlockArrayLimits {
     /// The next capacity of a full array of values.
     ///
     /// @throws LargeRequestException the array has reached its limit
-    int ofValues(int capacity) throws LargeRequestException {
+    public int ofValues(int capacity) throws LargeRequestException {
         large |= capacity >= KEPT_VALUES;
         return next(capacity, MAX_VALUES);
     }
@@ -30,7 +28,7 @@ final class RowBlockArrayLimits {
     /// The next capacity of a full array with one element for each list.
     ///
     /// @throws LargeRequestException the array has reached its limit
-    int ofLists(int capacity) throws LargeRequestException {
+    public int ofLists(int capacity) throws LargeRequestException {
         large |= capacity >= KEPT_LISTS;
         return next(capacity, MAX_LISTS);
     }
@@ -44,12 +42,12 @@ final class RowBlockArrayLimits {
     }
 
     /// Notes how many bytes of text a reader holds: the JSON of the nested values in a block.
-    void ofText(int bytes) {
+    public void ofText(int bytes) {
         large |= bytes > KEPT_TEXT_BYTES;
     }
 
     /// Whether the reader holds so much memory that its owner should replace it.
-    boolean isLarge() {
+    public boolean isLarge() {
         return large;
     }
 }

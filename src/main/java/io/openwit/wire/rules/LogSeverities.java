@@ -1,4 +1,4 @@
-package io.openwit.wire.loglines;
+package io.openwit.wire.rules;
 
 import java.util.HashMap;
 import java.util.Locale;
@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 /// Source: OpenTelemetry logs data model, "Mapping of SeverityNumber" and appendix B; the documentation of each logger.
 public final class LogSeverities {
     /// The level has no severity number.
-    static final int UNKNOWN = -1;
+    public static final int UNKNOWN = -1;
 
-    static final int INFO = 9;
+    public static final int INFO = 9;
 
     /// The highest severity number.
     public static final int MAX = 24;
@@ -105,7 +105,7 @@ public final class LogSeverities {
     }
 
     /// Whether a severity number is one of TRACE or DEBUG. Rules discard such rows, so a doubtful level gets none.
-    static boolean isLow(int severity) {
+    public static boolean isLow(int severity) {
         return severity > 0 && severity < INFO;
     }
 
@@ -152,7 +152,7 @@ public final class LogSeverities {
     }
 
     /// The severity number of a level that is a number; [#UNKNOWN] if the scale has no such level.
-    static int ofNumber(int level, Scale scale) {
+    public static int ofNumber(int level, Scale scale) {
         return switch (scale) {
             case OTEL -> level >= 0 && level <= MAX ? level : UNKNOWN;
             case SYSLOG -> level >= 0 && level < SYSLOG.length ? SYSLOG[level] : UNKNOWN;
@@ -169,7 +169,7 @@ public final class LogSeverities {
 
     /// Whether [#ofNumber] gives a level below INFO, and a logger uses the same number for a higher one: 3 is syslog's
     /// error, 4 is Serilog's and 8 is slog's, 20 is Python's INFO, and 100 is log4j2's FATAL.
-    static boolean isDoubtful(int level, Scale scale) {
+    public static boolean isDoubtful(int level, Scale scale) {
         return isLow(ofNumber(level, scale)) && switch (scale) {
             case SYSLOG, WINDOWS -> false;
             case OTEL, PYTHON, ANY -> level < 10 || (level >= 20 && level <= 100);

@@ -1,0 +1,49 @@
+package io.openwit.wire.loglines;
+
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.shaping.LogfmtLine;
+import java.util.HexFormat;
+import java.util.stream.IntStream;
+
+/// Writes the pairs of a [LogfmtLine] as a JSON line, in which each value is a string.
+final class LogfmtPairs {
+    private LogfmtPairs() {}
+
+    static void writeJson(byte[] text, LogfmtLine line, ByteSink json) throws MalformedRequestException {
+        json.clear();
+        for (LogfmtLine.Pair pair : line.pairs()) {
+            json.put(json.length() == 0 ? '{' : ',');
+            putString(text, pair.key(), false, json);
+            json.put(':');
+            putString(text, pair.value(), pair.isQuoted(), json);
+        }
+        json.put('}');
+    }
+
+    /// The reader of log lines takes control characters without an escape, but not the end of a line.
+    ///
+    /// @param hasEscapes whether a backslash begins an escape if JSON has that escape
+    static void putString(byte[] bytes, long text, boolean hasEscapes, ByteSink json) throws MalformedRequestException {
+        json.put('"');
+        for (int at = Slice.at(text), end = Slice.end(text); at < end; at++) {
+            if (hasEscapes && bytes[at] == '\\' && isEscape(bytes, at + 1, end)) {
+                json.put(bytes, at++, 2);
+                continue;
+            }
+            int escape = "\"\\\n\r".indexOf(bytes[at]);
+            if (escape >= 0) {
+                json.put('\\');
+            }
+            json.put(escape >= 0 ? "\"\\nr".charAt(escape) : bytes[at]);
+        }
+        json.put('"');
+    }
+
+    private static boolean isEscape(byte[] bytes, int at, int end) {
+        int digits = at == end ? 0 : bytes[at] == 'u' ? 4 : bytes[at] == 'x' ? 2 : 0;
+        return at + digits < end && "\"\\bfnrtux".indexOf(bytes[at]) >= 0
+                && IntStream.rangeClosed(1, digits).allMatch(i -> HexFormat.isHexDigit(bytes[at + i]));
+    }
+}

@@ -1,0 +1,119 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.ScalarType;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.condition.Operand;
+import io.openwit.wire.condition.OperandReader;
+import io.openwit.wire.condition.OperandValue;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.LogTag;
+import io.openwit.wire.otlp.shaping.SetRuleValues;
+import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.redact.SearchedText;
+import io.openwit.wire.redact.SecretNameAsValueDetector;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
+import io.openwit.wire.rules.Redactor;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the operands of computed values as they will be stored, without the secrets inside them. A function could
+/// otherwise bring a secret into a form that the rules do not find. The configuration allows no operand that is dropped
+/// or hashed as a whole.
+record OperandsWithoutSecrets(UndecodedOperands asSent, RequestReaderState row) implements SetRuleValues.Row {
+    @Override
+    public OperandReader of(Operand.Entry entry) {
+        return inList(asSent.of(entry), entry.key(), asSent.listOf(entry.map()));
+    }
+
+    @Override
+    public OperandReader of(Operand.Column column) {
+        OperandReader plain = asSent.of(column);
+        if (Operand.Column.OF_EXCEPTION.contains(column.name())) {
+            return inList(plain, column.attribute().orElseThrow(), asSent.listOfException());
+        }
+        return column.type() != ScalarType.TEXT ? plain : into -> {
+            if (!row.rules.secrets().reachesIntoValues()) {
+                plain.read(into);
+            } else if (column.name().equals("body")) {
+                read(row.sent.content(row.sent.message, LogTag.BODY), ownerOf(column), into);
+            } else {
+                plain.read(into);
+                hide(column, into);
+            }
+        };
+    }
+
+    private OperandReader inList(OperandReader plain, String key, UndecodedOperands.AttributeList list) {
+        UndecodedRow.Key wanted = new UndecodedRow.Key(key);
+        boolean isValueOfPair = SecretNameAsValueDetector.isValueKey(SearchedText.of(key));
+        return into -> {
+            Verdict owner = row.rules.secrets().inside(key);
+            long entry = owner == null ? 0 : row.sent.entry(list.fields().get(), list.tag().getAsInt(), wanted);
+            if (owner != null && entry != 0) {
+                read(row.sent.content(entry, KeyValueTag.VALUE), isValueOfPair ? withNames(owner, list) : owner, into);
+            } else {
+                plain.read(into);
+                hide(owner, into);
+            }
+        };
+    }
+
+    /// In `name=DB_PASSWORD, value=x`, another attribute tells that the value is a secret.
+    private Verdict withNames(Verdict owner, UndecodedOperands.AttributeList list) throws MalformedRequestException {
+        Verdict verdict = owner;
+        int tag = list.tag().getAsInt();
+        long fields = list.fields().get();
+        for (long entry = row.protobuf.first(tag, fields); entry != 0; entry = row.protobuf.after(entry, tag, fields)) {
+            row.values.openEntry(entry, 1);
+            verdict = verdict.or(row.secretMasker.hintOfOpenEntry());
+        }
+        return verdict;
+    }
+
+    private void read(long value, @Nullable Verdict owner, OperandValue into) throws MalformedRequestException {
+        if (AnyValueReader.isNested(row.sent.letterOf(value))) {
+            Bytes texts = into.emptyScratch();
+            row.redactor.count(false);
+            long json = row.values.rendered(row.values.letter, row.values.content, texts, owner);
+            row.redactor.count(true);
+            into.setText(texts.array(), json);
+        } else {
+            row.sent.setValue(value, into);
+            hide(owner, into);
+        }
+    }
+
+    @Override
+    public void hide(Operand operand, OperandValue text) {
+        hide(ownerOf(operand), text);
+    }
+
+    private @Nullable Verdict ownerOf(Operand operand) {
+        AttributeDropAndHashRules secrets = row.rules.secrets();
+        return switch (operand) {
+            case Operand.Entry(_, String key) -> secrets.inside(key);
+            case Operand.Column(String name, _) when name.equals("body") -> secrets.insideBody();
+            case Operand.Column(String name, _) when name.equals("service_name") -> secrets.inside("service.name");
+            case Operand.Column(String name, _) when secrets.reachesIntoValues() -> AttributeDropAndHashRules.KEPT
+                    .or(name.equals("scope_version") ? FieldNameRedactionHint.TECHNICAL : FieldNameRedactionHint.NONE);
+            case Operand.Column _,Operand.Call _,Operand.Literal _ -> null;
+        };
+    }
+
+    private void hide(@Nullable Verdict owner, OperandValue text) {
+        if (owner == null || text.isNull()) {
+            return;
+        }
+        int needed = Slice.end(text.text()) + Bytes.SLACK;
+        byte[] bytes = text.bytes().length < needed ? Arrays.copyOf(text.bytes(), needed) : text.bytes();
+        row.redactor.count(false);
+        Bytes hidden = row.redacted(bytes, text.text(), owner, Redactor.MAX_TEXT_BYTES);
+        row.redactor.count(true);
+        if (hidden != null) {
+            text.setSentText(hidden.array(), Slice.of(0, hidden.size()));
+        }
+    }
+}

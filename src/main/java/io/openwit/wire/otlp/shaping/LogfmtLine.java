@@ -1,0 +1,66 @@
+package io.openwit.wire.otlp.shaping;
+
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.rules.RowShaping.Format;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The pairs in a text such as `level=warn msg="slow \"query\""`. Immutable.
+///
+/// Source: go-logfmt, `Decoder.ScanKeyval`.
+public final class LogfmtLine {
+    private final List<Pair> pairs = new ArrayList<>();
+    private boolean hasOtherWords;
+    private final boolean hasFurtherLines;
+
+    /// @param key a [Slice] of the text, like `value`, which lacks its quotes but has its escapes
+    public record Pair(long key, long value, boolean isQuoted) {}
+
+    /// Reads the first line. A line break in quotes does not end it.
+    public LogfmtLine(byte[] text, int from, int end) {
+        int at = from;
+        while (at < end && text[at] != '\n') {
+            at = isBlank(text[at]) ? at + 1 : readWord(text, at, end);
+        }
+        hasFurtherLines = at < end - 1;
+    }
+
+    /// @return the end of the word
+    private int readWord(byte[] text, int from, int end) {
+        int sign = from;
+        while (sign < end && !isBlank(text[sign]) && text[sign] != '=' && text[sign] != '"') {
+            sign++;
+        }
+        boolean isPair = sign > from && sign < end && text[sign] == '=';
+        int value = isPair ? sign + 1 : sign;
+        boolean isQuoted = value < end && text[value] == '"';
+        int at = isQuoted ? value + 1 : value;
+        while (at < end && (isQuoted ? text[at] != '"' : !isBlank(text[at]))) {
+            at = Math.min(end, at + (isQuoted && text[at] == '\\' ? 2 : 1));
+        }
+        hasOtherWords |= !isPair;
+        if (isPair) {
+            int content = isQuoted ? value + 1 : value;
+            pairs.add(new Pair(Slice.of(from, sign - from), Slice.of(content, at - content), isQuoted));
+        }
+        return isQuoted ? Math.min(end, at + 1) : at;
+    }
+
+    private static boolean isBlank(byte character) {
+        return character >= 0 && character <= ' ';
+    }
+
+    public List<Pair> pairs() {
+        return pairs;
+    }
+
+    /// Whether an entry of `parse` reads the line. With `auto`, it must be told from prose.
+    public boolean fits(Format format) {
+        return format == Format.AUTO ? pairs.size() > 1 && !hasOtherWords : format == Format.LOGFMT && !pairs.isEmpty();
+    }
+
+    /// Whether the pairs are the whole text.
+    public boolean isComplete() {
+        return !hasOtherWords && !hasFurtherLines;
+    }
+}

@@ -1,0 +1,102 @@
+package io.openwit.gateway.rules;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.openwit.base.model.Signal;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What `parse` finds in logfmt and in plain text.
+class ParsedTextsTest extends ShapingFixture {
+    private static final String TRACE = "803b448a0489f84084905d3093480352";
+    private static final String SPAN = "3425f23bb2432450";
+
+    private static String hex(@Nullable Object id) {
+        return id instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : String.valueOf(id);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"logfmt", "auto"})
+    void eachPairIsReadLikeAFieldOfAJsonLine(String format) throws Exception {
+        use(Signal.LOGS, "parse: [{format: " + format + "}]");
+
+        Map<String, @Nullable Object> row =
+                stored(request("shop", log("level=error msg=\"no \\\"money\\\"\\n\\u00e9\" trace_id="
+                        + TRACE + " status=402 url=/a?b=c\\d dir=\"C:\\dir\\u\" none= 名=值\r\n"))).getFirst();
+
+        assertThat(row).containsEntry("severity", 17).containsEntry("body", "no \"money\"\né").containsEntry(
+                "attributes", Map.of("status", "402", "url", "/a?b=c\\d", "dir", "C:\\dir\\u", "none", "", "名", "值"));
+        assertThat(hex(row.get("trace_id"))).isEqualTo(TRACE);
+    }
+
+    /// `text` reads these times too.
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "ts=2026-09-21T10:00:00Z", "time=\"2026-09-21 12:00:00 +0200\"", "t=2026-09-21T12:00:00+0200", "ts=1789984800",
+        "ts=1789984800.000", "time=\"2026/09/21 10:00:00\"", "timestamp=\"2026-09-21 10:00:00,000\""})
+    void theTimeOfLogfmtFillsItsColumn(String pair) throws Exception {
+        use(Signal.LOGS, "parse: [{}]");
+
+        assertThat(stored(request("shop", log(pair + " lvl=warn")))).extracting("time", "severity")
+                .containsExactly(tuple(1_789_984_800_000_000_000L, 13));
+    }
+
+    @Test
+    void aMessageReplacesOnlyABodyThatHasNothingButPairs() throws Exception {
+        use(Signal.LOGS, "parse: [{where: \"service_name = 'any'\", format: logfmt}, {}]");
+        String[] bodies = {"retry in 5 s: n=1 msg=m", "n=1 msg=m\n\tat A.b", "x=1", "plain", "n=1 msg=\"cut"};
+        LogRecord.Builder[] logs = Stream.of(bodies).map(body -> log(body)).toArray(LogRecord.Builder[]::new);
+        Map<String, String> both = Map.of("n", "1", "msg", "m");
+
+        assertThat(stored(request("any", logs))).extracting("body", "attributes").containsExactly(
+                tuple(bodies[0], both), tuple(bodies[1], both), tuple("x=1", Map.of("x", "1")),
+                tuple("plain", Map.of()),
+                tuple("cut", Map.of("n", "1")));
+        assertThat(stored(request("auto", logs))).extracting("attributes")
+                .containsExactly(Map.of(), both, Map.of(), Map.of(), Map.of("n", "1"));
+    }
+
+    @Test
+    void aListedKeyIsHiddenInTheBodyAndInADeadLetter() throws Exception {
+        use(Signal.LOGS, "parse: [{}]\ndrop: [pin]\nhash: [user]",
+                "validation.schemas: [{tenant: acme, signal: logs, attributes: {n: int}}]");
+
+        List<Map<String, @Nullable Object>> rows = stored(request("shop",
+                log("pin=4711 user=\"ann lee\" n=1"), log("pin=4711 msg=m"), log("pin=4711 user=ann n=x")));
+
+        assertThat(rows).extracting("body").containsExactly("pin=<pin> user=\"<user>\" n=1", "m");
+        assertThat(rows + new String(letters.kept.getFirst().value(), UTF_8)).contains("n=x")
+                .doesNotContain("4711", "ann");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|',
+            textBlock = """
+                    2026-09-21T10:00:00.1Z ERROR 7 --- [shop] [main] [TRACE-SPAN] c.e.Shop : failed           | TRACE | SPAN
+                    2026-09-21 10:00:00.100 ERROR [shop,TRACE,SPAN] 7 --- [main] c.e.Shop : failed            | TRACE | SPAN
+                    ERROR [shop,SPAN,SPAN,true] failed                                         | 0000000000000000SPAN | SPAN
+                    2026-09-21 10:00:00,100 ERROR [a] [a.py:7] [trace_id=TRACE span_id=SPAN trace_sampled=True] - x | TRACE | SPAN
+                    failed with traceId=TRACE                                                                 | TRACE | null
+                    ERROR [a] [a.py:7] [trace_id=0 span_id=0 trace_sampled=False] - sha SPAN                  | null  | null
+                    ERROR commit [TRACE] and [TRACE-a], parent_trace_id=TRACE, trace_id=TRACE0                | null  | null
+                    """)
+    void aTextHasItsTraceAsSpringAndPythonWriteIt(String line, String trace, String span) throws Exception {
+        use(Signal.LOGS, "parse: [{format: text}]");
+        UnaryOperator<String> filled = text -> text.replace("TRACE", TRACE).replace("SPAN", SPAN);
+
+        assertThat(stored(request("shop", log(filled.apply(line)))))
+                .extracting(row -> hex(row.get("trace_id")), row -> hex(row.get("span_id")), row -> row.get("body"))
+                .containsExactly(tuple(filled.apply(trace), filled.apply(span), filled.apply(line)));
+    }
+}

@@ -1,0 +1,90 @@
+package io.openwit.gateway.rules;
+
+import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
+import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.opentelemetry.proto.logs.v1.ResourceLogs;
+import io.openwit.base.keys.Config;
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.config.rules.CrossKeyChecks;
+import io.openwit.config.rules.RowRulesReader;
+import io.openwit.gateway.FakeRejects;
+import io.openwit.gateway.RequestEncoding;
+import io.openwit.source.SourceFixture;
+import io.openwit.wire.columnar.OpenedRows;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A gateway with the rules of a configuration, and logs to send to it.
+abstract class ShapingFixture {
+    static final TenantId ACME = new TenantId("acme");
+    static final long TIME = SourceFixture.TIME + 123_456;
+
+    final FakeRejects letters = new FakeRejects();
+    final SourceFixture source = new SourceFixture(letters);
+
+    @TempDir
+    private Path directory;
+
+    @AfterEach
+    void close() {
+        source.close();
+    }
+
+    Config config(String yaml) throws Exception {
+        Path file = Files.writeString(directory.resolve("openwit.yaml"), yaml);
+        return CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), _ -> null);
+    }
+
+    void use(Signal signal, String normalisation, String... otherKeys) throws Exception {
+        String yaml = "normalisation:\n" + normalisation.indent(2) + String.join("\n", otherKeys);
+        source.rules = RowRulesReader.book(config(yaml)).of(ACME, signal);
+    }
+
+    /// Two records with different bodies identify their request by their times.
+    static LogRecord.Builder log(String body, String... attributes) {
+        LogRecord.Builder log = LogRecord.newBuilder().setObservedTimeUnixNano(TIME + body.length() % 100);
+        log.getBodyBuilder().setStringValue(body);
+        for (int i = 0; i < attributes.length; i += 2) {
+            log.addAttributesBuilder().setKey(attributes[i]).getValueBuilder().setStringValue(attributes[i + 1]);
+        }
+        return log;
+    }
+
+    static byte[] request(String service, LogRecord.Builder... logs) {
+        ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
+        ResourceLogs.Builder resource = request.addResourceLogsBuilder();
+        resource.getResourceBuilder().addAttributesBuilder().setKey("service.name").getValueBuilder()
+                .setStringValue(service);
+        Stream.of(logs).forEach(resource.addScopeLogsBuilder()::addLogRecords);
+        return request.build().toByteArray();
+    }
+
+    Outcome send(byte[] request) throws Exception {
+        source.batches.clear();
+        return source.export(ACME, Signal.LOGS, RequestEncoding.PROTOBUF, request);
+    }
+
+    List<Map<String, @Nullable Object>> stored(byte[] request) throws Exception {
+        send(request);
+        return rows();
+    }
+
+    List<Map<String, @Nullable Object>> rows() throws Exception {
+        List<Map<String, @Nullable Object>> rows = new ArrayList<>();
+        for (Batch batch : source.batches) {
+            rows.addAll(OpenedRows.of(batch.header().signal(), batch.rows()));
+        }
+        return rows;
+    }
+}

@@ -1,0 +1,76 @@
+package io.openwit.wire.condition;
+
+import static io.openwit.wire.condition.DrawnCondition.quoted;
+
+import io.openwit.wire.redact.CustomRedactionPattern;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/// Random expressions that give a text.
+final class DrawnExpression {
+    /// JSON in its spellings, and texts that only begin like it.
+    static final List<String> JSON = List.of(
+            "{\"a\":{\"b\":[1, 2.50, \"é\\n\\u001f\\/\", null, {\"c\" : true,},]},\"b\":\"x\",\"a\":2}",
+            " [[1e3, -0, -0.0, 1e21, 1e20, 1.5e-7, 0.000001, 1E400, 123456789012345678901234567890], NaN, -Infinity] ",
+            "{\"a.b\":\"\\ud83d\\ude80\",\"0\":\"{\\\"a\\\":\\\"deep\\\"}\",\"a\":null,\"é\":[]}", "\"a\"",
+            "{\"a\":1} x", "{\"a\":\"\\ud83d\"}", "{\"a\":01}", "{\"a\":1", "{a:1}", "[,]", "[1,,2]", "{\"a\":\"\n\"}");
+
+    private static final List<String> PATHS = List.of(
+            "'a'", "'b'", "'a.b'", "'0'", "0", "1", "'é'", "'$'", "'$.a'", "'$.a.b'", "'$.a.b[1]'", "'$.a.b[-1].c'",
+            "'$.\"a.b\"'", "'$[0]'", "'$[0][#-2]'", "'$[2]'", "'$[3]'", "'$[-4]'", "'/a/b/2'", "'/0'", "'/0/1'");
+    private static final List<String> PARTS = List.of("", "a", "b", " ", "7", "é", "🚀", "\n", "ab", "17", ",", "\"");
+    private static final List<String> REPLACEMENTS = List.of("", "-", "<\\0>", "é\\\\", "$1", "\\1|\\0");
+
+    private final RandomGenerator random;
+    private final Supplier<String> texts;
+    private final Supplier<String> patterns;
+
+    /// @param texts draws a column or an attribute
+    DrawnExpression(RandomGenerator random, Supplier<String> texts, Supplier<String> patterns) {
+        this.random = random;
+        this.texts = texts;
+        // RE2/J confuses alternatives that begin with one letter, of which only one ignores its case.
+        this.patterns = () -> Stream.generate(patterns)
+                .filter(pattern -> !pattern.contains("|") || !(pattern.contains("[aA]") || pattern.contains("(?i:")))
+                .findFirst().orElseThrow();
+    }
+
+    String draw(int levels) {
+        if (levels == 0) {
+            return random.nextInt(8) == 0 ? quoted(one(DrawnCondition.TEXTS)) : texts.get();
+        }
+        String text = draw(random.nextInt(levels));
+        String other = random.nextInt(3) == 0 ? draw(levels - 1) : quoted(one(PARTS));
+        String number = random.nextInt(6) == 0 ? "length(" + other + ")" : "" + random.nextInt(-3, 5);
+        return switch (random.nextInt(16)) {
+            case 0 -> "coalesce(" + text + ", " + other + ")";
+            case 1 -> random.nextBoolean() ? "nullif(" + text + ", " + other + ")"
+                    : "nullif(" + texts.get() + ", " + one(List.of("17", "1.7e1")) + ")";
+            case 2 -> "(" + text + " || " + other + " || " + number + ")";
+            case 3 -> "concat(" + text + ", " + other + ", 007)";
+            case 4 -> one(List.of("lower(", "UPPER(", "trim(")) + text + ")";
+            case 5 -> "trim(" + text + ", " + other + ")";
+            case 6 -> "left(" + text + ", " + number + ")";
+            case 7 -> "replace(" + text + ", " + other + ", " + draw(0) + ")";
+            case 8, 9 -> "split_part(" + text + ", " + other + ", " + number + ")";
+            case 10, 11, 12 -> replace(text);
+            case 13 ->
+                "regexp_extract(" + text + ", " + quoted(patterns.get()) + one(List.of("", ", 1", ", 2, 'i'")) + ")";
+            default -> "(" + text + "->>" + one(PATHS) + (random.nextInt(4) == 0 ? "->>" + one(PATHS) : "") + ")";
+        };
+    }
+
+    String replace(String text) {
+        String pattern = patterns.get();
+        boolean hasGroup = CustomRedactionPattern.of(pattern).pattern().groupCount() > 0;
+        return "regexp_replace(" + text + ", " + quoted(pattern) + ", "
+                + quoted(one(REPLACEMENTS.subList(0, REPLACEMENTS.size() - (hasGroup ? 0 : 1))))
+                + one(List.of("", ", 'g'", ", 'g'", ", 'gi'", ", 'sg'")) + ")";
+    }
+
+    private String one(List<String> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+}
