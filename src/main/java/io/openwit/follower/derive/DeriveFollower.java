@@ -34,9 +34,9 @@ import java.util.stream.Collectors;
 /// count ─► save the counts with their position ─► commit the cursor ─► append the points
 /// ```
 ///
-/// A start continues from the saved counts. Points never run ahead of those, so no counter falls after a crash. Points
-/// are cumulative, so the next ones make up for any that the WAL has not accepted. A series ends only after the WAL has
-/// accepted its last count.
+/// A start continues from the saved counts. Points never run ahead of those, so no counter falls after a crash. The
+/// next points make up for any that the WAL has not accepted; for deltas, [DeltasInDoubt] tells which those are. A
+/// series ends only after the WAL has accepted its last count.
 ///
 /// One thread steps this class. Its lock guards the series, for the methods that other threads call.
 final class DeriveFollower implements Stepper {
@@ -73,6 +73,7 @@ final class DeriveFollower implements Stepper {
     private final SeriesCounter counter;
     private final DerivedPointSender sender;
     private final SealedBatchDecoder decoder = new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES);
+    private final DeltasInDoubt deltas = new DeltasInDoubt();
     private final Wakeup wakeup = new Wakeup();
     private DeriveConfig config;
     private HidingRules rules;
@@ -153,7 +154,9 @@ final class DeriveFollower implements Stepper {
             tighten();
         }
         // A series cannot give way to another while its last point is in doubt.
-        sendsFirst = table.isCrowded() || head.rules().isEmpty();
+        sendsFirst = (table.isCrowded() || head.rules().isEmpty())
+                && config.metrics().stream().noneMatch(DerivedMetric::isDelta);
+        deltas.add(table.members());
         if (head.rules().isEmpty()) {
             // The points of version 2 of the file lack attributes, so a reader takes the next ones for other series.
             table.members().map(SeriesTable.Member::series)
@@ -187,7 +190,7 @@ final class DeriveFollower implements Stepper {
             boolean hasRead = countNext();
             boolean isLast = isFlushing && !hasRead;
             boolean isDue = now - dueNanos >= (hasRead ? MAX_CATCHING_UP_NANOS : 0);
-            if (!isPaused && !isSending && (isLast || isDue)) {
+            if (!isPaused && !isSending && (isLast || isDue) && deltas.areResolved(cursor.doneBytes(), walEnd)) {
                 isFlushing = false;
                 append(_ -> true, isLast);
                 dueNanos = now + config.interval().toNanos();
@@ -233,6 +236,7 @@ final class DeriveFollower implements Stepper {
         if (isWanted(frame)) {
             count(frame);
         }
+        hasUnsavedSeries |= deltas.see(frame.header());
         position = frame.end().bytes();
         cursor.advance(frame.end());
         return true;
@@ -283,19 +287,27 @@ final class DeriveFollower implements Stepper {
         savedPosition = position;
     }
 
-    /// Makes points of some series. The sender must not be busy.
+    /// Makes points of some series. The sender must not be busy, and no delta may be in doubt.
     private void append(Predicate<SeriesTable.Member> isWanted, boolean isLast) throws IOException {
         long nanos = tick();
         startNanos = 0;
         context.telemetry.alarms().set(Alarm.DERIVE_OVERFLOW, "", table.describeOverflow(nanos));
         endIdle();
-        List<SeriesTable.Member> members = table.members().filter(isWanted).toList();
-        for (SeriesTable.Member member : members) {
-            hasUnsavedSeries |= !member.series().isSettled();
-            member.series().publish(nanos);
+        List<List<SeriesTable.Member>> batches = DerivedPointWriter.divide(table.members().filter(isWanted)
+                .filter(member -> !member.group().metric().isDelta() || !member.series().isSettled()).toList());
+        for (int i = 0; i < batches.size(); i++) {
+            for (SeriesTable.Member member : batches.get(i)) {
+                hasUnsavedSeries |= !member.series().isSettled();
+                if (member.group().metric().isDelta()) {
+                    member.series().publishDelta(nanos + i);
+                } else {
+                    member.series().publish(nanos);
+                }
+            }
         }
         save();
-        sender.begin(members, nanos, isLast);
+        deltas.add(batches.stream().flatMap(List::stream));
+        sender.begin(batches, nanos, isLast);
         proceed();
     }
 
@@ -306,7 +318,7 @@ final class DeriveFollower implements Stepper {
         sender.proceed(series -> {
             hasUnsavedSeries |= series.isInDoubt();
             hasUnsavedFirstPoints |= series.state == Series.State.FIRST_SENT;
-            series.state = Series.State.ACCEPTED;
+            series.accept();
         });
         if (sender.isBusy()) {
             return true;
@@ -365,7 +377,7 @@ final class DeriveFollower implements Stepper {
             apply(next);
             return true;
         }
-        if (!isSending) {
+        if (!isSending && deltas.areResolved(cursor.doneBytes(), walEnd)) {
             pending = Optional.of(next);
             append(member -> needsLastPoint(member, next), true);
         }

@@ -6,6 +6,7 @@ import static io.openwit.base.keys.ConfigValueType.integer;
 import static io.openwit.base.keys.ConfigValueType.list;
 import static io.openwit.base.keys.ConfigValueType.optional;
 import static io.openwit.base.keys.ConfigValueType.time;
+import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 
 import io.openwit.base.keys.Config;
@@ -36,9 +37,11 @@ public final class DeriveSettings {
     private static final int MAX_COUNTS = 64;
     private static final int MAX_BOUNDS = 32;
 
+    private static final int MAX_KEY_CHARS = 256;
+
     private static final ConfigValueType<List<String>> BY = list(ConfigValueType
-            .ofText("a key of at most 256 characters", text -> text, text -> text)
-            .where(text -> !text.isEmpty() && text.length() <= 256));
+            .ofText("a key or an expression", text -> text, text -> text)
+            .where(text -> !text.isEmpty() && text.length() <= 4_096));
 
     /// Source: OpenTelemetry specification, "Instrument name syntax".
     private static final ConfigValueType<String> NAME = ConfigValueType
@@ -48,6 +51,11 @@ public final class DeriveSettings {
     public static final ConfigKey<Duration> INTERVAL = SECTION.key(
             "derive.interval", time(Duration.ofSeconds(1), Duration.ofMinutes(10)), Duration.ofSeconds(15),
             "time between two points of a derived series; read again when the file changes");
+    public static final ConfigKey<Temporality> TEMPORALITY = SECTION.key(
+            "derive.temporality", choice(Temporality.class), Temporality.CUMULATIVE,
+            "whether a derived point has all rows of its series, or those since the point before it; read again when"
+                    + " the file changes");
+
     public static final ConfigKey<Integer> MAX_SERIES = SECTION.key(
             "derive.max_series", integer(1, 200_000), 20_000,
             "derived series, which tenants and services share fairly; further rows count in series with"
@@ -58,8 +66,8 @@ public final class DeriveSettings {
                     "{by, buckets_ms, adjusted}", DeriveSettings::spans, DerivedMetric::written, false)),
             Optional.empty(),
             "makes " + DerivedMetric.CALLS + " and " + DerivedMetric.DURATION + " of all spans; {} turns it on,"
-                    + " {by: [http.route]} adds attributes or columns, and {adjusted: true} weighs sampled spans; read"
-                    + " again when the file changes");
+                    + " {by: [http.route]} adds attributes, columns or expressions, and {adjusted: true} weighs"
+                    + " sampled spans; read again when the file changes");
     public static final ConfigKey<List<DerivedMetric>> COUNTS = SECTION.key(
             "derive.counts",
             new ConfigValueType<>("a list of {name, signal, where, by}", DeriveSettings::counts,
@@ -68,6 +76,12 @@ public final class DeriveSettings {
             "sums of the rows that meet a condition, such as [{name: log.errors, signal: logs, where: \"severity >="
                     + " 17\", by: [exception.type]}]; read again when the file changes");
 
+    /// `derive.temporality`.
+    public enum Temporality {
+        CUMULATIVE,
+        DELTA
+    }
+
     private DeriveSettings() {}
 
     /// A role without a WAL derives nothing.
@@ -75,7 +89,9 @@ public final class DeriveSettings {
         return new DeriveConfig(
                 config.get(INTERVAL), config.get(MAX_SERIES),
                 Stream.concat(config.get(SPANS).stream(), config.get(COUNTS).stream())
-                        .filter(_ -> config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest()).toList());
+                        .filter(_ -> config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest())
+                        .map(metric -> config.get(TEMPORALITY) == Temporality.DELTA ? metric.asDelta() : metric)
+                        .toList());
     }
 
     private static DerivedMetric spans(YamlValue value, YamlStructureReader form) {
@@ -85,7 +101,7 @@ public final class DeriveSettings {
         if (bounds.size() > MAX_BOUNDS || !bounds.equals(bounds.stream().sorted().distinct().toList())) {
             form.wrong(value.line(), "buckets_ms must be at most " + MAX_BOUNDS + " rising numbers");
         }
-        List<String> by = form.value(fields, "by", BY).orElse(List.of());
+        List<String> by = by(fields, Signal.TRACES, form);
         boolean isAdjusted = form.value(fields, "adjusted", ConfigValueType.BOOLEAN).orElse(false);
         return checked(DerivedMetric.ofSpans(by, bounds, isAdjusted), value, form);
     }
@@ -114,10 +130,33 @@ public final class DeriveSettings {
                 form.text(fields, "name", "a count", item.line()).flatMap(_ -> form.value(fields, "name", NAME));
         Optional<Signal> signal = form.text(fields, "signal", "a count", item.line())
                 .flatMap(_ -> form.value(fields, "signal", choice(Signal.class)));
-        List<String> by = form.value(fields, "by", BY).orElse(List.of());
+        List<String> by = signal.map(known -> by(fields, known, form)).orElse(List.of());
         Optional<Condition> where =
                 signal.flatMap(known -> form.made(fields, "where", text -> Condition.parse(known, text)));
         return name.flatMap(own -> signal.map(known -> DerivedMetric.ofCount(own, known, where, by)));
+    }
+
+    /// The elements without a mistake.
+    private static List<String> by(Map<String, Field> fields, Signal signal, YamlStructureReader form) {
+        return form.value(fields, "by", BY).orElse(List.of()).stream()
+                .filter(written -> form.made(requireNonNull(fields.get("by")).line(), () -> key(written, signal))
+                        .isPresent())
+                .toList();
+    }
+
+    private static GroupingKey key(String written, Signal signal) {
+        GroupingKey key;
+        try {
+            key = GroupingKey.of(written, signal, false);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("by has a mistake: " + e.getMessage()
+                    + (written.endsWith(")") ? "" : "; in a list of YAML, an expression with a comma needs quotes"), e);
+        }
+        if (key.name().length() > MAX_KEY_CHARS) {
+            throw new IllegalArgumentException("by takes a key of at most " + MAX_KEY_CHARS
+                    + " characters; a longer expression needs a name: add `as NAME`");
+        }
+        return key;
     }
 
     private static DerivedMetric checked(DerivedMetric metric, YamlValue entry, YamlStructureReader form) {

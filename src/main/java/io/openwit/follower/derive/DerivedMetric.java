@@ -2,6 +2,7 @@ package io.openwit.follower.derive;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.condition.Condition;
+import io.openwit.wire.redact.CustomRedactionPattern;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.DoubleStream;
@@ -14,9 +15,10 @@ import java.util.stream.Stream;
 /// @param groupingKeys what each element of `by` means
 /// @param boundsMillis present for `derive.spans`, which also has a histogram of the durations
 /// @param isAdjusted whether a span counts as many times as the sampling threshold in its tracestate says
+/// @param isDelta whether a point has only the rows since the point before it
 public record DerivedMetric(
         String name, Signal signal, Optional<Condition> where, List<String> by, List<GroupingKey> groupingKeys,
-        Optional<List<Double>> boundsMillis, boolean isAdjusted) {
+        Optional<List<Double>> boundsMillis, boolean isAdjusted, boolean isDelta) {
     /// Source of these names and bounds: the connector `spanmetrics` of the OpenTelemetry Collector 0.161.
     static final String CALLS = "traces.span.metrics.calls";
 
@@ -37,12 +39,25 @@ public record DerivedMetric(
     static DerivedMetric ofSpans(List<String> by, List<Double> boundsMillis, boolean isAdjusted) {
         List<GroupingKey> keys = by.stream().map(each -> GroupingKey.of(each, Signal.TRACES, true)).toList();
         return new DerivedMetric(
-                CALLS, Signal.TRACES, Optional.empty(), by, keys, Optional.of(boundsMillis), isAdjusted);
+                CALLS, Signal.TRACES, Optional.empty(), by, keys, Optional.of(boundsMillis), isAdjusted, false);
     }
 
     static DerivedMetric ofCount(String name, Signal signal, Optional<Condition> where, List<String> by) {
         List<GroupingKey> keys = by.stream().map(each -> GroupingKey.of(each, signal, false)).toList();
-        return new DerivedMetric(name, signal, where, by, keys, Optional.empty(), false);
+        return new DerivedMetric(name, signal, where, by, keys, Optional.empty(), false, false);
+    }
+
+    DerivedMetric asDelta() {
+        return new DerivedMetric(name, signal, where, by, groupingKeys, boundsMillis, isAdjusted, true);
+    }
+
+    /// Those of its condition and its expressions.
+    public List<CustomRedactionPattern> patterns() {
+        return Stream.concat(where.stream().map(Condition::patterns), groupingKeys.stream()
+                .map(key -> key instanceof GroupingKey.Computed computed
+                        ? computed.expression().patterns()
+                        : List.<CustomRedactionPattern>of()))
+                .flatMap(List::stream).toList();
     }
 
     boolean isOfSpans() {
@@ -69,7 +84,7 @@ public record DerivedMetric(
     /// The entry as in the configuration. The saved counts belong to this text, so a change of its form ends all
     /// series.
     String written() {
-        String keys = "by: [" + String.join(", ", by) + "]";
+        String keys = "by: [" + String.join(", ", by) + "]" + (isDelta ? ", temporality: delta" : "");
         return isOfSpans()
                 ? "{" + keys + ", buckets_ms: " + boundsMillis.orElseThrow() + (isAdjusted ? ", adjusted: true}" : "}")
                 : "{name: " + name + ", signal: " + signal.label() + where.map(own -> ", where: " + own).orElse("")

@@ -51,8 +51,10 @@ final class DerivedPointSender {
     }
 
     /// Plans a point with the published counts of each series. [#proceed] sends them.
-    void begin(List<SeriesTable.Member> members, long atNanos, boolean areLast) {
-        waiting.addAll(DerivedPointWriter.divide(members));
+    ///
+    /// @param batches from [DerivedPointWriter#divide]
+    void begin(List<List<SeriesTable.Member>> batches, long atNanos, boolean areLast) {
+        waiting.addAll(batches);
         nanos = atNanos;
         isLast = areLast;
     }

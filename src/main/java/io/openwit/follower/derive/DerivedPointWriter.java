@@ -38,6 +38,7 @@ final class DerivedPointWriter {
     /// The series of one batch. With the longest keys, their points fit into any segment of the WAL.
     private static final int MAX_BATCH_BYTES = 128 << 10;
 
+    private static final int DELTA = 1;
     private static final int CUMULATIVE = 2;
 
     /// In this order, the series of one batch, and those of one metric and service within it, are adjacent.
@@ -99,7 +100,7 @@ final class DerivedPointWriter {
                 points.add(new Point(
                         member, values, new Series.Counts(series.published.buckets.length), series.startNanos));
             }
-            points.add(new Point(member, values, series.published, nanos));
+            points.add(new Point(member, values, series.published, series.deltaNanos == 0 ? nanos : series.deltaNanos));
         }
         try {
             out.clear();
@@ -152,7 +153,7 @@ final class DerivedPointWriter {
             attributes(NumberTag.ATTRIBUTES, metric, point);
             out.closeMessage(message);
         }
-        out.putVarintField(DataTag.AGGREGATION_TEMPORALITY, CUMULATIVE);
+        out.putVarintField(DataTag.AGGREGATION_TEMPORALITY, metric.isDelta() ? DELTA : CUMULATIVE);
         out.putVarintField(DataTag.IS_MONOTONIC, 1);
         out.closeMessage(data);
         out.closeMessage(whole);
@@ -175,7 +176,7 @@ final class DerivedPointWriter {
             attributes(HistogramTag.ATTRIBUTES, metric, point);
             out.closeMessage(message);
         }
-        out.putVarintField(DataTag.AGGREGATION_TEMPORALITY, CUMULATIVE);
+        out.putVarintField(DataTag.AGGREGATION_TEMPORALITY, metric.isDelta() ? DELTA : CUMULATIVE);
         out.closeMessage(data);
         out.closeMessage(whole);
     }

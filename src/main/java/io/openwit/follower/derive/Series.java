@@ -2,7 +2,8 @@ package io.openwit.follower.derive;
 
 import java.util.Arrays;
 
-/// The counts of one series since its start. Times are nanoseconds since 1970.
+/// The counts of one series since its start. A series of deltas starts again with each point that the WAL accepts.
+/// Times are nanoseconds since 1970.
 final class Series {
     /// As [#lastRowNanos], it ends the series as soon as the series [#isSettled].
     static final long EXPIRED = 0;
@@ -20,6 +21,9 @@ final class Series {
     long startNanos;
     long lastRowNanos;
     State state = State.NEW;
+
+    /// For deltas: the time of the point that the WAL may have or lack, which no other batch has; otherwise 0.
+    long deltaNanos;
 
     /// How far the points of a series have got. The file has these names.
     enum State {
@@ -71,6 +75,24 @@ final class Series {
     /// Whether the WAL may lack the published counts.
     boolean isInDoubt() {
         return state == State.FIRST_SENT || state == State.SENT;
+    }
+
+    /// Takes the fresh rows into a delta, along with those of deltas that the WAL has refused.
+    void publishDelta(long nanos) {
+        fresh.moveTo(published);
+        state = State.SENT;
+        deltaNanos = nanos;
+        startNanos = Math.min(startNanos, nanos - 1); // the clock may have been set back
+    }
+
+    /// Notes that the WAL has the published counts.
+    void accept() {
+        state = State.ACCEPTED;
+        if (deltaNanos != 0) {
+            published.moveTo(new Counts(published.buckets.length));
+            startNanos = deltaNanos;
+            deltaNanos = 0;
+        }
     }
 
     /// Takes the fresh rows into the point of this time.

@@ -5,11 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Doubles;
 import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.MapKeyFinder;
 import io.openwit.wire.condition.Condition;
 import io.openwit.wire.condition.Operand;
+import io.openwit.wire.condition.OperandValue;
+import io.openwit.wire.condition.ValueExpression;
 import io.openwit.wire.encoding.SamplingThreshold;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -66,6 +69,7 @@ final class SeriesCounter {
         return switch (by) {
             case GroupingKey.Attribute _ -> Stream.of("attributes", "resource");
             case GroupingKey.Implied _ -> Stream.empty();
+            case GroupingKey.Computed computed -> computed.expression().columns();
             case GroupingKey.Column(String name, _) when name.equals(Operand.Column.DURATION) ->
                 Stream.of("start_time", "end_time");
             case GroupingKey.Column(String name, _) when name.equals("value") -> Stream.of(name, "value_int");
@@ -165,6 +169,7 @@ final class SeriesCounter {
             parts.add(switch (by) {
                 case GroupingKey.Attribute(String name) -> attribute(rows, name);
                 case GroupingKey.Column column -> column(rows, column);
+                case GroupingKey.Computed(_, ValueExpression expression) -> computed(expression.on(rows));
                 case GroupingKey.Implied _ -> _ -> key.addMissing();
             });
         }
@@ -173,6 +178,13 @@ final class SeriesCounter {
 
     private KeyPart text(DecodedColumn column) {
         return row -> key.add(column, row);
+    }
+
+    private KeyPart computed(IntFunction<OperandValue> values) {
+        return row -> {
+            OperandValue value = values.apply(row);
+            key.add(value.bytes(), Slice.at(value.text()), value.isNull() ? 0 : Slice.length(value.text()));
+        };
     }
 
     /// A missing or unknown number counts as 0.

@@ -20,7 +20,7 @@ import java.util.Set;
 /// The saved counts, and the position of the WAL before which they include all rows.
 ///
 /// ```
-/// openwit derived-series 3
+/// openwit derived-series 4
 /// 4194304 1790000000000000000 0 0 1f2e,3d4c 5b6a     the fields of [Head]
 /// group acme e2J5OiBbXX0=              the tenant, and the metric as it is written, in base64
 /// AARzaG9w 1789999000000000000 0 7.5 3 0 1 SENT 2.5 1 0 0     a series
@@ -29,10 +29,10 @@ import java.util.Set;
 ///
 /// A series has its key, its start, the nanoseconds without a row, the published sum and buckets, its state, and the
 /// fresh sum and buckets if it has fresh rows. In version 2, the first line ends after the time, and a series before
-/// its state.
+/// its state. Since version 4, a delta in doubt has `@` and its time after the state.
 record SeriesFile(Disk disk, Path path) {
     private static final String KIND = "derived-series";
-    private static final int VERSION = 3;
+    private static final int VERSION = 4;
     private static final String GROUP = "group";
     private static final long MAX_BYTES = 512 << 20;
 
@@ -70,7 +70,7 @@ record SeriesFile(Disk disk, Path path) {
                 .append(' ').append(series.startNanos)
                 .append(' ').append(Math.max(0, nowNanos - series.lastRowNanos));
         append(series.published, line);
-        line.append(' ').append(series.state);
+        line.append(' ').append(series.state).append(series.deltaNanos == 0 ? "" : "@" + series.deltaNanos);
         if (series.fresh.total() > 0) {
             append(series.fresh, line);
         }
@@ -130,7 +130,9 @@ record SeriesFile(Disk disk, Path path) {
         series.lastRowNanos = nowNanos - Long.parseLong(words[2]);
         int state = 4 + buckets;
         read(words, 3, series.published);
-        series.state = state < words.length ? Series.State.valueOf(words[state]) : Series.State.SENT;
+        String[] parts = (state < words.length ? words[state] : Series.State.SENT.name()).split("@", -1);
+        series.state = Series.State.valueOf(parts[0]);
+        series.deltaNanos = parts.length > 1 ? Long.parseLong(parts[1]) : 0;
         if (state + 1 < words.length) {
             read(words, state + 1, series.fresh);
         }

@@ -73,7 +73,7 @@ final class SeriesKey implements Comparable<SeriesKey> {
     }
 
     /// A value that is cut leaves the key too long for a series.
-    private void add(byte[] text, int from, int whole) {
+    void add(byte[] text, int from, int whole) {
         int count = Math.min(whole, MAX_BYTES);
         int head = count == 0 ? MISSING : count;
         bytes[length] = (byte) (head >> Byte.SIZE);

@@ -87,6 +87,10 @@ class DeriveFollowerTest {
     private DeriveConfig config;
     private DeriveFollower follower;
     private boolean isWalFull;
+
+    /// The WAL takes the points, but does not say so.
+    private boolean isCopyLate;
+
     private long spans;
     private int batches;
     private Consumer<Runnable> answers = Runnable::run;
@@ -141,7 +145,9 @@ class DeriveFollowerTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        answers.accept(() -> answer.accept(new Outcome.Accepted(batch.header().rows(), 0, 0, "")));
+        Outcome outcome =
+                isCopyLate ? new Outcome.Unavailable("late") : new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+        answers.accept(() -> answer.accept(outcome));
     }
 
     private Span.Builder span(String name, long millis) {
@@ -307,6 +313,92 @@ class DeriveFollowerTest {
                     assertThat(series).extracting("start_time").containsOnly(series.getFirst().get("start_time"));
                 });
         assertThat(telemetry.alarms().standing()).doesNotContainKey("derive-overflow");
+    }
+
+    @Test
+    void deltasAddUpToTheRowsThroughCrashesLostAnswersAndFullDisks() throws Exception {
+        Random random = new Random(Effort.SEED);
+        Map<String, Long> model = new HashMap<>();
+        List<Runnable> held = new ArrayList<>();
+        answers = held::add;
+        start("temporality: delta\nspans: {}");
+        for (int turn = Effort.of(2_000, 20_000); turn > 0; turn--) {
+            switch (random.nextInt(24)) {
+                case 0 -> {
+                    disk = disk.afterPowerCut(_ -> random.nextBoolean());
+                    held.clear();
+                    clocks.advanceMillis(10);
+                    startAgain();
+                }
+                case 1 -> disk.failAt(disk.operations() + random.nextInt(8), SimulatedDisk.Failure.values()[0], false);
+                case 2 -> isWalFull = random.nextInt(3) == 0;
+                case 3 -> isCopyLate = random.nextInt(3) == 0;
+                case 4, 5, 6 -> clocks.advanceMillis(random.nextInt(10_000));
+                case 7, 8, 9 -> {
+                    String name = "" + (char) ('a' + random.nextInt(3));
+                    int count = 1 + random.nextInt(9);
+                    tenant = new TenantId("t" + random.nextInt(2));
+                    append("shop", count, _ -> name);
+                    model.merge(tenant + " " + name, (long) count, Long::sum);
+                }
+                case 10, 11, 12 -> held.stream().findFirst().filter(held::remove).ifPresent(Runnable::run);
+                default -> follower.step();
+            }
+        }
+        disk.heal();
+        isWalFull = false;
+        answers = Runnable::run;
+        held.forEach(Runnable::run);
+        nextPoints();
+        nextPoints();
+
+        assertThat(nextPoints()).as("points of series without rows").isEmpty();
+        assertThat(points).extracting("temporality").containsOnly(1);
+        for (String column : List.of("value_int", "count")) {
+            assertThat(points.stream().filter(point -> point.get(column) != null).collect(groupingBy(
+                    point -> attribute(point, "openwit.tenant") + " " + attribute(point, "span.name"),
+                    summingLong(point -> ((Number) point.get(column)).longValue()))))
+                    .as("%s, seed %d", column, Effort.SEED).isEqualTo(model);
+        }
+        points.stream().collect(groupingBy(point -> List.of(point.get("name"), point.get("attributes")))).values()
+                .forEach(series -> assertThat(series.stream().skip(1).map(point -> point.get("start_time")))
+                        .isEqualTo(series.stream().limit(series.size() - 1L).map(point -> point.get("time")).toList()));
+    }
+
+    @Test
+    void aChangeToDeltasEndsTheCumulativeSeries() throws Exception {
+        start("counts: [{name: all, signal: traces}]");
+        catchUp();
+        append("shop", 3, _ -> "a");
+        catchUp();
+
+        follower.change(config("temporality: delta\ncounts: [{name: all, signal: traces}]"));
+        append("shop", 2, _ -> "a");
+        nextPoints();
+        append("shop", 1, _ -> "a");
+        nextPoints();
+
+        assertThat(points).extracting("temporality", "value_int")
+                .containsExactly(tuple(2, 0L), tuple(2, 3L), tuple(1, 2L), tuple(1, 1L));
+    }
+
+    @Test
+    void byTakesExpressionsAndTheTypeOfAnException() throws Exception {
+        tenant = TenantId.DEFAULT;
+        start("""
+                counts:
+                - name: all
+                  signal: traces
+                  by: [exception_type, upper(name), "split_part(name, ' ', 1) as http.verb", "resource['zone']", wait(ms)]
+                """);
+        Span.Builder span = span("get /a", 1).addAttributes(text("wait(ms)", "5"));
+        span.addEventsBuilder().setName("exception").addAttributes(text("exception.type", "First"));
+        span.addEventsBuilder().setName("exception").addAttributes(text("exception.type", "Last"));
+        span.addEventsBuilder().setName("log").addAttributes(text("exception.type", "None"));
+        append("shop", List.of(span));
+
+        assertThat(nextSums()).extracting("attributes").containsExactly(Map.of("exception_type", "Last",
+                "upper(name)", "GET /A", "http.verb", "get", "resource['zone']", "west", "wait(ms)", "5"));
     }
 
     private static List<Object> seriesOf(Map<String, @Nullable Object> point) {
@@ -783,6 +875,8 @@ class DeriveFollowerTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             spans: {by: [span.name]}                                | by repeats a key
+            spans: {by: [lowr(name)]}                               | the nearest known one is lower
+            spans: {by: [left(name, 3)]}                            | with a comma needs quotes
             spans: {buckets_ms: [5, 1]}                             | rising numbers
             spans: {dimensions: [a]}                                | unknown key dimensions
             spans: true                                             | must be {by, buckets_ms
