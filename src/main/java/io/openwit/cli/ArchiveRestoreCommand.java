@@ -97,7 +97,8 @@ final class ArchiveRestoreCommand extends Subcommand {
     private boolean allRows;
 
     @Option(names = "--all-traces",
-            description = "With --output: sends all traces, in spite of select.keep_traces. The other keys apply.")
+            description = "With --output: sends all traces, in spite of select.keep_traces and select.drop_traces."
+                    + " The other keys apply.")
     private boolean allTraces;
 
     @Option(
@@ -126,8 +127,9 @@ final class ArchiveRestoreCommand extends Subcommand {
                 archiveOptions.selection(nanos("--from", from, Long.MIN_VALUE), nanos("--to", to, Long.MAX_VALUE));
         Optional<OutputConfig> output = outputOptions.read(spec, true, "--gaps", "--all-rows", "--all-traces");
         if (!allRows && !allTraces && output.flatMap(config -> config.selection().keptTraces()).isPresent()) {
-            throw CommandException.usage("the output has select.keep_traces, and the archive does not say which traces"
-                    + " were kept: add --all-traces to send them all");
+            throw CommandException
+                    .usage("the output has select.keep_traces or drop_traces, and the archive does not say which traces"
+                            + " were kept: add --all-traces to send them all");
         }
         try (ProgressBar bar = openBar("restoring", Unit.ROWS)) {
             ResendProgressPrinter report = new ResendProgressPrinter(ResendProgressPrinter.Source.ARCHIVE,

@@ -291,7 +291,8 @@ public enum Alarm {
                     + " until they are counted.",
             "Free room on the disk, or repair it."),
     OUTPUT_KEEPS_ALL("output-keeps-all", WARNING,
-            "An output with `select.keep_traces` cannot tell which traces are kept, and so sends all of them, or all of"
+            "An output with `select.keep_traces` or `drop_traces` cannot tell which traces are kept, and so sends all"
+                    + " of them, or all of"
                     + " one tenant.",
             "The alarm names the cause: repair Postgres, the node or its clock, or narrow the conditions. The alarm"
                     + " ends by itself, about 10 minutes after its cause."),
@@ -345,9 +346,9 @@ public enum Alarm {
                     + " the outputs and `derive` follow the file.",
             "Restart the node, or undo the change of the keys that the alarm names."),
     RULE_SLOW("rule-slow", WARNING,
-            "Within the last five minutes, the pattern of a rule has taken most of a worker's time for some seconds."
-                    + " Requests of all tenants wait behind it.",
-            "Simplify the pattern of the rule that the alarm names, or apply it to fewer rows. See"
+            "Within the last five minutes, a pattern or an expression has taken most of a worker's time for some"
+                    + " seconds. Requests of all tenants wait behind it.",
+            "Simplify the rule that the alarm names, or apply it to fewer rows. See"
                     + " docs/reference/rules.md#costly-patterns."),
     STALE_SENDER("stale-sender", CRITICAL,
             "Storage rejects this node's batches, because it knows a later start under the same `node.id`.",

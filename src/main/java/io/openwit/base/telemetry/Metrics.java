@@ -273,7 +273,7 @@ public final class Metrics {
             new Label("key", "the first key that leaves a row out: `signals`, `tenants`, or one below `select`"));
     public final Gauge keptTraces = gauge(
             "openwit_output_kept_traces", "traces",
-            "Kept traces that an output with select.keep_traces has in memory; the limit is 1,572,864", OUTPUT);
+            "Kept and dropped traces that an output has in memory; the limit is 1,572,864", OUTPUT);
     public final Counter keptLongSpans = counter(
             "openwit_output_kept_long_spans_total", "spans",
             "Spans of kept traces that last longer than select.keep_traces.wait; their traces may lack spans", OUTPUT);

@@ -29,12 +29,13 @@ final class CostlyPatternCheck {
         config.all(REDACT_PATTERNS).forEach((name, written) -> check.patterns(
                 "normalisation.redact.patterns." + name, List.of(CustomRedactionPattern.of(written))));
         config.get(DeriveSettings.SPANS)
-                .ifPresent(spans -> check.condition(config.about(DeriveSettings.SPANS), spans.where()));
+                .ifPresent(spans -> check.patterns(config.about(DeriveSettings.SPANS), spans.patterns()));
         config.get(DeriveSettings.COUNTS)
-                .forEach(count -> check.condition(config.about(DeriveSettings.COUNTS), count.where()));
+                .forEach(count -> check.patterns(config.about(DeriveSettings.COUNTS), count.patterns()));
         for (OutputConfigEntry entry : OutputConfigFactory.entries(config)) {
             Stream.concat(OutputEntryKeys.WHERE.values().stream(),
-                    Stream.of(OutputEntryKeys.KEEP_SPANS, OutputEntryKeys.KEEP_LOGS))
+                    Stream.of(OutputEntryKeys.KEEP_SPANS, OutputEntryKeys.KEEP_LOGS, OutputEntryKeys.DROP_SPANS,
+                            OutputEntryKeys.DROP_LOGS))
                     .forEach(key -> check.condition(entry.about(key), entry.get(key)));
         }
         return check.warnings;

@@ -69,7 +69,9 @@ public final class DryRunOutputReport {
                     .collect(joining(", ", "; left out: ", ""));
             lines.add("output " + output.name + ": " + (rows - leftOut) + " of " + RuleOutcomes.rows(rows)
                     + (leftOut == 0 ? "" : reasons)
-                    + output.selection.keptTraces().map(_ -> "; keep_traces decides later").orElse(""));
+                    + output.selection.keptTraces().filter(kept -> !kept.keeping().isEmpty())
+                            .map(_ -> "; keep_traces decides later").orElse("")
+                    + (output.selection.dropping().isEmpty() ? "" : "; drop_traces decides later"));
         }
         lines.addAll(listed);
         if (rows > listed.size()) {

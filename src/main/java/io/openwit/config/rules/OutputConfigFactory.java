@@ -1,5 +1,6 @@
 package io.openwit.config.rules;
 
+import static io.openwit.follower.output.OutputEntryKeys.DROP_WAIT;
 import static io.openwit.follower.output.OutputEntryKeys.EXCLUDE;
 import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_ACCESS;
 import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_ACKNOWLEDGE;
@@ -7,8 +8,6 @@ import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_COMPRESSION;
 import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_ENDPOINT;
 import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_MAX_IN_FLIGHT;
 import static io.openwit.follower.output.OutputEntryKeys.FLIGHT_STREAM_BATCHES;
-import static io.openwit.follower.output.OutputEntryKeys.KEEP_LOGS;
-import static io.openwit.follower.output.OutputEntryKeys.KEEP_SPANS;
 import static io.openwit.follower.output.OutputEntryKeys.KEEP_WAIT;
 import static io.openwit.follower.output.OutputEntryKeys.MAX_LAG;
 import static io.openwit.follower.output.OutputEntryKeys.MIN_SEVERITY;
@@ -40,6 +39,7 @@ import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.follower.handoff.select.DroppedTraceFilter;
 import io.openwit.follower.handoff.select.ExcludedValueCondition;
 import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.follower.handoff.select.MinSeverityCondition;
@@ -54,10 +54,8 @@ import io.openwit.follower.output.OutputConfig.Backend;
 import io.openwit.follower.output.OutputConfigEntry;
 import io.openwit.follower.output.OutputHeadersReader;
 import io.openwit.follower.output.OutputSettings;
-import io.openwit.wire.condition.Condition;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -108,12 +106,15 @@ public final class OutputConfigFactory {
         }
         WHERE.forEach((signal, key) -> entry.get(key)
                 .ifPresent(condition -> conditions.add(new WhereCondition(signal, condition))));
-        if (entry.keepsTraces()) {
-            Map<Signal, Condition> keeping = new EnumMap<>(Signal.class);
-            entry.get(KEEP_SPANS).ifPresent(condition -> keeping.put(Signal.TRACES, condition));
-            entry.get(KEEP_LOGS).ifPresent(condition -> keeping.put(Signal.LOGS, condition));
-            TraceSampler others = new TraceSampler(entry.hasSample() ? entry.get(SAMPLE) : 0, entry.get(SAMPLE_BY));
-            conditions.add(new KeptTraceSampler(keeping, entry.get(KEEP_WAIT), others));
+        if (!entry.dropping().isEmpty()) {
+            conditions.add(new DroppedTraceFilter(entry.dropping()));
+        }
+        if (entry.waitsForTraces()) {
+            boolean keeps = !entry.keeping().isEmpty();
+            double share = keeps && !entry.hasSample() ? 0 : entry.get(SAMPLE);
+            conditions.add(new KeptTraceSampler(
+                    entry.keeping(), entry.get(keeps ? KEEP_WAIT : DROP_WAIT),
+                    new TraceSampler(share, entry.get(SAMPLE_BY))));
         } else if (entry.get(SAMPLE) < 1) {
             conditions.add(new TraceSampler(entry.get(SAMPLE), entry.get(SAMPLE_BY)));
         }

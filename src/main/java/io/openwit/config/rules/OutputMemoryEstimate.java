@@ -26,7 +26,7 @@ final class OutputMemoryEstimate {
     }
 
     private static long heapBytes(OutputConfigEntry entry) {
-        return sendingBytes(entry) + (entry.keepsTraces() ? KeptTraceFinder.HEAP_BYTES : 0);
+        return sendingBytes(entry) + (entry.waitsForTraces() ? KeptTraceFinder.HEAP_BYTES : 0);
     }
 
     private static long sendingBytes(OutputConfigEntry entry) {

@@ -48,7 +48,8 @@ final class TruncatedConfigCheck {
             return Optional.of("it has lost its last line");
         }
         if (inForce.text.startsWith(changed.text) && changesSamplingOrCounting(inForce.config, changed.config)) {
-            return Optional.of("it has lost its end, which has a part of derive or of an output with keep_traces");
+            return Optional.of(
+                    "it has lost its end, which has a part of derive or of an output with keep_traces or drop_traces");
         }
         if (RowRulesReader.hidesMore(inForce.config, changed.config)) {
             return unusualEnd(inForce, changed).map(end -> "it drops, hashes or redacts less than before, and " + end);
@@ -62,7 +63,7 @@ final class TruncatedConfigCheck {
     private static boolean changesSamplingOrCounting(Config inForce, Config changed) {
         List<String> names = changed.get(OUTPUTS).stream().map(OutputConfigEntry::name).toList();
         return !DeriveSettings.read(inForce).equals(DeriveSettings.read(changed)) || inForce.get(OUTPUTS).stream()
-                .filter(entry -> entry.keepsTraces() && names.contains(entry.name()))
+                .filter(entry -> entry.waitsForTraces() && names.contains(entry.name()))
                 .anyMatch(entry -> !changed.get(OUTPUTS).contains(entry));
     }
 

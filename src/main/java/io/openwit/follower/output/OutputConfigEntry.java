@@ -5,6 +5,11 @@ import static java.util.stream.Collectors.joining;
 import io.openwit.base.keys.Config.Setting;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ConfigValues;
+import io.openwit.base.model.Signal;
+import io.openwit.wire.condition.Condition;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +45,27 @@ public final class OutputConfigEntry extends ConfigValues {
                 && hasSample() == entry.hasSample();
     }
 
-    public boolean keepsTraces() {
-        return get(OutputEntryKeys.KEEP_SPANS).isPresent() || get(OutputEntryKeys.KEEP_LOGS).isPresent();
+    /// The conditions of `select.keep_traces`.
+    public Map<Signal, Condition> keeping() {
+        return conditions(OutputEntryKeys.KEEP_SPANS, OutputEntryKeys.KEEP_LOGS);
+    }
+
+    /// The conditions of `select.drop_traces`.
+    public Map<Signal, Condition> dropping() {
+        return conditions(OutputEntryKeys.DROP_SPANS, OutputEntryKeys.DROP_LOGS);
+    }
+
+    private Map<Signal, Condition> conditions(ConfigKey<Optional<Condition>> spans,
+            ConfigKey<Optional<Condition>> logs) {
+        Map<Signal, Condition> conditions = new EnumMap<>(Signal.class);
+        get(spans).ifPresent(condition -> conditions.put(Signal.TRACES, condition));
+        get(logs).ifPresent(condition -> conditions.put(Signal.LOGS, condition));
+        return conditions;
+    }
+
+    /// Whether its rows wait until their traces are known to be kept or dropped.
+    public boolean waitsForTraces() {
+        return !keeping().isEmpty() || !dropping().isEmpty();
     }
 
     /// Whether `select.sample` is set. Its default depends on `select.keep_traces`.

@@ -99,9 +99,16 @@ public final class OutputConfigReader {
                 && entry.get(OutputEntryKeys.FLIGHT_ENDPOINT).isEmpty()) {
             found.add(origin + ": an output needs otlp.endpoint or flight.endpoint");
         }
-        if (found.isEmpty() && has(fields, OutputEntryKeys.KEEP_TRACES) && !entry.keepsTraces()) {
+        if (found.isEmpty() && has(fields, OutputEntryKeys.KEEP_TRACES) && entry.keeping().isEmpty()) {
             found.add(entry.where(OutputEntryKeys.KEEP_WAIT) + "select.keep_traces needs spans or logs, with the"
                     + " condition that makes a trace kept");
+        }
+        if (found.isEmpty() && has(fields, OutputEntryKeys.DROP_TRACES) && entry.dropping().isEmpty()) {
+            found.add(entry.where(OutputEntryKeys.DROP_WAIT) + "select.drop_traces needs spans or logs, with the"
+                    + " condition that leaves out a trace");
+        }
+        if (has(fields, OutputEntryKeys.DROP_WAIT.name()) && !entry.keeping().isEmpty()) {
+            found.add(entry.where(OutputEntryKeys.DROP_WAIT) + "an output has one wait: move it to select.keep_traces");
         }
         if (hasOtlp && hasFlight) {
             found.add(origin + ": an output has either otlp or flight: write one output for each backend");

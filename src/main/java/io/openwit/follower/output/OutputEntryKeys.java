@@ -46,6 +46,7 @@ public final class OutputEntryKeys {
     static final String FLIGHT = "flight";
 
     static final String KEEP_TRACES = "select.keep_traces";
+    static final String DROP_TRACES = "select.drop_traces";
 
     private static final ConfigKeySection ENTRY = new ConfigKeySection();
 
@@ -139,6 +140,19 @@ public final class OutputEntryKeys {
     public static final ConfigKey<Duration> KEEP_WAIT = ENTRY.key(
             "select.keep_traces.wait", time(Duration.ofSeconds(1), Duration.ofMinutes(15)), Duration.ofSeconds(30),
             "how long rows wait in the WAL for a later row that makes their trace kept");
+
+    public static final ConfigKey<Optional<Condition>> DROP_SPANS = ENTRY.key(
+            "select.drop_traces.spans", optional(OutputKeyTypes.condition(Signal.TRACES)), Optional.empty(),
+            "all spans and logs of a trace are left out if one of its spans meets this condition in SQL, unless"
+                    + " select.keep_traces keeps the trace");
+
+    public static final ConfigKey<Optional<Condition>> DROP_LOGS = ENTRY.key(
+            "select.drop_traces.logs", optional(OutputKeyTypes.condition(Signal.LOGS)), Optional.empty(),
+            "the same if one of its log records meets this condition in SQL");
+
+    public static final ConfigKey<Duration> DROP_WAIT = ENTRY.key(
+            "select.drop_traces.wait", KEEP_WAIT.type(), KEEP_WAIT.defaultValue(),
+            "takes the place of select.keep_traces.wait in an output without select.keep_traces");
 
     public static final ConfigKey<OnLag> ON_LAG = ENTRY.key(
             "on_lag", choice(OnLag.class), OnLag.BACKPRESSURE,

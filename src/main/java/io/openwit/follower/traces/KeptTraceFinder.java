@@ -100,7 +100,7 @@ public final class KeptTraceFinder implements Stepper {
         gate = new KeptTraceGate(output, sampler.waitTime(), new KeptTraceSet(context.maxIds(), context.random()),
                 cursor::nowNanos, clocks, context.telemetry());
         loader = new KeptTraceLoader(node, store, context.liveNodes(), gate, clocks);
-        unreported = new UnreportedTraces(sampler, clocks);
+        unreported = new UnreportedTraces(sampler, selection.dropping(), clocks);
         reportedPosition = cursor.durable().bytes();
         reportDueNanos = clocks.monotonicNanos();
         reportedNanos = reportDueNanos;
@@ -198,7 +198,7 @@ public final class KeptTraceFinder implements Stepper {
 
     private boolean isWanted(Frame frame) {
         return !frame.headerOnly() && !frame.isErased() && selection.takes(frame.header().tenant())
-                && sampler.keeping().containsKey(frame.header().signal());
+                && unreported.looksAt(frame.header().signal());
     }
 
     private void report(boolean hasStopped) throws IOException {

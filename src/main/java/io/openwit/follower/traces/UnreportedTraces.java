@@ -1,7 +1,6 @@
 package io.openwit.follower.traces;
 
-import static java.util.Objects.requireNonNull;
-
+import com.google.common.collect.Sets;
 import com.google.common.primitives.ImmutableLongArray;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
@@ -9,6 +8,7 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FrameDuplicateRemover;
+import io.openwit.follower.handoff.select.DroppedTraceFilter;
 import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.bytes.LongArrayList;
@@ -25,10 +25,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
-import java.util.function.Predicate;
+import java.util.function.LongUnaryOperator;
 
-/// The traces to keep in the batches that a [KeptTraceFinder] has read since its last report, and the doubts about
-/// them. Times are by the WAL's clock. Owned by the finder's thread.
+/// The traces to keep or to drop in the batches that a [KeptTraceFinder] has read since its last report, and the doubts
+/// about them. Times are by the WAL's clock. Owned by the finder's thread.
 final class UnreportedTraces {
     /// So many ids are reported at once. If the store is away, further ones are noted up to [#MAX_IDS], and then all
     /// traces are in doubt.
@@ -39,6 +39,7 @@ final class UnreportedTraces {
     private static final String SERVICE = "service_name";
 
     private final Map<Signal, Condition> keeping;
+    private final Map<Signal, Condition> dropping;
     private final KeptTraceShares shares;
     private final SealedBatchDecoder decoder = new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES);
 
@@ -50,32 +51,43 @@ final class UnreportedTraces {
     private long fromNanos = Long.MAX_VALUE;
     private long toNanos = Long.MIN_VALUE;
 
-    UnreportedTraces(KeptTraceSampler sampler, Clocks clocks) {
+    UnreportedTraces(KeptTraceSampler sampler, Map<Signal, Condition> dropping, Clocks clocks) {
+        this.dropping = dropping;
         keeping = sampler.keeping();
         shares = new KeptTraceShares(sampler.waitTime(), clocks);
+    }
+
+    boolean looksAt(Signal signal) {
+        return keeping.containsKey(signal) || dropping.containsKey(signal);
     }
 
     boolean isLarge() {
         return ids.size >= USUAL_IDS;
     }
 
-    /// @param frame of a signal that has a condition
+    /// @param frame of a signal that it [#looksAt]
     /// @param room how many more ids the output can remember
     void note(Frame frame, int room) {
         long arrival = frame.arrivalNanos();
         TenantId tenant = frame.header().tenant();
-        Condition condition = requireNonNull(keeping.get(frame.header().signal()));
+        Signal signal = frame.header().signal();
+        Optional<Condition> keeps = Optional.ofNullable(keeping.get(signal));
+        Optional<Condition> drops = Optional.ofNullable(dropping.get(signal));
+        Set<String> read = new HashSet<>(List.of(TRACE, SERVICE));
+        keeps.ifPresent(condition -> read.addAll(condition.columns()));
+        drops.ifPresent(condition -> read.addAll(Sets.union(condition.columns(), Set.of("tenant"))));
         DecodedBatchRows rows;
         try {
-            Predicate<String> isRead = Predicate.<String>isEqual(TRACE).or(SERVICE::equals);
-            rows = decoder.open(frame.header().signal(), frame.lentRows(), isRead.or(condition.columns()::contains));
+            rows = decoder.open(signal, frame.lentRows(), read::contains);
         } catch (IOException | MalformedBatchException e) {
             noteDoubt(arrival, arrival, "batch " + frame.id() + " cannot be read: " + FailureText.of(e));
             return;
         }
         boolean hasShare = shares.admits(tenant, room - ids.size);
         int before = ids.size;
-        noteIds(tenant, rows, condition.on(rows), arrival);
+        keeps.ifPresent(condition -> noteIds(tenant, rows, condition.on(rows), LongUnaryOperator.identity(), arrival));
+        drops.ifPresent(
+                condition -> noteIds(tenant, rows, condition.on(rows), DroppedTraceFilter.idsOf(rows), arrival));
         if (ids.size == before) {
             return;
         }
@@ -87,18 +99,19 @@ final class UnreportedTraces {
         shares.take(tenant, ids.size - before);
     }
 
-    private void noteIds(TenantId tenant, DecodedBatchRows rows, IntPredicate keeps, long arrivalNanos) {
+    private void noteIds(TenantId tenant, DecodedBatchRows rows, IntPredicate isMet, LongUnaryOperator naming,
+            long arrivalNanos) {
         DecodedColumn traces = rows.column(TRACE);
         DecodedColumn services = rows.column(SERVICE);
         long last = 0;
         for (int row = 0; row < rows.rows(); row++) {
-            if (!traces.isNull(row) && keeps.test(row) && KeptTraceSampler.idOf(traces, row) != last) {
+            if (!traces.isNull(row) && isMet.test(row) && KeptTraceSampler.idOf(traces, row) != last) {
                 last = KeptTraceSampler.idOf(traces, row);
                 if (ids.size == MAX_IDS) {
                     noteDoubt(arrivalNanos, arrivalNanos, "too many traces were kept while Postgres was away");
                     return;
                 }
-                ids.put(last);
+                ids.put(naming.applyAsLong(last));
                 shares.count(tenant, services, row);
             }
         }

@@ -1,4 +1,5 @@
-/// `select.keep_traces`: the sampling of traces by their tail. [OutputSampling] joins the parts for one output.
+/// `select.keep_traces`: the sampling of traces by their tail. The traces of `select.drop_traces` take the same way,
+/// under other ids. [OutputSampling] joins the parts for one output.
 ///
 /// ```
 /// WAL ─► KeptTraceFinder ─► KeptTraceStore ─► KeptTraceLoader ─► KeptTraceGate ─► the output

@@ -26,6 +26,7 @@ import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.follower.handoff.select.ExcludedValueCondition;
+import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.follower.handoff.select.MinSeverityCondition;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.ServiceNameCondition;
@@ -81,6 +82,21 @@ class OutputConfigFactoryTest {
                 .isEqualTo(new TraceSampler(0.5, TraceSampler.By.HASH));
         assertThat(OutputConfigWarnings.of(config, Instant.now())).singleElement().asString()
                 .contains("outputs[x]", "select.sample_by has no effect without select.sample");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            drop_traces: {spans: kind = 2, wait: 5s}                                   | 1   | 5
+            drop_traces: {spans: kind = 2}, sample: 0.5                                | 0.5 | 30
+            drop_traces: {spans: kind = 2}, keep_traces: {logs: flags = 1, wait: 9s}   | 0   | 9
+            """)
+    void aloneDropTracesSendsAllOtherTraces(String select, double share, int wait) throws Exception {
+        OutputRowSelection selection = OutputConfigFactory
+                .of(read("outputs: [{name: x, flight.endpoint: b, select: {" + select + "}}]")).getFirst().selection();
+
+        assertThat(selection.dropping()).hasToString("{TRACES=kind = 2}");
+        assertThat(selection.keptTraces()).get().extracting(KeptTraceSampler::others, KeptTraceSampler::waitTime)
+                .containsExactly(new TraceSampler(share), Duration.ofSeconds(wait));
     }
 
     @Test
@@ -275,6 +291,8 @@ class OutputConfigFactoryTest {
             flight.endpoint: b, select: {exclude: [url.path]}              | select.exclude is a section
             flight.endpoint: b, select: {sample: 0.1, keep_traces: {}}     | select.keep_traces needs spans or logs
             flight.endpoint: b, select.keep_traces.wait: 1m                | select.keep_traces needs spans or logs
+            flight.endpoint: b, select.drop_traces.wait: 1m                | select.drop_traces needs spans or logs
+            flight.endpoint: b, select: {keep_traces.logs: 'true', drop_traces: {logs: 'true', wait: 1m}} | has one wait
             flight.endpoint: b, sample: 0.5                                | the nearest known one is select.sample
             """)
     void aMistakeIsExplainedOnceAndShowsNoSecret(String keys, String explanation) {

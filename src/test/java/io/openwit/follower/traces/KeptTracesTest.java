@@ -40,6 +40,11 @@ class KeptTracesTest {
     private final TestClocks clocks = new TestClocks(Reading.ARRIVAL);
     private final MemoryKeptTraces store = new MemoryKeptTraces(clocks);
     private final Random random = new Random(Effort.SEED);
+
+    /// The spans that [#simulate] has sent to the nodes, by their traces.
+    private final Map<Long, Set<String>> spans = new HashMap<>();
+
+    private OutputRowSelection selection = SamplingNode.keeping("status_code = 2", SamplingNode.WAIT);
     private int maxIds = MAX_IDS;
     private SamplingNode one;
     private SamplingNode other;
@@ -104,6 +109,40 @@ class KeptTracesTest {
         assertSentExactly(simulate(Fault.CRASH, Fault.RENAME, Fault.EDIT));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theSentSpansEqualTheModelWithDroppedTraces(boolean keepsErrors) throws Exception {
+        maxIds = 10 * MAX_IDS;
+        selection = SamplingNode.dropping("starts_with(name, 'health')", keepsErrors);
+
+        Set<String> ofErrors = simulate(Fault.CRASH);
+
+        List<Set<String>> healthChecks = spans.values().stream()
+                .filter(names -> names.stream().anyMatch(name -> name.startsWith("health"))).toList();
+        assertThat(healthChecks).hasSizeBetween(spans.size() / 10, spans.size() * 2 / 3);
+        assertSentExactly(spans.values().stream()
+                .flatMap(names -> names.stream()
+                        .filter(name -> !healthChecks.contains(names) || keepsErrors && ofErrors.contains(name)))
+                .collect(Collectors.toSet()));
+    }
+
+    @Test
+    void aTraceIsDroppedOnlyForItsTenantAndNotInDoubt() throws Exception {
+        selection = SamplingNode.dropping("name = 'health'", false);
+        startWithClocks(0, 0);
+        one.accept(1, "child", false);
+        one.accept(new TenantId("acme"), "shop", SamplingNode.span(1, "of acme", false));
+        other.accept(1, "health", false);
+        pass(40);
+        assertThat(sent()).containsExactly("of acme");
+
+        one.accept(1, "in doubt", false);
+        store.isAway = true;
+        pass(100);
+
+        assertThat(sent()).containsExactlyInAnyOrder("of acme", "in doubt");
+    }
+
     private void assertSentExactly(Set<String> due) {
         assertThat(Sets.difference(due, sent())).as("missing with seed %d", Effort.SEED).isEmpty();
         assertThat(Sets.difference(sent(), due)).as("not due with seed %d", Effort.SEED).isEmpty();
@@ -138,16 +177,16 @@ class KeptTracesTest {
     /// @return the spans of the traces with an error
     private Set<String> simulate(Fault... faults) throws Exception {
         startWithClocks(random.nextInt(-150, 150), random.nextInt(-150, 150));
-        Map<Long, Set<String>> spans = new HashMap<>();
         Set<Long> failed = new HashSet<>();
         int healthyAt = 0;
         for (int second = 0; second < Effort.of(900, 2_500); second++) {
             SamplingNode node = random.nextBoolean() ? one : other;
             long trace = second / 20 * 3 + random.nextInt(3);
             boolean isError = random.nextInt(14) == 0;
+            String name = (second % 13 == 0 ? "health " : "span ") + second;
             if (node.isUp) {
-                node.accept(trace, "span " + second, isError);
-                spans.computeIfAbsent(trace, _ -> new HashSet<>()).add("span " + second);
+                node.accept(trace, name, isError);
+                spans.computeIfAbsent(trace, _ -> new HashSet<>()).add(name);
                 failed.addAll(isError ? Set.of(trace) : Set.of());
             }
             if (second == healthyAt) {
@@ -187,12 +226,12 @@ class KeptTracesTest {
 
     /// An output with a new name and new settings is another output. So the nodes keep one of the two in common.
     private void change(SamplingNode node, String name, String condition) throws IOException {
-        OutputRowSelection selection = SamplingNode.keeping(condition, SamplingNode.WAIT);
+        OutputRowSelection next = SamplingNode.keeping(condition, SamplingNode.WAIT);
         SamplingNode peer = node == one ? other : one;
         if (name.equals(node.output) ? name.equals(peer.output)
-                : selection.equals(node.selection) && selection.equals(peer.selection)) {
+                : next.equals(node.selection) && next.equals(peer.selection)) {
             node.output = name;
-            node.selection = selection;
+            node.selection = next;
             node.reload();
         }
     }
@@ -205,6 +244,10 @@ class KeptTracesTest {
         one = new SamplingNode(fresh, "n1", store, maxIds, clocks, Duration.ofSeconds(oneAhead));
         other = new SamplingNode(fresh, "n2", store, maxIds, clocks, Duration.ofSeconds(otherAhead));
         pass(2);
+        for (SamplingNode node : List.of(one, other)) {
+            node.selection = selection;
+            node.reload();
+        }
     }
 
     private void heal() throws IOException {

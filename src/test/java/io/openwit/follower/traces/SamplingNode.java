@@ -27,6 +27,7 @@ import io.openwit.follower.handoff.HandoffProtocol;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.SelectedRows;
 import io.openwit.follower.handoff.UsualWays;
+import io.openwit.follower.handoff.select.DroppedTraceFilter;
 import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.RowCondition;
@@ -115,6 +116,15 @@ final class SamplingNode implements AutoCloseable {
     static OutputRowSelection keeping(String condition, Duration wait) {
         return selecting(new KeptTraceSampler(
                 Map.of(Signal.TRACES, Condition.parse(Signal.TRACES, condition)), wait, new TraceSampler(0)));
+    }
+
+    /// Sends all traces but those that meet the condition.
+    static OutputRowSelection dropping(String condition, boolean keepsErrors) {
+        Map<Signal, Condition> keeping =
+                keepsErrors ? Map.of(Signal.TRACES, Condition.parse(Signal.TRACES, "status_code = 2")) : Map.of();
+        return new OutputRowSelection(EnumSet.allOf(Signal.class), Set.of(), List.of(
+                new DroppedTraceFilter(Map.of(Signal.TRACES, Condition.parse(Signal.TRACES, condition))),
+                new KeptTraceSampler(keeping, WAIT, new TraceSampler(1))));
     }
 
     static OutputRowSelection selecting(RowCondition condition) {

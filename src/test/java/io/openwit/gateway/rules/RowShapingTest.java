@@ -7,109 +7,33 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.UnknownFieldSet;
-import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
-import io.opentelemetry.proto.logs.v1.ResourceLogs;
-import io.openwit.base.keys.Config;
-import io.openwit.base.model.Batch;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.config.rules.CrossKeyChecks;
-import io.openwit.config.rules.RowRulesReader;
-import io.openwit.gateway.FakeRejects;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.source.SourceFixture;
-import io.openwit.wire.columnar.OpenedRows;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// `parse`, `discard` and `set`, from the configuration to the batches of a gateway.
-class RowShapingTest {
-    private static final TenantId ACME = new TenantId("acme");
-    private static final long TIME = SourceFixture.TIME + 123_456;
+class RowShapingTest extends ShapingFixture {
     private static final String DEBUG = "discard: [{name: debug, signal: logs, where: severity between 1 and 8}]";
-
-    private final FakeRejects letters = new FakeRejects();
-    private final SourceFixture source = new SourceFixture(letters);
-
-    @TempDir
-    private Path directory;
-
-    @AfterEach
-    void close() {
-        source.close();
-    }
-
-    private Config config(String yaml) throws Exception {
-        Path file = Files.writeString(directory.resolve("openwit.yaml"), yaml);
-        return CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), _ -> null);
-    }
-
-    private void use(Signal signal, String normalisation, String... otherKeys) throws Exception {
-        String yaml = "normalisation:\n" + normalisation.indent(2) + String.join("\n", otherKeys);
-        source.rules = RowRulesReader.book(config(yaml)).of(ACME, signal);
-    }
-
-    /// Two records with different bodies identify their request by their times.
-    private static LogRecord.Builder log(String body, String... attributes) {
-        LogRecord.Builder log = LogRecord.newBuilder().setObservedTimeUnixNano(TIME + body.length() % 100);
-        log.getBodyBuilder().setStringValue(body);
-        for (int i = 0; i < attributes.length; i += 2) {
-            log.addAttributesBuilder().setKey(attributes[i]).getValueBuilder().setStringValue(attributes[i + 1]);
-        }
-        return log;
-    }
-
-    private static byte[] request(String service, LogRecord.Builder... logs) {
-        ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
-        ResourceLogs.Builder resource = request.addResourceLogsBuilder();
-        resource.getResourceBuilder().addAttributesBuilder().setKey("service.name").getValueBuilder()
-                .setStringValue(service);
-        Stream.of(logs).forEach(resource.addScopeLogsBuilder()::addLogRecords);
-        return request.build().toByteArray();
-    }
-
-    private Outcome send(byte[] request) throws Exception {
-        source.batches.clear();
-        return source.export(ACME, Signal.LOGS, RequestEncoding.PROTOBUF, request);
-    }
-
-    private List<Map<String, @Nullable Object>> stored(byte[] request) throws Exception {
-        send(request);
-        return rows();
-    }
-
-    private List<Map<String, @Nullable Object>> rows() throws Exception {
-        List<Map<String, @Nullable Object>> rows = new ArrayList<>();
-        for (Batch batch : source.batches) {
-            rows.addAll(OpenedRows.of(batch.header().signal(), batch.rows()));
-        }
-        return rows;
-    }
 
     @Test
     void aJsonBodyFillsEmptyColumnsAndItsMessageReplacesIt() throws Exception {
@@ -136,9 +60,9 @@ class RowShapingTest {
 
         assertThat(stored(request("lb", log("WARN 10.0.0.1:80 slow")))).extracting("severity", "body", "attributes")
                 .containsExactly(tuple(13, "WARN 10.0.0.1:80 slow", Map.of("upstream", "10.0.0.1:80")));
-        assertThat(stored(request("shop", log("level=error msg=oh"), log("{\"level\":\"debug\",\"msg\":\"m\"}"))))
+        assertThat(stored(request("shop", log("ERROR: oh"), log("{\"level\":\"debug\",\"msg\":\"m\"}"))))
                 .extracting("severity", "body")
-                .containsExactly(tuple(17, "level=error msg=oh"), tuple(5, "m"));
+                .containsExactly(tuple(17, "ERROR: oh"), tuple(5, "m"));
     }
 
     @Test
@@ -491,14 +415,18 @@ class RowShapingTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = ';', quoteCharacter = '~', textBlock = """
-            normalisation.discard: [{signal: logs, where: "not regexp_matches(body, '%s') or false"}]
-            normalisation.set: [{signal: logs, where: "regexp_matches(body, '%s')", attributes: {a: b}}]
-            normalisation.parse: [{pattern: '%s(?P<a>b)'}]
-            normalisation.redact.patterns.own: '%s'
-            derive.counts: [{name: n, signal: logs, where: "regexp_matches(body, '%s')"}]
-            outputs: [{name: a, otlp.endpoint: 'http://127.0.0.1:1', select.where.logs: "regexp_matches(body, '%s')"}]
-            """)
+    @CsvSource(delimiter = ';', quoteCharacter = '~',
+            textBlock = """
+                    normalisation.discard: [{signal: logs, where: "not regexp_matches(body, '%s') or false"}]
+                    normalisation.set: [{signal: logs, where: "regexp_matches(body, '%s')", attributes: {a: b}}]
+                    normalisation.set: [{signal: logs, attributes: {a: {sql: "regexp_extract(body, '%s')"}}}]
+                    derive.spans: {by: ["regexp_extract(name, '%s')"]}
+                    outputs: [{name: a, otlp.endpoint: 'http://127.0.0.1:1', select.drop_traces.logs: "regexp_matches(body, '%s')"}]
+                    normalisation.parse: [{pattern: '%s(?P<a>b)'}]
+                    normalisation.redact.patterns.own: '%s'
+                    derive.counts: [{name: n, signal: logs, where: "regexp_matches(body, '%s')"}]
+                    outputs: [{name: a, otlp.endpoint: 'http://127.0.0.1:1', select.where.logs: "regexp_matches(body, '%s')"}]
+                    """)
     void aCostlyPatternGetsAWarning(String yaml) throws Exception {
         for (String pattern : List.of("word.{1,500}7", "^.*a[^b]{300}", "^.{1,500}7", "[0-9a-f]{64}.*a+",
                 "^[^|]{1,500}word", "^a,[*+].{1,500}7", "^.{1,500}7|[a]")) {

@@ -17,7 +17,8 @@ import java.util.function.LongPredicate;
 /// Unlike the other conditions, it needs other rows to judge one. Only a running output knows the kept traces, so any
 /// other sender takes all traces for kept.
 ///
-/// @param keeping a trace is kept if one of its rows meets the condition of its signal
+/// @param keeping a trace is kept if one of its rows meets the condition of its signal; empty if the output only
+///     drops traces
 /// @param waitTime the rows of a trace may arrive so long before the one that makes it kept
 /// @param isKept belongs to the thread that sends
 public record KeptTraceSampler(
@@ -44,13 +45,18 @@ public record KeptTraceSampler(
     }
 
     @Override
+    public RowCondition knowing(KeptTraces found) {
+        return new KeptTraceSampler(keeping, waitTime, others, found);
+    }
+
+    @Override
     public String toString() {
         return "KeptTraces" + new TreeMap<>(keeping) + "[wait=" + waitTime + ", " + others + "]";
     }
 
     @Override
     public String key() {
-        return "keep_traces";
+        return keeping.isEmpty() ? others.key() : "keep_traces";
     }
 
     @Override

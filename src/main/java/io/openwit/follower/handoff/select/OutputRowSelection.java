@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.condition.Condition;
 import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -44,15 +45,22 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, Lis
         return tenants.isEmpty() || tenants.contains(tenant);
     }
 
-    /// Empty without `select.keep_traces`.
+    /// Empty without `select.keep_traces` and `select.drop_traces`.
     public Optional<KeptTraceSampler> keptTraces() {
         return conditions.stream().filter(KeptTraceSampler.class::isInstance).map(KeptTraceSampler.class::cast)
                 .findAny();
     }
 
-    /// A short text that is equal for the selections which keep the same traces. Postgres stores it.
+    /// The conditions of `select.drop_traces`.
+    public Map<Signal, Condition> dropping() {
+        return conditions.stream().filter(DroppedTraceFilter.class::isInstance)
+                .map(each -> ((DroppedTraceFilter) each).dropping()).findAny().orElse(Map.of());
+    }
+
+    /// A short text that is equal for the selections which keep and drop the same traces. Postgres stores it.
     public String keepingKey() {
-        String text = new TreeSet<>(tenants) + " " + new TreeMap<>(keptTraces().orElseThrow().keeping());
+        String text = new TreeSet<>(tenants) + " " + new TreeMap<>(keptTraces().orElseThrow().keeping())
+                + (dropping().isEmpty() ? "" : " " + new TreeMap<>(dropping()));
         return UUID.nameUUIDFromBytes(text.getBytes(UTF_8)).toString();
     }
 
@@ -68,9 +76,7 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, Lis
     /// The selection of a running output that knows which traces are kept.
     public OutputRowSelection knowing(KeptTraceSampler.KeptTraces isKept) {
         return new OutputRowSelection(signals, tenants, conditions.stream()
-                .map(each -> each instanceof KeptTraceSampler(var keeping, var wait, var others, _)
-                        ? new KeptTraceSampler(keeping, wait, others, isKept)
-                        : each)
+                .map(each -> each.knowing(isKept))
                 .toList());
     }
 
@@ -109,10 +115,12 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, Lis
         return signals.contains(signal) ? "tenants" : "signals";
     }
 
-    /// The same selection without `select.sample` and `select.keep_traces`.
+    /// The same selection without `select.sample`, `select.keep_traces` and `select.drop_traces`.
     public OutputRowSelection withAllTraces() {
         return new OutputRowSelection(signals, tenants, conditions.stream()
-                .filter(each -> !(each instanceof TraceSampler || each instanceof KeptTraceSampler)).toList());
+                .filter(each -> !(each instanceof TraceSampler || each instanceof KeptTraceSampler
+                        || each instanceof DroppedTraceFilter))
+                .toList());
     }
 
     /// The same signals and tenants, without `select`.

@@ -6,12 +6,12 @@ import java.util.BitSet;
 import java.util.function.IntPredicate;
 
 /// One key of `select`. Every node and every retry comes to the same verdict, because it depends on the row alone,
-/// except in a [KeptTraceSampler]. Immutable.
+/// except in a [KeptTraceSampler] and a [DroppedTraceFilter]. Immutable.
 ///
 /// The result of `toString` is hashed into the stored identity of an output, so that text must never change.
 public sealed interface RowCondition
         permits MinSeverityCondition, ServiceNameCondition, ExcludedValueCondition, TraceSampler, WhereCondition,
-        KeptTraceSampler {
+        KeptTraceSampler, DroppedTraceFilter {
     /// The name of the key below `select`.
     String key();
 
@@ -23,6 +23,11 @@ public sealed interface RowCondition
     ///
     /// @param rows of a signal to which the condition applies
     IntPredicate isMetIn(DecodedBatchRows rows);
+
+    /// The condition for a running output, which knows the kept and dropped traces.
+    default RowCondition knowing(KeptTraceSampler.KeptTraces found) {
+        return this;
+    }
 
     /// Clears the bits of the rows that fail the condition, if it applies to their signal.
     default void narrow(DecodedBatchRows rows, BitSet wanted) {
