@@ -225,15 +225,16 @@ validation:
 
 normalisation:
   # turns the fields in the body of a log into columns and attributes, such as [{where: "service_name = 'shop'", format:
-  # json}]; format is json, text or auto, and a pattern with named groups can take its place; zone, such as
+  # json}]; format is json, logfmt, text or auto, and a pattern with named groups can take its place; zone, such as
   # Europe/Berlin, is that of times that name none; the first entry that matches applies; read again when the file
   # changes
   parse: []
   # rows that are acknowledged and counted, but neither stored nor sent, such as [{name: debug, signal: logs, where:
   # "severity between 1 and 8"}]; read again when the file changes
   discard: []
-  # texts that rows or their resources get as attributes, such as [{resource: {deployment.environment.name: prod}}]; an
-  # existing value stays unless overwrite is true; read again when the file changes
+  # texts that rows or their resources get as attributes, such as [{resource: {deployment.environment.name: prod}}];
+  # {sql: EXPRESSION} computes a text; an existing value stays unless overwrite is true; columns replaces name or
+  # severity_text; read again when the file changes
   set: []
   # keys of attributes that are not stored, such as [password, "internal.*"]; read again when the file changes
   drop: []
@@ -386,6 +387,14 @@ outputs: []
 #       logs: ""
 #       # how long rows wait in the WAL for a later row that makes their trace kept
 #       wait: 30s
+#     drop_traces:
+#       # all spans and logs of a trace are left out if one of its spans meets this condition in SQL, unless
+#       # select.keep_traces keeps the trace
+#       spans: ""
+#       # the same if one of its log records meets this condition in SQL
+#       logs: ""
+#       # takes the place of select.keep_traces.wait in an output without select.keep_traces
+#       wait: 30s
 #   # backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap: the
 #   # output skips batches and records which
 #   on_lag: backpressure
@@ -396,11 +405,14 @@ outputs: []
 derive:
   # time between two points of a derived series; read again when the file changes
   interval: 15s
+  # whether a derived point has all rows of its series, or those since the point before it; read again when the file
+  # changes
+  temporality: cumulative
   # derived series, which tenants and services share fairly; further rows count in series with
   # otel.metric.overflow=true; read again when the file changes
   max_series: 20000
   # makes traces.span.metrics.calls and traces.span.metrics.duration of all spans; {} turns it on, {by: [http.route]}
-  # adds attributes or columns, and {adjusted: true} weighs sampled spans; read again when the file changes
+  # adds attributes, columns or expressions, and {adjusted: true} weighs sampled spans; read again when the file changes
   spans: ""
   # sums of the rows that meet a condition, such as [{name: log.errors, signal: logs, where: "severity >= 17", by:
   # [exception.type]}]; read again when the file changes
