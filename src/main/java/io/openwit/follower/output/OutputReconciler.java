@@ -32,7 +32,7 @@ import java.util.stream.LongStream;
 /// | is new | it begins at the end of the WAL |
 /// | has a new name, and the [OutputConfig#identity] of a removed one | it takes over position, gaps and dead letters |
 /// | is gone, and has undelivered batches | these become a gap; without the archive, the change is refused |
-/// | waits less for its traces than before | it sends all traces of the backlog |
+/// | waits less for its traces than before, or has only dropped traces so far | it sends all traces of the backlog |
 ///
 /// A crash between two steps may leave a gap of batches that were delivered, but never loses a batch.
 public final class OutputReconciler {
@@ -168,19 +168,21 @@ public final class OutputReconciler {
             followers.begin(output.follower(), end);
         }
         output.use(config.identity());
-        resumeWait(output, config.selection().keptTraces().map(KeptTraceSampler::waitTime).orElse(Duration.ZERO), end);
+        resumeWait(output, config.selection().keptTraces(), end);
     }
 
-    private void resumeWait(OutputDirectory output, Duration wait, WalPosition end) throws IOException {
+    private void resumeWait(OutputDirectory output, Optional<KeptTraceSampler> kept, WalPosition end) throws IOException {
+        Duration wait = kept.map(KeptTraceSampler::waitTime).orElse(Duration.ZERO);
+        boolean onlyDrops = kept.filter(own -> own.keeping().isEmpty()).isPresent();
         OutputWaitFile before = OutputWaitFile.read(output);
         // A finder without the file comes from version 0.5.0.
         boolean isShorter = wait.compareTo(before.waitTime()) < 0
                 || wait.isZero() && followers.positions().containsKey(output.finder());
-        WalPosition unsampled = isShorter || before.unsampledBefore().bytes() > end.bytes()
+        WalPosition unsampled = isShorter || before.onlyDrops() && !onlyDrops || before.unsampledBefore().bytes() > end.bytes()
                 ? end
                 : before.unsampledBefore();
         OutputWaitFile after = new OutputWaitFile(
-                wait, followers.hasUndelivered(output.follower(), unsampled) ? unsampled : WalPosition.BEGINNING);
+                wait, followers.hasUndelivered(output.follower(), unsampled) ? unsampled : WalPosition.BEGINNING, onlyDrops);
         if (!after.equals(before)) {
             after.write(output);
         }

@@ -13,21 +13,24 @@ import java.util.Optional;
 ///
 /// @param waitTime `select.keep_traces.wait` when the output was last opened; zero without that key
 /// @param unsampledBefore the batches before this position were to wait longer, so all their traces are sent
-public record OutputWaitFile(Duration waitTime, WalPosition unsampledBefore) {
+/// @param onlyDrops whether the output had only `select.drop_traces`, and so has looked for no traces to keep
+public record OutputWaitFile(Duration waitTime, WalPosition unsampledBefore, boolean onlyDrops) {
     static final String NAME = "wait.txt";
-    static final OutputWaitFile NONE = new OutputWaitFile(Duration.ZERO, WalPosition.BEGINNING);
+    static final OutputWaitFile NONE = new OutputWaitFile(Duration.ZERO, WalPosition.BEGINNING, false);
 
     private static final String KIND = "output-wait";
+    private static final String ONLY_DROPS = "only-drops";
 
     /// A damaged file reads as one whose whole backlog is in doubt.
     public static OutputWaitFile read(OutputDirectory output) throws IOException {
         try {
             Optional<OutputWaitFile> found = ChecksummedTextFormat.read(
                     output.disk(), output.path().resolve(NAME), KIND, lines -> new OutputWaitFile(
-                            Duration.parse(lines.get(0)), new WalPosition(Long.parseLong(lines.get(1)))));
+                            Duration.parse(lines.get(0)), new WalPosition(Long.parseLong(lines.get(1))),
+ lines.contains(ONLY_DROPS)));
             return found.orElse(NONE);
         } catch (DamagedFileException _) {
-            return new OutputWaitFile(Duration.ZERO, new WalPosition(Long.MAX_VALUE));
+            return new OutputWaitFile(Duration.ZERO, new WalPosition(Long.MAX_VALUE), false);
         }
     }
 
@@ -36,7 +39,7 @@ public record OutputWaitFile(Duration waitTime, WalPosition unsampledBefore) {
             output.disk().deleteDurably(output.path().resolve(NAME));
         } else {
             output.disk().replace(output.path().resolve(NAME), ChecksummedTextFormat.encode(
-                    KIND, List.of(waitTime.toString(), Long.toString(unsampledBefore.bytes()))));
+                    KIND, List.of(waitTime.toString(), Long.toString(unsampledBefore.bytes()), onlyDrops ? ONLY_DROPS : "")));
         }
     }
 }

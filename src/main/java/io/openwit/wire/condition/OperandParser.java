@@ -144,7 +144,8 @@ final class OperandParser {
                     ? name + " is a test, and gives no value"
                     : "there is no function " + name.replaceAll("\\p{Cntrl}", " ") + "; the nearest known one is "
                             + NameSuggester.of(name, Stream.concat(SqlFunctions.NAMES.stream(),
-                                    ConditionParser.FUNCTIONS.stream()).toList()).orElseThrow());
+                                    ConditionParser.FUNCTIONS.stream()).toList()).orElseThrow()
+ + " (values come from " + String.join(", ", SqlFunctions.NAMES) + ")");
         }
         tokens.advance();
         tokens.expect("(");

@@ -143,6 +143,21 @@ class KeptTracesTest {
         assertThat(sent()).containsExactlyInAnyOrder("of acme", "in doubt");
     }
 
+    @Test
+    void anOutputThatHasOnlyDroppedTracesLosesNoWaitingErrorWhenItBeginsToKeepThem() throws Exception {
+        selection = SamplingNode.dropping("name = 'health'", false);
+        startWithClocks(0, 0);
+        one.accept(1, "failed", true);
+        pass(5);
+
+        one.selection = SamplingNode.keeping("status_code = 2", SamplingNode.WAIT);
+        one.reload();
+        one.accept(2, "later", false);
+        pass(80);
+
+        assertThat(sent()).containsExactly("failed");
+    }
+
     private void assertSentExactly(Set<String> due) {
         assertThat(Sets.difference(due, sent())).as("missing with seed %d", Effort.SEED).isEmpty();
         assertThat(Sets.difference(sent(), due)).as("not due with seed %d", Effort.SEED).isEmpty();

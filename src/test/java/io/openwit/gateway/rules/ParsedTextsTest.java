@@ -40,6 +40,17 @@ class ParsedTextsTest extends ShapingFixture {
         assertThat(hex(row.get("trace_id"))).isEqualTo(TRACE);
     }
 
+    @Test
+    void aColouredKeyIsReadAndHidden() throws Exception {
+        use(Signal.LOGS, "parse: [{format: logfmt}]\ndrop: [password]");
+
+        Map<String, @Nullable Object> row =
+                stored(request("shop", log("\033[36mn\033[0m=1 \033[1;36mpassword\033[0m=s3cr3t"))).getFirst();
+
+        assertThat(row).containsEntry("attributes", Map.of("n", "1"));
+        assertThat(row.toString()).doesNotContain("s3cr3t");
+    }
+
     /// `text` reads these times too.
     @ParameterizedTest
     @ValueSource(strings = {

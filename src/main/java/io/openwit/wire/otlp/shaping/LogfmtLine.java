@@ -9,6 +9,8 @@ import java.util.List;
 ///
 /// Source: go-logfmt, `Decoder.ScanKeyval`.
 public final class LogfmtLine {
+    private static final byte ESCAPE = 0x1b;
+
     private final List<Pair> pairs = new ArrayList<>();
     private boolean hasOtherWords;
     private final boolean hasFurtherLines;
@@ -20,7 +22,8 @@ public final class LogfmtLine {
     public LogfmtLine(byte[] text, int from, int end) {
         int at = from;
         while (at < end && text[at] != '\n') {
-            at = isBlank(text[at]) ? at + 1 : readWord(text, at, end);
+            int word = afterColours(text, at, end);
+            at = word > at ? word : isBlank(text[at]) ? at + 1 : readWord(text, at, end);
         }
         hasFurtherLines = at < end - 1;
     }
@@ -31,7 +34,9 @@ public final class LogfmtLine {
         while (sign < end && !isBlank(text[sign]) && text[sign] != '=' && text[sign] != '"') {
             sign++;
         }
-        boolean isPair = sign > from && sign < end && text[sign] == '=';
+        long key = Slice.of(from, sign - from);
+        sign = afterColours(text, sign, end);
+        boolean isPair = Slice.length(key) > 0 && sign < end && text[sign] == '=';
         int value = isPair ? sign + 1 : sign;
         boolean isQuoted = value < end && text[value] == '"';
         int at = isQuoted ? value + 1 : value;
@@ -41,9 +46,25 @@ public final class LogfmtLine {
         hasOtherWords |= !isPair;
         if (isPair) {
             int content = isQuoted ? value + 1 : value;
-            pairs.add(new Pair(Slice.of(from, sign - from), Slice.of(content, at - content), isQuoted));
+            pairs.add(new Pair(key, Slice.of(content, at - content), isQuoted));
         }
         return isQuoted ? Math.min(end, at + 1) : at;
+    }
+
+    /// Passes over sequences such as `ESC[36m`, which logrus writes around its keys. Source: ECMA-48, "SGR".
+    private static int afterColours(byte[] text, int from, int end) {
+        int after = from;
+        while (after + 1 < end && text[after] == ESCAPE && text[after + 1] == '[') {
+            int at = after + 2;
+            while (at < end && text[at] >= '0' && text[at] <= ';') {
+                at++;
+            }
+            if (at == end || text[at] != 'm') {
+                break;
+            }
+            after = at + 1;
+        }
+        return after;
     }
 
     private static boolean isBlank(byte character) {
