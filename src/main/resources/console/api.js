@@ -39,6 +39,22 @@ export async function post(path, body, parameters = {}) {
   return (await call(path, parameters, {method: 'POST', body})).json();
 }
 
+const SCAN_PAUSE_MILLIS = 500;
+
+/** Repeats a request that reads the archive until its result is there. `onWait` takes words about the progress. */
+export async function scan(path, body, parameters, signal, onWait) {
+  for (;;) {
+    const {state, rows, result} = await (await call(path, parameters, {method: 'POST', body, signal})).json();
+    if (state === 'done') {
+      return result;
+    }
+    onWait(
+      state === 'waiting' ? 'Waiting for another scan …' : `Reading the archive: ${rows.toLocaleString('en')} rows …`,
+    );
+    await new Promise(resolve => setTimeout(resolve, SCAN_PAUSE_MILLIS));
+  }
+}
+
 /** Runs SQL. */
 export async function query(sql, signal) {
   return readAnswer(await call('query', {}, {method: 'POST', body: sql, signal}));

@@ -2,6 +2,7 @@
 
 import * as api from './api.js';
 import {openBacklog} from './backlog.js';
+import {openCost} from './cost.js';
 import {h, patch, show} from './dom.js';
 import {openFind} from './find.js';
 import {openFlow} from './flow.js';
@@ -27,6 +28,7 @@ const VIEWS = new Map([
   ['tail', {title: 'Tail', open: openTail}],
   ['sql', {title: 'SQL', open: openSql}],
   ['backlog', {title: 'Backlog', open: openBacklog}],
+  ['cost', {title: 'Cost', open: openCost}],
   ['tenants', {title: 'Tenants', open: openTenants}],
 ]);
 

@@ -23,6 +23,7 @@ import {
 import {RANGES} from './period.js';
 import {link} from './route.js';
 import {LEVELS, showMatches} from './search.js';
+import {showSent} from './sent.js';
 import {MAX_SPANS, fetchSpans, waterfall} from './waterfall.js';
 
 const REFRESH_MILLIS = 2000;
@@ -38,7 +39,7 @@ const STATES = {
   SKIPPED: ['skipped', 'bad'],
 };
 
-/** The node records that an output has passed a batch, but not which of its rows the output has selected. */
+/** Postgres knows that an output has passed a batch, but not which of its rows the output has selected. */
 const OUTPUT_STATES = {...STATES, HANDED_OFF: ['in progress', 'warn'], STORED: ['processed', 'ok']};
 const PROCESSED = 'This output has sent the rows of the batch that it selects, which may be none.';
 
@@ -59,7 +60,7 @@ const isId = text => traceIdOf(text) !== undefined || /^\S+-[0-9a-f]{8}-\d+-\d+$
 const asWords = words => h('a', {href: link('find', {words})}, 'Search the logs and spans for this text');
 
 export function openFind(root, {id = '', span, ...filter}, visit) {
-  const [data, batches] = [h('.stack', h('p.muted', 'Looking …')), h('.stack')];
+  const [data, sent, batches] = [h('.stack', h('p.muted', 'Looking …')), h(''), h('.stack')];
   const input = (name, value, placeholder) =>
     h('input', {name, value, placeholder, spellcheck: 'false', autocomplete: 'off'});
   const times = ['from', 'to'].map(name => input(name, filter[name], 'YYYY-MM-DD hh:mm'));
@@ -92,6 +93,7 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
       h('button.primary', 'Find'),
     ),
     data,
+    sent,
     batches,
   );
   hideRange();
@@ -103,8 +105,14 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
   }
   if (!visit.flow.has.storage) {
     show(data, empty('This node has no storage', 'Only a node with storage can find logs and traces.'));
+    if (traceId) {
+      visit.attempt(() => showSent(sent, traceId, [], visit), failedIn(sent));
+    }
   } else if (traceId) {
-    const showAll = async () => showBatches(batches, await showTrace(data, {traceId, id, span}, visit), visit);
+    const showAll = async () => {
+      const ids = await showTrace(data, {traceId, id, span}, visit);
+      await Promise.all([showBatches(batches, ids, visit), ids.length > 0 && showSent(sent, traceId, ids, visit)]);
+    };
     visit.attempt(showAll, failedIn(data));
   } else {
     visit.attempt(() => showMatches(data, filter, visit), failedIn(data));

@@ -8,6 +8,10 @@
 create macro number(x) as invoke(
     lambda openwit_double: case when not isnan(openwit_double) then openwit_double end, try_cast(x as double));
 
+-- As in LogPattern.
+create macro log_pattern(x) as left(regexp_replace(
+    regexp_extract(left(x, 1024), '^[^\r\n]*'), '(=)[^ \t,"=]+|[^ \t,"=]*[0-9/@][^ \t,"=]*', '\1*', 'g'), 200);
+
 -- For equality. A text that is no number becomes NaN, which differs from all numbers.
 create macro openwit_number_or_nan(x) as invoke(
     lambda openwit_text: case when openwit_text is not null

@@ -87,6 +87,26 @@ public enum AdminPath {
             "200 with `cursor`, `rows`, `more` if rows wait, `skipped_rows`, and `skipped_uncounted` if that count may"
                     + " be too low. 400 for a malformed parameter or another's tenant. 404 on a node without a WAL."
                     + " 503 if too many viewers wait."),
+    COST(
+            "POST", "/api/cost",
+            "What is large in this node's archive, as `openwit cost` shows it. Repeat the request until it is done.",
+            AdminAccessLevel.OWNER,
+            "All optional: `from`, an age such as `1h` (the default), at most `24h`; `output`, whose selection is"
+                    + " tried. An operator's body is a draft of `select`.",
+            "200 with `state`: `waiting`, `reading`, or `done` with `result`. 400 for a mistake. 404 on a node"
+                    + " without an archive."),
+    CAPS(
+            "GET", "/api/caps",
+            "The groups that have exceeded a cap of an output in the last two minutes.",
+            AdminAccessLevel.OWNER,
+            "",
+            "200 with `outputs` and `groups`. 404 on a node without a WAL."),
+    SENT(
+            "POST", "/api/sent",
+            "What each output of this node has sent of a trace. Repeat the request until it is done.",
+            AdminAccessLevel.OWNER,
+            "`trace`. The body has the ids of up to 50 of its batches; without them, the last hour is searched.",
+            "As for `/api/cost`."),
     BATCHES(
             "GET", "/api/batches",
             "Searches for batches, the newest first.",
@@ -301,6 +321,7 @@ public enum AdminPath {
     public AdminRouteException missing() {
         return AdminRouteException.unknown(switch (this) {
             case QUERY -> "this node has no storage: ask a storage node";
+            case COST, SENT -> "this node has no archive: ask an ingest node with archive.enabled";
             case BATCH, BATCHES -> "this node keeps no metadata of batches: ask an ingest node";
             case LETTERS, LETTER, REDRIVE, SET_ASIDE ->
                 "this node has no dead letters: ask an ingest node or a gateway";

@@ -11,6 +11,7 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
+import io.openwit.cli.terminal.ResendProgressPrinter;
 import io.openwit.follower.archive.ArchiveBatchSource;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveReader;
@@ -18,6 +19,7 @@ import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.RestoreBatchFilter;
 import io.openwit.follower.archive.bucket.ArchiveBucketBatchSource;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;
+import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.NamedStorageEndpoint;
@@ -25,16 +27,16 @@ import io.openwit.follower.handoff.StorageEndpointHistory;
 import io.openwit.follower.output.ArchiveToOutputRestorer;
 import io.openwit.follower.output.ArchiveToOutputRestorer.Request;
 import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.output.RestoreNotes;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wal.BadSectorTolerantDisk;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.DateTimeException;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -101,14 +103,11 @@ final class ArchiveRestoreCommand extends Subcommand {
                     + " The other keys apply.")
     private boolean allTraces;
 
-    @Option(
-            names = "--from",
-            paramLabel = "TIME",
-            description = "Only batches that arrived at this time or later, such as 2026-11-24T10:00:00Z.")
-    private @Nullable String from;
+    @Mixin
+    private RowFetchOptions rowOptions = new RowFetchOptions();
 
-    @Option(names = "--to", paramLabel = "TIME", description = "Only batches that arrived before this time.")
-    private @Nullable String to;
+    @Mixin
+    private ArchiveSelectionOptions.Times times = new ArchiveSelectionOptions.Times();
 
     @Option(
             names = "--state",
@@ -123,20 +122,26 @@ final class ArchiveRestoreCommand extends Subcommand {
 
     @Override
     public Integer call() throws CommandException, ConfigException, InterruptedException {
-        ArchiveSelection selection =
-                archiveOptions.selection(nanos("--from", from, Long.MIN_VALUE), nanos("--to", to, Long.MAX_VALUE));
-        Optional<OutputConfig> output = outputOptions.read(spec, true, "--gaps", "--all-rows", "--all-traces");
-        if (!allRows && !allTraces && output.flatMap(config -> config.selection().keptTraces()).isPresent()) {
-            throw CommandException
-                    .usage("the output has select.keep_traces or drop_traces, and the archive does not say which traces"
-                            + " were kept: add --all-traces to send them all");
+        ArchiveSelection selection = times.of(archiveOptions.selection(), Optional.empty());
+        Optional<OutputConfig> output = outputOptions.read(spec, true,
+                Stream.concat(Stream.of("--gaps", "--all-rows", "--all-traces"), RowFetchOptions.NAMES.stream())
+                        .toArray(String[]::new));
+        if (rowOptions.isGiven() && (gaps || state != null)) {
+            throw CommandException.usage("--gaps and --state do not go with " + String.join(", ", RowFetchOptions.NAMES));
+        }
+        if (!allRows && !allTraces && !rowOptions.ignoresKeptTraces()
+                && output.flatMap(config -> config.selection().keptTraces()).isPresent()) {
+            throw CommandException.usage("the output has select.keep_traces or drop_traces, and the archive does not say"
+ + " which traces were kept: add --all-traces to send them all, or --left-out to send what the backend lacks");
         }
         try (ProgressBar bar = openBar("restoring", Unit.ROWS)) {
             ResendProgressPrinter report = new ResendProgressPrinter(ResendProgressPrinter.Source.ARCHIVE,
-                    spec.commandLine(), Optional.of(bar));
+                    spec.commandLine(), Optional.of(bar), new SystemClocks());
             Optional<Request> request = output.map(config -> new Request(config, selection, allRows, gaps));
             boolean hasEverything;
-            if (archiveOptions.isBucket()) {
+            if (rowOptions.isGiven()) {
+                hasEverything = fetch(request.orElseThrow(), report);
+            } else if (archiveOptions.isBucket()) {
                 hasEverything = fromBucket(request, selection, report);
             } else if (request.isPresent()) {
                 hasEverything = toOutput(open(selection, bar), request.get(), report);
@@ -145,9 +150,25 @@ final class ArchiveRestoreCommand extends Subcommand {
             }
             return hasEverything ? ExitCode.DONE : ExitCode.FAILED;
         } catch (IOException e) {
-            throw CommandException.failed(
-                    "the restore stopped: " + FailureText.of(e) + "; the same command continues it", e);
+            String same = times.absolute(selection);
+            throw CommandException.failed("the restore stopped: " + FailureText.of(e) + "; the same command"
+                    + (same.isEmpty() ? "" : " with" + same)
+                    + (rowOptions.isGiven() && !rowOptions.isLeftOut() ? " begins it again" : " continues it"), e);
         }
+    }
+
+    private boolean fetch(Request request, ResendProgressPrinter report)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        try (ObjectStore store = outputOptions.configuration.objects()) {
+            ScannedArchive archive = archiveOptions.scanned(disk, store, outputOptions.configuration.archiveUrl());
+            try (Closeable _ = rowOptions.lock(disk, archive, request.output())) {
+                return rowOptions.fetch(this, archive, request, report);
+            }
+        }
+    }
+
+    private RestoreNotes notesIn(ScannedArchive archive, Request request) throws IOException {
+        return new RestoreNotes(archive, request.output(), clocks, new SecureRandom(), this::warn, Optional.of(this::warn));
     }
 
     private ArchiveReader open(ArchiveSelection selection, ProgressBar bar)
@@ -196,12 +217,12 @@ final class ArchiveRestoreCommand extends Subcommand {
     private boolean toOutput(ArchiveBucketReader reader, Request request, ResendProgressPrinter report)
             throws CommandException, IOException, InterruptedException {
         String key = "output " + request.output().keyOf(request.selection(), request.part().toString());
-        BatchSource source = new ArchiveBucketBatchSource(
-                reader, request.part(), _ -> (_, _) -> true,
-                OutputResendOptions.target(request.output(), request.selection()));
+        ResendTarget target = OutputResendOptions.target(request.output(), request.selection());
         ResendCheckpoint answered = ResendCheckpoint.open(disk, stateOr(usualState(reader, key)), key);
-        try (answered) {
-            ResendProgress counts = report.resume(answered).run(source);
+        try (answered; RestoreNotes notes = notesIn(new ScannedArchive.InBucket(reader), request)) {
+            ArchiveBatchSource.Scope all = notes.scope(_ -> true, false);
+            ResendProgress counts =
+                    report.resume(answered).run(new ArchiveBucketBatchSource(reader, request.part(), _ -> all, target));
             report.printSum(counts, false);
             // An OTLP backend stores a duplicate, so the answers stay until it has everything.
             if (counts.complete()) {
@@ -230,8 +251,8 @@ final class ArchiveRestoreCommand extends Subcommand {
         say(plan(request, restore.gaps()));
         ResendTarget target = OutputResendOptions.target(request.output(), request.selection());
         ArchiveToOutputRestorer.Result result;
-        try {
-            result = restore.run(target, stateOr(restore.usualState()), report::resume);
+        try (RestoreNotes notes = notesIn(new ScannedArchive.OnDisk(disk, reader, Optional.empty()), request)) {
+            result = restore.run(target, stateOr(restore.usualState()), report::resume, notes);
             report.printSum(result.counts(), false);
         } finally {
             report.printRows(request.output());
@@ -311,16 +332,5 @@ final class ArchiveRestoreCommand extends Subcommand {
         FlightEndpoint given = checked(() -> FlightEndpoint.parse(text.substring(text.indexOf('=') + 1)));
         return flight.to(given, 1, known.stream().filter(each -> each.address().endpoint().isAt(given)
                 && (given.tls() || !each.address().endpoint().tls())).findFirst());
-    }
-
-    private static long nanos(String option, @Nullable String text, long absent) throws CommandException {
-        if (text == null) {
-            return absent;
-        }
-        try {
-            return Instant.EPOCH.until(Instant.parse(text), ChronoUnit.NANOS);
-        } catch (DateTimeException | ArithmeticException e) {
-            throw CommandException.usage(option + " must be a time such as 2026-11-24T10:00:00Z, not " + text, e);
-        }
     }
 }

@@ -1,6 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -11,11 +12,14 @@ import io.openwit.base.process.CommandException;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;
+import io.openwit.follower.archive.scan.ScannedArchive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.LocalDate;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -38,6 +42,50 @@ final class ArchiveSelectionOptions {
 
     @Option(names = "--signal", paramLabel = "S", description = "logs, traces or metrics. Default: all.")
     private @Nullable String signal;
+
+    /// The time of arrival that a command reads of an archive.
+    static final class Times {
+        @Option(
+                names = "--from",
+                paramLabel = "TIME",
+                description = "Only batches that arrived at this time or later, such as 2026-11-24T10:00:00Z, or 2h for"
+                        + " two hours ago.")
+        private @Nullable String from;
+
+        @Option(names = "--to", paramLabel = "TIME", description = "Only batches that arrived before this time.")
+        private @Nullable String to;
+
+        private final Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+
+        /// @param usualFrom counts if `--from` is not given
+        ArchiveSelection of(ArchiveSelection part, Optional<String> usualFrom) throws CommandException {
+            long first = nanos("--from", from == null ? usualFrom.orElse(null) : from, Long.MIN_VALUE);
+            return part.between(first, nanos("--to", to, Long.MAX_VALUE));
+        }
+
+        /// The options that give the same times later; empty if no time is relative.
+        String absolute(ArchiveSelection selected) {
+            return (isRelative(from) ? " --from " + Instant.ofEpochSecond(0, selected.fromArrivalNanos()) : "")
+                    + (isRelative(to) ? " --to " + Instant.ofEpochSecond(0, selected.toArrivalNanos()) : "");
+        }
+
+        private static boolean isRelative(@Nullable String text) {
+            return text != null && !text.contains(":");
+        }
+
+        private long nanos(String option, @Nullable String text, long absent) throws CommandException {
+            if (text == null) {
+                return absent;
+            }
+            try {
+                Instant time = isRelative(text) ? now.minus(ConfigValueType.duration(text)) : Instant.parse(text);
+                return Instant.EPOCH.until(time, ChronoUnit.NANOS);
+            } catch (DateTimeException | ArithmeticException | IllegalArgumentException e) {
+                throw CommandException.usage(
+                        option + " must be a time such as 2026-11-24T10:00:00Z, or an age such as 2h, not " + text, e);
+            }
+        }
+    }
 
     boolean isBucket() {
         return source.contains("://");
@@ -74,14 +122,13 @@ final class ArchiveSelectionOptions {
         return reader;
     }
 
-    ArchiveSelection selection(long fromArrivalNanos, long toArrivalNanos) throws CommandException {
+    ArchiveSelection selection() throws CommandException {
         try {
             return new ArchiveSelection(
                     Optional.ofNullable(day).map(LocalDate::parse),
                     Optional.ofNullable(tenant).map(TenantId::new),
                     Optional.ofNullable(signal).map(Signal::ofLabel),
-                    fromArrivalNanos,
-                    toArrivalNanos);
+                    Long.MIN_VALUE, Long.MAX_VALUE);
         } catch (DateTimeException e) {
             throw CommandException.usage("--day must be a day such as 2026-11-24, not " + day, e);
         } catch (IllegalArgumentException e) {
@@ -89,8 +136,11 @@ final class ArchiveSelectionOptions {
         }
     }
 
-    ArchiveSelection selection() throws CommandException {
-        return selection(Long.MIN_VALUE, Long.MAX_VALUE);
+    /// @param copy `archive.url` of the node
+    ScannedArchive scanned(Disk disk, ObjectStore store, Optional<ObjectUrl> copy) throws CommandException {
+        return isBucket()
+                ? new ScannedArchive.InBucket(open(store))
+                : new ScannedArchive.OnDisk(disk, open(disk), copy.map(url -> new ScannedArchive.OnDisk.Copy(store, url)));
     }
 
     CommandException unreadable(IOException e) {

@@ -55,6 +55,7 @@ public final class Main implements Runnable {
             BatchCommand.class,
             WalCommand.class,
             ArchiveCommand.class,
+            CostCommand.class,
             BackupCommand.class,
             LakeCommand.class,
             BenchCommand.class,

@@ -4,6 +4,7 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.SystemClocks;
@@ -11,8 +12,10 @@ import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.config.ConfigOverrides;
+import io.openwit.config.ConfigReader;
 import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.config.rules.SingleOutputConfigReader;
+import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
@@ -81,12 +84,17 @@ final class OutputResendOptions {
                     LakeConfigCheck.buckets(Optional.ofNullable(file), overrides(Optional.empty())), new Metrics());
         }
 
+        Optional<ObjectUrl> archiveUrl() throws ConfigException {
+            return ConfigReader.read(Optional.ofNullable(file), overrides(Optional.empty()), System::getenv, _ -> List.of())
+                    .get(ArchiveSettings.ARCHIVE_URL);
+        }
+
         /// Empty if no configuration is given.
         List<LocalNodeConfig.Storage> storage() throws CommandException, ConfigException {
             return isGiven() ? LocalNodeConfig.read(Optional.ofNullable(file), sets).storage() : List.of();
         }
 
-        private OutputConfig output(String name, Optional<String> forward) throws CommandException, ConfigException {
+        OutputConfig output(String name, Optional<String> forward) throws CommandException, ConfigException {
             return SingleOutputConfigReader.read(name, Optional.ofNullable(file), overrides(forward), System::getenv);
         }
 

@@ -8,12 +8,10 @@ import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.terminal.TraceNote;
 import io.openwit.cli.terminal.TraceWaterfall;
+import io.openwit.follower.archive.scan.ArchivedRowFilter;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -27,9 +25,6 @@ import picocli.CommandLine.Parameters;
         })
 final class TraceCommand extends AdminClientCommand {
     static final int MAX_ROWS = 1_000;
-
-    private static final Pattern ID = Pattern.compile(
-            "H{2}-(H{32})-H{16}-H{2}|(H{1,32}|H{8}(?:-H{4}){3}-H{12})".replace("H", "\\p{XDigit}"));
 
     /// A longer text is cut. Java's deepest stack trace, of 1,024 frames, fits.
     private static final int MAX_CHARS = 262_144;
@@ -69,11 +64,7 @@ final class TraceCommand extends AdminClientCommand {
 
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
-        Matcher parts = ID.matcher(id.strip());
-        if (!parts.matches()) {
-            throw CommandException.usage("ID must be up to 32 hex digits, a UUID or a traceparent header, not " + id);
-        }
-        String digits = Objects.requireNonNullElse(parts.group(1), parts.group(2));
+        String digits = checked("ID ", () -> ArchivedRowFilter.traceIdOf(id));
         List<TraceWaterfall.Span> spans = ask(admin, SPANS.formatted(digits, MAX_ROWS + 1), TraceWaterfall.Span.class);
         List<TraceNote> logs = ask(admin, LOGS.formatted(digits, MAX_ROWS + 1), TraceNote.class);
         warnings.forEach(this::warn);

@@ -12,6 +12,7 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
+import io.openwit.cli.terminal.ResendProgressPrinter;
 import io.openwit.follower.copy.LostNodeWalCopy;
 import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.otlp.OutputProgressFile;
@@ -129,7 +130,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         List<String> undelivered =
                 known.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
         ResendProgressPrinter report =
-                new ResendProgressPrinter(ResendProgressPrinter.Source.WAL_COPY, spec.commandLine(), Optional.empty());
+                new ResendProgressPrinter(ResendProgressPrinter.Source.WAL_COPY, spec.commandLine(), Optional.empty(), new SystemClocks());
         boolean isComplete;
         if (output.isPresent()) {
             // Without any head, nothing is known about the outputs, and nothing counts as undelivered.
@@ -219,7 +220,7 @@ final class WalReplayCommand extends WalCommand.Reading {
                 ProgressBar bar = openBar("replaying", Unit.BYTES)) {
             bar.expect(replay::backlogBytes);
             ResendProgressPrinter report =
-                    new ResendProgressPrinter(ResendProgressPrinter.Source.WAL, spec.commandLine(), Optional.of(bar));
+                    new ResendProgressPrinter(ResendProgressPrinter.Source.WAL, spec.commandLine(), Optional.of(bar), new SystemClocks());
             ResendProgress counts = send(replay, output, before, report);
             // An OTLP backend stores a duplicate, so the answers of an output stay until it has everything.
             if (before != null && (output.isPresent() ? counts.complete() : counts.failures() == 0)) {

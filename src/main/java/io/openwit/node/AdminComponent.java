@@ -16,6 +16,7 @@ import io.openwit.admin.api.RejectedInputRecorder;
 import io.openwit.admin.api.SeenSchemaPage;
 import io.openwit.admin.api.SourceTokenChecker;
 import io.openwit.admin.api.SqlQueryPage;
+import io.openwit.admin.console.cost.CostPages;
 import io.openwit.admin.console.flow.ClusterFlowPage;
 import io.openwit.admin.console.flow.FlowHistoryPage;
 import io.openwit.admin.console.flow.FlowPage;
@@ -32,6 +33,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.StepperThreads;
+import io.openwit.base.process.TaskThread;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.OtherStorageNodes;
 import io.openwit.config.AdminSettings;
@@ -46,6 +48,7 @@ import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.repair.LakeRepair;
 import io.openwit.storage.publish.LakeLedgerWatch;
 import io.openwit.wal.ingest.IngestSettings;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,6 +66,7 @@ final class AdminComponent {
     private final NodeId self;
     private final Instant started;
     private final List<DeadLettersOfKind> ofInput = new ArrayList<>();
+    private final List<TaskThread> scanThreads = new ArrayList<>();
     private Optional<AdminServer> server = Optional.empty();
     private Optional<DeadLetterConsolePages> rejects = Optional.empty();
     private Optional<IngestComponent> ingest = Optional.empty();
@@ -132,6 +136,10 @@ final class AdminComponent {
         explainNoStorage();
         PostgresBatchLookup finder = new PostgresBatchLookup(own.metadata().database());
         new BatchLookupPages(finder::find, finder::search).addTo(routes());
+        new CostPages(wiring, own::outputs, finder::find, name -> {
+            scanThreads.add(new TaskThread(name));
+            return scanThreads.getLast();
+        }).addTo(routes());
         routes().add(AdminPath.TAIL, new TailPage(own.node().wal(), own.node().fingerprintKey(), wiring.clocks(),
                 Runtime.getRuntime().availableProcessors()));
     }
@@ -204,6 +212,8 @@ final class AdminComponent {
     /// A second call does nothing.
     void close() {
         server.ifPresent(AdminServer::close);
+        // A scan only reads, and ends by itself when its viewer has gone.
+        scanThreads.forEach(thread -> thread.stop(Duration.ZERO));
     }
 
     private NodeReadiness status(ClusterComponent cluster) {

@@ -19,6 +19,7 @@ import io.openwit.cluster.ReplacedProcessWatch;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.follower.FollowerLifecycle;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
+import io.openwit.follower.output.OutputService;
 import io.openwit.wal.Wal;
 import io.openwit.wal.backlog.FollowerBacklogs;
 import io.openwit.wal.ingest.IngestConfig;
@@ -100,6 +101,10 @@ final class IngestComponent {
 
     FollowerLifecycle followers() {
         return followers.all();
+    }
+
+    List<OutputService.Open> outputs() {
+        return followers.outputs().get();
     }
 
     List<RecipientDeadLetters> letters() {

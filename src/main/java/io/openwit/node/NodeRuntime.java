@@ -190,6 +190,10 @@ public final class NodeRuntime {
         return rows(signal, metrics().storageRows);
     }
 
+    public Config config() {
+        return config;
+    }
+
     /// The metrics of this node.
     ///
     /// @throws IllegalStateException the node has not been started

@@ -139,6 +139,7 @@ public record Demo(
             OutputRowCounts spans = OutputRowCounts.of(node.metrics(), output);
             say("an output got %,d of %,d spans: all traces with an error, and a tenth of the others",
                     spans.sent(), spans.sent() + spans.leftOut().getOrDefault("keep_traces", 0L));
+            DemoCost.lines(node.config()).forEach(this::say);
             for (String query : QUERIES) {
                 say("\n" + query.replace("\n", "\n  ") + ";");
                 admin.query(query, "format=table", System.out);

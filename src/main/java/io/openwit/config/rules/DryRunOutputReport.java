@@ -71,7 +71,8 @@ public final class DryRunOutputReport {
                     + (leftOut == 0 ? "" : reasons)
                     + output.selection.keptTraces().filter(kept -> !kept.keeping().isEmpty())
                             .map(_ -> "; keep_traces decides later").orElse("")
-                    + (output.selection.dropping().isEmpty() ? "" : "; drop_traces decides later"));
+                    + (output.selection.dropping().isEmpty() ? "" : "; drop_traces decides later")
+ + (output.selection.caps().isEmpty() ? "" : "; cap decides later"));
         }
         lines.addAll(listed);
         if (rows > listed.size()) {

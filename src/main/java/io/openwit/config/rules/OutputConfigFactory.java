@@ -52,6 +52,7 @@ import io.openwit.follower.output.OtlpOutputEndpoint;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputConfig.Backend;
 import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.follower.output.OutputEntryKeys;
 import io.openwit.follower.output.OutputHeadersReader;
 import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
@@ -114,10 +115,11 @@ public final class OutputConfigFactory {
             double share = keeps && !entry.hasSample() ? 0 : entry.get(SAMPLE);
             conditions.add(new KeptTraceSampler(
                     entry.keeping(), entry.get(keeps ? KEEP_WAIT : DROP_WAIT),
-                    new TraceSampler(share, entry.get(SAMPLE_BY))));
+                    new TraceSampler(share, entry.get(SAMPLE_BY)), entry.get(OutputEntryKeys.KEEP_PER_MINUTE)));
         } else if (entry.get(SAMPLE) < 1) {
             conditions.add(new TraceSampler(entry.get(SAMPLE), entry.get(SAMPLE_BY)));
         }
+        conditions.addAll(entry.get(OutputEntryKeys.CAP));
         return new OutputRowSelection(Set.copyOf(entry.get(SIGNALS)), Set.copyOf(entry.get(TENANTS)), conditions);
     }
 

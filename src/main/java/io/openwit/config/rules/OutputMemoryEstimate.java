@@ -2,6 +2,7 @@ package io.openwit.config.rules;
 
 import io.openwit.base.keys.Config;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
+import io.openwit.follower.handoff.select.CapCounter;
 import io.openwit.follower.output.OutputConfigEntry;
 import io.openwit.follower.output.OutputEntryKeys;
 import io.openwit.follower.traces.KeptTraceFinder;
@@ -26,7 +27,8 @@ final class OutputMemoryEstimate {
     }
 
     private static long heapBytes(OutputConfigEntry entry) {
-        return sendingBytes(entry) + (entry.waitsForTraces() ? KeptTraceFinder.HEAP_BYTES : 0);
+        return sendingBytes(entry) + (entry.waitsForTraces() ? KeptTraceFinder.HEAP_BYTES : 0)
+ + (entry.get(OutputEntryKeys.CAP).isEmpty() ? 0 : CapCounter.HEAP_BYTES);
     }
 
     private static long sendingBytes(OutputConfigEntry entry) {

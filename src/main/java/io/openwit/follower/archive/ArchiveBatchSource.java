@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.LocalDate;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -35,6 +36,13 @@ public record ArchiveBatchSource(ArchiveReader reader, ArchiveSelection selectio
     public interface Scope {
         /// Called once for a batch that it declines. A file is opened only for batches that it takes.
         boolean takes(TenantId tenant, Archived batch);
+
+        /// Clears the rows of a batch that must not be sent.
+        ///
+        /// @return hears what has become of the others
+        default Resend.RowListener narrow(Archived batch, BitSet rows) throws IOException {
+            return (_, _) -> {};
+        }
     }
 
     private record Placed(CataloguedArchiveFile file, Archived batch) {}
@@ -116,7 +124,7 @@ public record ArchiveBatchSource(ArchiveReader reader, ArchiveSelection selectio
         }
         try {
             if (resend.wants(batch.id()) && stream != null) {
-                send(resend, to, file.tenant(), file.signal(),
+                send(resend, to, scope, file.tenant(), file.signal(),
                         fileCache.splitter.read(file.signal(), file.batches(), batch, stream::noted));
             }
         } catch (MalformedBatchException e) {
@@ -128,7 +136,7 @@ public record ArchiveBatchSource(ArchiveReader reader, ArchiveSelection selectio
     /// Checks an archived batch, and sends it.
     ///
     /// @throws MalformedBatchException the data differs from what was written; nothing was sent
-    public static void send(Resend resend, ResendTarget to, TenantId tenant, Signal signal,
+    public static void send(Resend resend, ResendTarget to, Scope scope, TenantId tenant, Signal signal,
             JoinedBatchSplitter.Single single)
             throws IOException, MalformedBatchException, InterruptedException {
         Archived batch = single.entry();
@@ -136,7 +144,8 @@ public record ArchiveBatchSource(ArchiveReader reader, ArchiveSelection selectio
         ArchivedBatchOrigin split = ArchivedBatchOrigin.split(messages);
         BatchToResend kept =
                 new BatchToResend(batch.id(), split.origin(), tenant, signal, batch.rows(), split.sealed());
-        resend.send(to, kept, messages.remaining());
+        BitSet wanted = kept.allRows();
+        resend.send(to, kept, wanted, messages.remaining(), scope.narrow(batch, wanted));
     }
 
     public static String lineOf(ArchiveDamage damage) {

@@ -40,6 +40,12 @@ public final class ArchiveCatalogueTailReader {
     private Mark done;
     private Mark scanned = Mark.START;
     private boolean hasMetDone;
+
+    /// The last mark before which all batches have arrived before [#wantedFromNanos], and whether the entries that
+    /// were scanned since then are so early too.
+    private Mark early = Mark.START;
+    private boolean isEarly;
+    private long wantedFromNanos;
     private boolean isOpen;
     private boolean isDamaged;
     private long bytesLeft;
@@ -105,7 +111,19 @@ public final class ArchiveCatalogueTailReader {
         }
     }
 
+    /// In place of the first [#refresh]: also moves the mark to about the first batch that has arrived at this time or
+    /// later. [#bytesLeft] and [#rowsLeft] stay as they were before that.
+    public void refreshFrom(long arrivalNanos) throws IOException {
+        wantedFromNanos = arrivalNanos;
+        isEarly = true;
+        refresh();
+        done = early;
+        hasMetDone = true;
+        isEarly = false;
+    }
+
     private void forget() {
+        early = Mark.START;
         files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
         scanned = Mark.START;
         hasMetDone = false;
@@ -121,6 +139,10 @@ public final class ArchiveCatalogueTailReader {
                 rowsLeft += batch.rows();
                 // A damaged catalogue can leave the mark within a joined batch.
                 hasMetDone &= offset > done.bytes || !batch.isJoined();
+            }
+            if (isEarly && entry instanceof Archived batch) {
+                isEarly = batch.arrivalNanos() < wantedFromNanos;
+                early = isEarly && !batch.isJoined() ? scanned : early;
             }
             scanned = after(scanned, entry, offset);
             hasMetDone |= scanned.equals(done);

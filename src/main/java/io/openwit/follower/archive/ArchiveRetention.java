@@ -4,6 +4,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
+import io.openwit.follower.sent.SentRecordDirectory;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -65,6 +66,7 @@ final class ArchiveRetention {
                 disk.rename(config.dir().resolve(ArchiveDayPaths.folderOf(day)), config.dir().resolve(DROPPED + day));
             }
             removeDropped();
+            removeSentRecord();
         } catch (IOException e) {
             failed(e);
         }
@@ -106,6 +108,16 @@ final class ArchiveRetention {
         for (String name : disk.list(config.dir())) {
             if (name.startsWith(DROPPED)) {
                 deleteTree(config.dir(), name);
+            }
+        }
+    }
+
+    /// An output may write notes on a day after its deletion, so each run looks for them.
+    private void removeSentRecord() throws IOException {
+        LocalDate first = ArchiveDayPaths.days(disk, config.dir()).stream().findFirst().orElse(LocalDate.MIN);
+        for (LocalDate day : SentRecordDirectory.days(disk, config.dir())) {
+            if (day.isBefore(first)) {
+                disk.deleteTree(SentRecordDirectory.folderOf(config.dir(), day));
             }
         }
     }

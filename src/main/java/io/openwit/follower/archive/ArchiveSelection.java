@@ -4,7 +4,9 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
+import java.time.Instant;
 import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.Optional;
 
 /// Selects a part of an archive.
@@ -27,6 +29,22 @@ public record ArchiveSelection(
     /// Whether a batch of this file is selected.
     public boolean holds(CataloguedArchiveFile file, Archived batch) {
         return holds(file.day()) && holds(new Key(file.tenant(), file.signal())) && holds(batch);
+    }
+
+    /// Whether a day may have selected batches, by its name and by the times.
+    public boolean touches(LocalDate candidate) {
+        return holds(candidate) && !candidate.isBefore(dayOf(fromArrivalNanos))
+                && !candidate.isAfter(dayOf(toArrivalNanos));
+    }
+
+    /// The UTC day of a time in nanoseconds since 1970.
+    public static LocalDate dayOf(long nanos) {
+        return LocalDate.ofInstant(Instant.ofEpochSecond(0, nanos), ZoneOffset.UTC);
+    }
+
+    /// The same part in another time.
+    public ArchiveSelection between(long fromNanos, long toNanos) {
+        return new ArchiveSelection(day, tenant, signal, fromNanos, toNanos);
     }
 
     boolean holds(LocalDate candidate) {

@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The batches from the oldest unanswered one to the last that was read, in WAL order. The follower's position stands
@@ -14,13 +15,16 @@ import org.jspecify.annotations.Nullable;
 public final class DeliveryWindow<D extends BatchDelivery> {
     private volatile int limit;
     private final FollowerCursor follower;
+    private final Consumer<BatchDelivery> onLeaving;
     private final ArrayDeque<D> deliveries = new ArrayDeque<>();
     private final Map<BatchId, D> byId = new HashMap<>();
     private @Nullable D lastStored;
     private long done;
 
     /// @param limit batches that it holds at most
-    DeliveryWindow(int limit, FollowerCursor follower) {
+    /// @param onLeaving is told of each batch before the follower's position passes it
+    DeliveryWindow(int limit, FollowerCursor follower, Consumer<BatchDelivery> onLeaving) {
+        this.onLeaving = onLeaving;
         this.limit = limit;
         this.follower = follower;
     }
@@ -94,6 +98,7 @@ public final class DeliveryWindow<D extends BatchDelivery> {
                 first = deliveries.peekFirst()) {
             deliveries.removeFirst();
             byId.remove(first.id);
+            onLeaving.accept(first);
             D before = lastStored;
             if (first.isStored() && (before == null || before.id.compareTo(first.id) < 0)) {
                 lastStored = first;

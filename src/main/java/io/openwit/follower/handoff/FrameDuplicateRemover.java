@@ -2,7 +2,8 @@ package io.openwit.follower.handoff;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.handoff.select.RowChoice;
+import io.openwit.follower.handoff.select.RowChooser;
 import io.openwit.follower.handoff.select.SampledSpans;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.BatchSealer;
@@ -41,20 +42,21 @@ public final class FrameDuplicateRemover {
     /// @param sealed the result may share its bytes
     /// @param wanted loses the rows that are not selected
     /// @throws MalformedBatchException the rows are not what was sealed
-    public SelectedRows of(Signal signal, ByteBuffer sealed, BitSet wanted, OutputRowSelection selection)
+    public SelectedRows of(Signal signal, ByteBuffer sealed, BitSet wanted, RowChooser selection)
             throws MalformedBatchException {
         DecodedBatchRows opened = selection.looksAtRows(signal) ? decoder.open(signal, sealed) : null;
-        Map<String, Integer> leftOut = opened == null ? Map.of() : selection.narrow(opened, wanted);
+        RowChoice choice = opened == null
+                ? new RowChoice(wanted, Map.of(), SampledSpans.NONE, new BitSet())
+                : selection.choose(opened, wanted);
         int count = wanted.cardinality();
         if (count == 0) {
-            return new SelectedRows(ByteBuffer.allocate(0), 0, leftOut);
+            return new SelectedRows(ByteBuffer.allocate(0), 0, choice.leftOut());
         }
-        SampledSpans sampled = opened == null ? SampledSpans.NONE : selection.sampledAmong(opened, wanted);
-        if (sampled.isEmpty() && count == SealedArrowMessages.of(sealed).record().rows()) {
-            return new SelectedRows(sealed, count, leftOut);
+        if (!choice.changesRows() && count == SealedArrowMessages.of(sealed).record().rows()) {
+            return new SelectedRows(sealed, count, choice.leftOut());
         }
-        DecodedBatchRows rows = opened == null ? openOnce(signal, sealed) : sampled.withThresholds(opened);
-        return new SelectedRows(SelectedRowsBatchBuilder.keep(rows, wanted, sealer), count, leftOut);
+        DecodedBatchRows rows = opened == null ? openOnce(signal, sealed) : choice.outgoing(opened);
+        return new SelectedRows(SelectedRowsBatchBuilder.keep(rows, wanted, sealer), count, choice.leftOut());
     }
 
     /// Duplicates are rare, so no memory is kept for the next batch that has some.

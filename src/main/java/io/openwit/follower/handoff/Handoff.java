@@ -9,6 +9,7 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.telemetry.ThreadLoopTimes.State;
+import io.openwit.follower.handoff.select.CapCounter;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
@@ -142,6 +143,11 @@ public final class Handoff implements Stepper, AutoCloseable {
         return sentBytes;
     }
 
+    /// The groups that have exceeded their cap lately. Thread-safe.
+    public List<CapCounter.Capped> capped() {
+        return context.capped();
+    }
+
     /// Moves a batch that waits for the recipient to the dead letters. Thread-safe.
     ///
     /// @param maySetAside tells whether the tenant's batches may be moved; a batch of another tenant counts as unknown
@@ -229,6 +235,7 @@ public final class Handoff implements Stepper, AutoCloseable {
             request.result.complete(new DeadLetterMoveResult.Refused("as its delivery is stopping"));
         }
         protocol.close();
+        context.sent().close();
         reader.recordDamage(damageRecorders);
         if (window.done() > committed) {
             follower.commit();
@@ -298,6 +305,7 @@ public final class Handoff implements Stepper, AutoCloseable {
             return;
         }
         nextCommitNanos = now + COMMIT_NANOS;
+        context.sent().force();
         follower.commit();
         committed = window.done();
         protocol.committed();

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff;
 
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.handoff.select.RowChooser;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.FrameBookmark;
@@ -163,7 +163,7 @@ public final class HandoffBatchReader {
     ///
     /// @throws IOException the WAL cannot be read; the call may be repeated
     /// @throws MalformedBatchException the rows are not what was sealed
-    public SelectedRows lend(Frame frame, OutputRowSelection selection) throws IOException, MalformedBatchException {
+    public SelectedRows lend(Frame frame, RowChooser selection) throws IOException, MalformedBatchException {
         SelectedRows rows = selection.looksAtRows(frame.header().signal())
                 ? duplicateRemover.of(frame.header().signal(), frame.lentRows(), frame.keep(), selection)
                 : new SelectedRows(duplicateRemover.of(frame), frame.header().rows() - frame.duplicates());
@@ -190,7 +190,7 @@ public final class HandoffBatchReader {
     ///
     /// @param undelivered the rows that the recipient lacks, before the selection
     /// @throws IOException the WAL cannot be read; the call may be repeated
-    public SelectedRows forDeadLetter(Frame frame, BitSet undelivered, OutputRowSelection selection)
+    public SelectedRows forDeadLetter(Frame frame, BitSet undelivered, RowChooser selection)
             throws IOException {
         int count = undelivered.cardinality();
         try {

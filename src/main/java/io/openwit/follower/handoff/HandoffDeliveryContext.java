@@ -1,18 +1,31 @@
 package io.openwit.follower.handoff;
 
+import static java.util.Objects.requireNonNull;
+
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.select.CapCounter;
 import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.handoff.select.RowCapper;
+import io.openwit.follower.handoff.select.RowChoice;
+import io.openwit.follower.handoff.select.RowChooser;
+import io.openwit.follower.sent.SentNote;
+import io.openwit.follower.sent.SentRecordStore;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -37,6 +50,8 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
     public final RandomGenerator random;
     public final Telemetry telemetry;
 
+    private final RowCapper capper;
+    private OutputSentNotes sent;
     private final Wakeup wakeup = new Wakeup();
 
     /// Null if batches are sent as soon as possible.
@@ -62,7 +77,10 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
         this.random = random;
         this.telemetry = telemetry;
         reader = new HandoffBatchReader(follower);
-        window = new DeliveryWindow<>(maxBatches, follower);
+        capper = new RowCapper(recipient.selection(), clocks);
+        sent = new OutputSentNotes(Optional.empty(), false, clocks);
+        window = new DeliveryWindow<>(
+                maxBatches, follower, batch -> sent.passed(batch.id, batch.arrivalNanos, batch.position));
         this.deadLetters = new DeadLetterWriter(deadLetters, deadLetterThreads, this::news);
     }
 
@@ -97,10 +115,44 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
         return frame;
     }
 
-    /// The rows of a batch that the recipient gets.
-    public OutputRowSelection selectionOf(BatchDelivery batch) {
-        OutputRowSelection selection = recipient.selection();
-        return gate != null && gate.keepsAllTraces(batch) ? selection.withAllTraces() : selection;
+    /// Lets the output note which rows it has sent. Call this before the first step.
+    ///
+    /// @param store owned by this from now on
+    public void noteIn(SentRecordStore store) {
+        sent = new OutputSentNotes(Optional.of(store), !recipient.selection().equals(OutputRowSelection.ALL), clocks);
+    }
+
+    public OutputSentNotes sent() {
+        return sent;
+    }
+
+    /// The groups that have exceeded their cap lately. Thread-safe.
+    public List<CapCounter.Capped> capped() {
+        return capper.capped();
+    }
+
+    /// Chooses the rows of a batch that the recipient gets, the same ones at each call.
+    public RowChooser selectionOf(BatchDelivery batch) {
+        return new RowChooser() {
+            @Override
+            public boolean looksAtRows(Signal signal) {
+                return recipient.selection().looksAtRows(signal);
+            }
+
+            @Override
+            public RowChoice choose(DecodedBatchRows rows, BitSet wanted) {
+                if (!looksAtRows(batch.signal)) {
+                    return OutputRowSelection.ALL.choose(rows, wanted);
+                }
+                if (batch.choice == null) {
+                    batch.choice = capper.choose(rows, batch.uniqueRows(), batch.tenant, batch.arrivalNanos,
+                            gate != null && gate.keepsAllTraces(batch));
+                }
+                RowChoice first = batch.choice;
+                wanted.and(first.rows());
+                return new RowChoice(wanted, first.leftOut(), first.sampled(), first.lastBeforeCap());
+            }
+        };
     }
 
     /// Takes a new batch into the window.
@@ -115,6 +167,7 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
             BatchHeader header = frame.header();
             recipient.countLeftOut(header.signal(),
                     Map.of(recipient.selection().keyAgainst(header.signal()), header.rows() - frame.duplicates()));
+            sent.passed(frame.id(), frame.arrivalNanos(), frame.position());
             window.pass(frame.end());
             return null;
         }
@@ -134,8 +187,10 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
         BatchDeadLetter deadLetter = new BatchDeadLetter(
                 frame.id(), frame.origin(), frame.header().tenant(), frame.header().signal(), rows.count(),
                 Instant.ofEpochSecond(0, clocks.wallNanos() - ageNanos), stage, recipient.endpoint(), why, 0, 0);
+        BatchDelivery delivery = requireNonNull(window.find(frame.id()));
         deadLetters.write(deadLetter, rows.sealed(), (whyNot, now) -> {
             if (whyNot.isEmpty()) {
+                sent.note(SentNote.Kind.REJECTED, delivery);
                 recipient.count(deadLetter.signal(), HandoffRecipient.Result.REFUSED, deadLetter.rows());
             }
             listener.written(whyNot, now);

@@ -59,9 +59,14 @@ public final class ArchiveToOutputRestorer {
         this.disk = disk;
         this.archive = archive;
         this.request = request;
-        data = archive.directory().toAbsolutePath().resolve("..").normalize();
+        data = dataOf(archive);
         directory = OutputDirectory.of(disk, data, request.output.name());
         gaps = OutputGap.list(directory);
+    }
+
+    /// The data directory of the archive's node.
+    static Path dataOf(ArchiveReader archive) {
+        return archive.directory().toAbsolutePath().resolve("..").normalize();
     }
 
     /// The output's directory beside the archive. It may not exist.
@@ -91,12 +96,12 @@ public final class ArchiveToOutputRestorer {
     /// @param to has [Request#selection]
     /// @param resends gives the loop for the opened state
     /// @throws IOException the backend or the disk failed; the same request continues
-    public Result run(ResendTarget to, Path state, Function<ResendCheckpoint, Resend> resends)
+    public Result run(ResendTarget to, Path state, Function<ResendCheckpoint, Resend> resends, RestoreNotes notes)
             throws IOException, InterruptedException {
         GapBatchFinder gapBatches = GapBatchFinder.read(disk, archive, gaps);
         FilledOutputGapFinder finder = new FilledOutputGapFinder(disk, data, archive, gapBatches);
         ArchiveBatchSource source = new ArchiveBatchSource(
-                archive, request.part, (_, batch) -> !request.gapsOnly || !gapBatches.gapsOf(batch).isEmpty(), to);
+                archive, request.part, notes.scope(batch -> !request.gapsOnly || !gapBatches.gapsOf(batch).isEmpty(), request.gapsOnly), to);
         boolean fillsGaps = directory.ownerOfGaps().map(request.output::deliversAs).orElse(true);
         boolean fillsGapsInPassing = fillsGaps && !request.gapsOnly && !gaps.isEmpty();
         // Both files are locked before anything is sent.

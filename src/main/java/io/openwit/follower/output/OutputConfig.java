@@ -7,6 +7,7 @@ import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.sent.SentRecordOwner;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.OptionalLong;
@@ -43,13 +44,21 @@ public record OutputConfig(
     /// What an output with a new name must share with one of the last start to be the same: address, selection and
     /// account. Of the account it has only 16 bits of a hash, which do not give a secret away.
     public String identity() {
+        return delivery() + account();
+    }
+
+    /// What the files of its sent record say about it.
+    public SentRecordOwner recordOwner() {
+        return new SentRecordOwner(name, keyOf(OutputRowSelection.ALL, ""), account(), false);
+    }
+
+    private String account() {
         List<?> account = switch (backend) {
             case Backend.Otlp(OtlpBackendConfig endpoint) ->
                 List.of(endpoint.url(), new TreeMap<>(endpoint.headers()), endpoint.tokenFile());
             case Backend.Flight(HandoffConfig config) -> List.of(config.tokenFile());
         };
-        String hash = UUID.nameUUIDFromBytes(account.toString().getBytes(UTF_8)).toString().substring(0, 4);
-        return delivery() + hash;
+        return UUID.nameUUIDFromBytes(account.toString().getBytes(UTF_8)).toString().substring(0, 4);
     }
 
     /// Whether an [#identity] has this address and selection. The account may differ, because keys are rotated.

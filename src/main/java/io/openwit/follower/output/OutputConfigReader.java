@@ -5,6 +5,8 @@ import static java.util.stream.Collectors.joining;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.keys.YamlConfigValuesReader;
+import io.openwit.base.keys.YamlException;
+import io.openwit.base.keys.YamlReader;
 import io.openwit.base.keys.YamlStructureReader;
 import io.openwit.base.keys.YamlValue;
 import io.openwit.base.keys.YamlValue.Field;
@@ -73,6 +75,26 @@ public final class OutputConfigReader {
         List<OutputConfigEntry> all = new ArrayList<>(entries);
         reader.entry(fields, _ -> origin).ifPresent(all::add);
         return List.copyOf(all);
+    }
+
+    /// An entry without a real backend, whose `select` is a draft. Variables are not read.
+    ///
+    /// @throws IllegalArgumentException the message has the mistakes, each with its line
+    public static OutputConfigEntry ofDraft(String select) {
+        List<String> mistakes = new ArrayList<>();
+        try {
+            YamlValue draft = YamlReader.readWithoutVariables(select);
+            Fields fields = new Fields(
+                    Map.of(
+                            OutputEntryKeys.NAME.name(), new Field(new Text("draft", 0), 0),
+                            OutputEntryKeys.OTLP_ENDPOINT.name(), new Field(new Text("http://draft", 0), 0),
+                            "select", new Field(draft, 1)),
+                    1);
+            return new OutputConfigReader(mistakes::add).entry(fields, line -> "line " + line)
+                    .orElseThrow(() -> new IllegalArgumentException(String.join("; ", mistakes)));
+        } catch (YamlException e) {
+            throw new IllegalArgumentException("line " + e.line() + ": " + e.getMessage(), e);
+        }
     }
 
     /// Empty if the entry has no valid name.

@@ -27,6 +27,7 @@ import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.follower.handoff.select.RowCap;
 import io.openwit.follower.handoff.select.TraceSampler;
 import io.openwit.wire.condition.Condition;
 import java.nio.file.Path;
@@ -141,6 +142,9 @@ public final class OutputEntryKeys {
             "select.keep_traces.wait", time(Duration.ofSeconds(1), Duration.ofMinutes(15)), Duration.ofSeconds(30),
             "how long rows wait in the WAL for a later row that makes their trace kept");
 
+    public static final ConfigKey<Optional<Integer>> KEEP_PER_MINUTE = ENTRY.key(
+            "select.keep_traces.per_minute", optional(OutputKeyTypes.PER_MINUTE), Optional.empty(),
+            "how many traces each service can make kept in a minute, on each node; the others fall to select.sample");
     public static final ConfigKey<Optional<Condition>> DROP_SPANS = ENTRY.key(
             "select.drop_traces.spans", optional(OutputKeyTypes.condition(Signal.TRACES)), Optional.empty(),
             "all spans and logs of a trace are left out if one of its spans meets this condition in SQL, unless"
@@ -154,6 +158,10 @@ public final class OutputEntryKeys {
             "select.drop_traces.wait", KEEP_WAIT.type(), KEEP_WAIT.defaultValue(),
             "takes the place of select.keep_traces.wait in an output without select.keep_traces");
 
+    public static final ConfigKey<List<RowCap>> CAP = ENTRY.key(
+            "select.cap", OutputKeyTypes.CAPS, List.of(),
+            "lets through the first rows of each group in each minute, on each node, such as [{signal: logs, by:"
+                    + " [service_name, log_pattern(body)], per_minute: 100}]; an entry may have a where");
     public static final ConfigKey<OnLag> ON_LAG = ENTRY.key(
             "on_lag", choice(OnLag.class), OnLag.BACKPRESSURE,
             "backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap:"

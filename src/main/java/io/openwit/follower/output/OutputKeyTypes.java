@@ -8,6 +8,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.net.UrlHostParser;
 import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.select.RowCap;
 import io.openwit.wire.condition.Condition;
 import java.util.List;
 import java.util.Locale;
@@ -66,6 +67,12 @@ final class OutputKeyTypes {
             "TRACE, DEBUG, INFO, WARN, ERROR or FATAL, a step above one such as INFO2, or a number, 1 to 24",
             OutputKeyTypes::severity,
             OutputKeyTypes::severityName);
+
+    static final ConfigValueType<Integer> PER_MINUTE = ConfigValueType.integer(1, 1_000_000_000);
+
+    static final ConfigValueType<List<RowCap>> CAPS = new ConfigValueType<>(
+            "a list of {signal, where, by, per_minute}", RowCapReader::read,
+            caps -> caps.isEmpty() ? "" : caps.toString(), false);
 
     private OutputKeyTypes() {}
 

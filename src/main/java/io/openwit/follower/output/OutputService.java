@@ -13,6 +13,7 @@ import io.openwit.follower.ReportedFollowerPosition;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.deadletter.RecipientDeadLetterService;
 import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.select.CapCounter;
 import io.openwit.follower.metastore.OutputGapSource;
 import io.openwit.follower.metastore.OutputStateAtStart;
 import io.openwit.wal.FollowerCursor;
@@ -53,6 +54,11 @@ public final class OutputService extends RecipientDeliveryService {
         /// @throws IOException the change is made again
         void changed(long walEnd) throws IOException;
     }
+
+    /// An output as the console shows it.
+    ///
+    /// @param capped the groups that have exceeded a cap lately
+    public record Open(OutputConfig config, List<CapCounter.Capped> capped) {}
 
     /// Opens the followers. Nothing is sent before [#takeOver].
     ///
@@ -114,6 +120,11 @@ public final class OutputService extends RecipientDeliveryService {
             outputs.follow(configured.get());
             files.look(outputs.directories());
         }));
+    }
+
+    /// Thread-safe.
+    public List<Open> open() {
+        return outputs.running().stream().map(RunningOutput::shown).toList();
     }
 
     public Map<OutputDirectory, Handoff> handoffs() {

@@ -8,6 +8,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.follower.FollowerDescription;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.deadletter.RecipientDeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.follower.deadletter.RedriveTarget;
@@ -32,6 +33,7 @@ import io.openwit.follower.handoff.otlp.client.BackendClient;
 import io.openwit.follower.metastore.KeptTraceTables;
 import io.openwit.follower.metastore.OutputStateAtStart;
 import io.openwit.follower.resend.ResendTarget;
+import io.openwit.follower.sent.SentRecordDirectory;
 import io.openwit.follower.traces.KeptTraceFinder;
 import io.openwit.follower.traces.OutputSampling;
 import io.openwit.wal.FollowerCursor;
@@ -163,9 +165,21 @@ final class RunningOutput {
     }
 
     private <D extends BatchDelivery> HandoffDeliveryContext<D> deliveryContext() {
-        return new HandoffDeliveryContext<>(
+        HandoffDeliveryContext<D> delivery = new HandoffDeliveryContext<>(
                 follower, recipient, Handoff.MAX_WINDOW, refused.letters(), context.deadLetters.writer(),
                 wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
+        if (wiring.get(ArchiveSettings.ARCHIVE_ENABLED)) {
+            delivery.noteIn(new SentRecordDirectory(
+                    context.disk, wiring.directory().resolve("archive"), config.recordOwner(), wiring.random()));
+        }
+        return delivery;
+    }
+
+    /// Thread-safe.
+    OutputService.Open shown() {
+        return new OutputService.Open(config, Stream.concat(
+                handoff.capped().stream(), sampling.finder().stream().flatMap(finder -> finder.capped().stream()))
+                .toList());
     }
 
     private void recordGaps() {

@@ -56,6 +56,12 @@ public final class Resend {
         default void passed(long amount, ResendProgress counts) {}
     }
 
+    /// Is told the answer to one batch.
+    public interface RowListener {
+        /// @param sentRows the rows of the source's batch that the answer's batch has
+        void answered(Answer answer, BitSet sentRows) throws IOException;
+    }
+
     /// @param state what earlier runs have delivered; takes the answers of this run
     public Resend(Optional<ResendCheckpoint> state, Listener listener) {
         this.state = state;
@@ -118,15 +124,22 @@ public final class Resend {
     /// @throws MalformedBatchException the rows cannot be opened; nothing was sent
     public void send(ResendTarget to, BatchToResend batch, long size)
             throws IOException, MalformedBatchException, InterruptedException {
-        BitSet wanted = batch.allRows();
+        send(to, batch, batch.allRows(), size, (_, _) -> {});
+    }
+
+    /// As [#send(ResendTarget, BatchToResend, long)], for some rows.
+    ///
+    /// @param wanted is changed
+    public void send(ResendTarget to, BatchToResend batch, BitSet wanted, long size, RowListener onAnswer)
+            throws IOException, MalformedBatchException, InterruptedException {
         state.flatMap(known -> known.undeliveredRows(batch.id())).ifPresent(wanted::and);
         boolean isWhole = wanted.cardinality() == batch.rows() && !to.selection().looksAtRows(batch.signal());
         BatchToResend chosen =
                 isWhole ? batch : batch.with(filter.of(batch.signal(), batch.sealed(), wanted, to.selection()));
         if (chosen.rows() == 0) {
-            hear(new Answer.Taken(chosen), wanted);
+            hear(new Answer.Taken(chosen), wanted, onAnswer);
         } else {
-            connectionTo(to).send(chosen, answer -> hear(answer, wanted));
+            connectionTo(to).send(chosen, answer -> hear(answer, wanted, onAnswer));
         }
         sent++;
         rows += batch.rows();
@@ -220,7 +233,8 @@ public final class Resend {
     }
 
     /// @param sentRows the rows of the source's batch that the answer's batch has
-    private void hear(Answer answer, BitSet sentRows) throws IOException {
+    private void hear(Answer answer, BitSet sentRows, RowListener onAnswer) throws IOException {
+        onAnswer.answered(answer, sentRows);
         BatchId id = answer.batch().id();
         switch (answer) {
             case Answer.Taken _ -> {

@@ -4,6 +4,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.stepper.Stepper;
+import io.openwit.follower.handoff.select.CapCounter;
 import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.traces.KeptTraceStore.Progress;
@@ -50,6 +51,7 @@ public final class KeptTraceFinder implements Stepper {
     private final Clocks clocks;
     private final KeptTraceGate gate;
     private final KeptTraceLoader loader;
+    private final TraceIdFinder ids;
     private final UnreportedTraces unreported;
 
     /// It is [Origin#REPORTED] after the first report.
@@ -100,7 +102,8 @@ public final class KeptTraceFinder implements Stepper {
         gate = new KeptTraceGate(output, sampler.waitTime(), new KeptTraceSet(context.maxIds(), context.random()),
                 cursor::nowNanos, clocks, context.telemetry());
         loader = new KeptTraceLoader(node, store, context.liveNodes(), gate, clocks);
-        unreported = new UnreportedTraces(sampler, selection.dropping(), clocks);
+        ids = new TraceIdFinder(selection, context.random(), clocks);
+        unreported = new UnreportedTraces(ids, sampler.waitTime(), clocks);
         reportedPosition = cursor.durable().bytes();
         reportDueNanos = clocks.monotonicNanos();
         reportedNanos = reportDueNanos;
@@ -113,6 +116,11 @@ public final class KeptTraceFinder implements Stepper {
 
     public FollowerCursor cursor() {
         return cursor;
+    }
+
+    /// The services that have exceeded `per_minute` lately. Thread-safe.
+    public List<CapCounter.Capped> capped() {
+        return ids.capped();
     }
 
     /// How long a batch waits at the gate if all is well: `wait`, its margin, the sync, and the reports of two nodes.
@@ -198,7 +206,7 @@ public final class KeptTraceFinder implements Stepper {
 
     private boolean isWanted(Frame frame) {
         return !frame.headerOnly() && !frame.isErased() && selection.takes(frame.header().tenant())
-                && unreported.looksAt(frame.header().signal());
+                && ids.looksAt(frame.header().signal());
     }
 
     private void report(boolean hasStopped) throws IOException {

@@ -1,6 +1,5 @@
 package io.openwit.follower.traces;
 
-import com.google.common.collect.Sets;
 import com.google.common.primitives.ImmutableLongArray;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
@@ -8,24 +7,19 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FrameDuplicateRemover;
-import io.openwit.follower.handoff.select.DroppedTraceFilter;
-import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.SealedBatchDecoder;
-import io.openwit.wire.condition.Condition;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.IntPredicate;
-import java.util.function.LongUnaryOperator;
 
 /// The traces to keep or to drop in the batches that a [KeptTraceFinder] has read since its last report, and the doubts
 /// about them. Times are by the WAL's clock. Owned by the finder's thread.
@@ -35,11 +29,8 @@ final class UnreportedTraces {
     private static final int USUAL_IDS = 1 << 14;
 
     private static final int MAX_IDS = 1 << 18;
-    private static final String TRACE = "trace_id";
-    private static final String SERVICE = "service_name";
 
-    private final Map<Signal, Condition> keeping;
-    private final Map<Signal, Condition> dropping;
+    private final TraceIdFinder finder;
     private final KeptTraceShares shares;
     private final SealedBatchDecoder decoder = new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES);
 
@@ -51,43 +42,39 @@ final class UnreportedTraces {
     private long fromNanos = Long.MAX_VALUE;
     private long toNanos = Long.MIN_VALUE;
 
-    UnreportedTraces(KeptTraceSampler sampler, Map<Signal, Condition> dropping, Clocks clocks) {
-        this.dropping = dropping;
-        keeping = sampler.keeping();
-        shares = new KeptTraceShares(sampler.waitTime(), clocks);
-    }
-
-    boolean looksAt(Signal signal) {
-        return keeping.containsKey(signal) || dropping.containsKey(signal);
+    UnreportedTraces(TraceIdFinder finder, Duration wait, Clocks clocks) {
+        this.finder = finder;
+        shares = new KeptTraceShares(wait, clocks);
     }
 
     boolean isLarge() {
         return ids.size >= USUAL_IDS;
     }
 
-    /// @param frame of a signal that it [#looksAt]
+    /// @param frame of a signal that the finder [TraceIdFinder#looksAt]
     /// @param room how many more ids the output can remember
     void note(Frame frame, int room) {
         long arrival = frame.arrivalNanos();
         TenantId tenant = frame.header().tenant();
         Signal signal = frame.header().signal();
-        Optional<Condition> keeps = Optional.ofNullable(keeping.get(signal));
-        Optional<Condition> drops = Optional.ofNullable(dropping.get(signal));
-        Set<String> read = new HashSet<>(List.of(TRACE, SERVICE));
-        keeps.ifPresent(condition -> read.addAll(condition.columns()));
-        drops.ifPresent(condition -> read.addAll(Sets.union(condition.columns(), Set.of("tenant"))));
         DecodedBatchRows rows;
         try {
-            rows = decoder.open(signal, frame.lentRows(), read::contains);
+            rows = decoder.open(signal, frame.lentRows(), finder.columns(signal)::contains);
         } catch (IOException | MalformedBatchException e) {
             noteDoubt(arrival, arrival, "batch " + frame.id() + " cannot be read: " + FailureText.of(e));
             return;
         }
         boolean hasShare = shares.admits(tenant, room - ids.size);
         int before = ids.size;
-        keeps.ifPresent(condition -> noteIds(tenant, rows, condition.on(rows), LongUnaryOperator.identity(), arrival));
-        drops.ifPresent(
-                condition -> noteIds(tenant, rows, condition.on(rows), DroppedTraceFilter.idsOf(rows), arrival));
+        DecodedColumn services = rows.column("service_name");
+        finder.find(rows, 0, rows.rows(), tenant, arrival, (id, row) -> {
+            if (ids.size == MAX_IDS) {
+                noteDoubt(arrival, arrival, "too many traces were kept while Postgres was away");
+            } else {
+                ids.put(id);
+                shares.count(tenant, services, row);
+            }
+        });
         if (ids.size == before) {
             return;
         }
@@ -97,24 +84,6 @@ final class UnreportedTraces {
             ids.size = before;
         }
         shares.take(tenant, ids.size - before);
-    }
-
-    private void noteIds(TenantId tenant, DecodedBatchRows rows, IntPredicate isMet, LongUnaryOperator naming,
-            long arrivalNanos) {
-        DecodedColumn traces = rows.column(TRACE);
-        DecodedColumn services = rows.column(SERVICE);
-        long last = 0;
-        for (int row = 0; row < rows.rows(); row++) {
-            if (!traces.isNull(row) && isMet.test(row) && KeptTraceSampler.idOf(traces, row) != last) {
-                last = KeptTraceSampler.idOf(traces, row);
-                if (ids.size == MAX_IDS) {
-                    noteDoubt(arrivalNanos, arrivalNanos, "too many traces were kept while Postgres was away");
-                    return;
-                }
-                ids.put(naming.applyAsLong(last));
-                shares.count(tenant, services, row);
-            }
-        }
     }
 
     /// Says that any trace of this time may be kept.

@@ -3,6 +3,7 @@ package io.openwit.wire.condition;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.hash.Hashing;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
@@ -165,6 +166,11 @@ public final class OperandValue {
             hasNumber = true;
         }
         return number;
+    }
+
+    /// 64 bits that stand for a text; 0 for null.
+    public long hash() {
+        return isNull() ? 0 : Hashing.farmHashFingerprint64().hashBytes(bytes, from, end - from).asLong();
     }
 
     public String string() {

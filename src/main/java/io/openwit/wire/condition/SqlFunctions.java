@@ -15,7 +15,7 @@ final class SqlFunctions {
             "coalesce(value, …)", "nullif(value, other)", "concat(text, …)", "lower(text)", "upper(text)",
             "trim(text[, characters])", "left(text, number)", "length(text)", "replace(text, part, replacement)",
             "split_part(text, separator, number)", "regexp_replace(text, 'pattern', 'replacement'[, 'options'])",
-            "regexp_extract(text, 'pattern'[, number][, 'options'])");
+            "regexp_extract(text, 'pattern'[, number][, 'options'])", "log_pattern(text)");
 
     static final List<String> NAMES = USAGES.stream().map(usage -> usage.substring(0, usage.indexOf('('))).toList();
 
@@ -31,6 +31,8 @@ final class SqlFunctions {
             case "nullif" -> nullif(arguments);
             case "concat" -> call(printed(arguments), ScalarType.TEXT, SqlFunctions::concat);
             case "length" -> new Operand.Call(arguments, ScalarType.INTEGER, unlessNull(SqlFunctions::length));
+            case "log_pattern" ->
+                call(arguments, ScalarType.TEXT, unlessNull((values, into) -> LogPattern.write(values[0], into)));
             case "lower" -> text(arguments, values -> SqlTexts.lower(values[0].string()));
             case "upper" -> text(arguments, values -> SqlTexts.upper(values[0].string()));
             case "trim" -> text(arguments, values -> values.length == 1

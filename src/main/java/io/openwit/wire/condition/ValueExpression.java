@@ -36,6 +36,15 @@ public final class ValueExpression {
         return new ValueExpression(signal, text);
     }
 
+    /// Reads an element of `by`: a column, an expression, or the key of an attribute of the row or else its resource.
+    ///
+    /// @throws IllegalArgumentException as for [#parse]
+    public static ValueExpression ofKey(Signal signal, String written) {
+        boolean isSql = ConditionColumns.of(signal).containsKey(written) || isMeant(signal, written);
+        return parse(signal, isSql ? written
+                : "coalesce(attributes['%1$s'], resource['%1$s'])".formatted(written.replace("'", "''")));
+    }
+
     /// Whether a text is meant as an expression, and not as the key of an attribute such as `latency(ms)`: it has the
     /// signs of one, and names a column or a function.
     public static boolean isMeant(Signal signal, String text) {

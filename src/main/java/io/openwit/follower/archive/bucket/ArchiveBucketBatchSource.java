@@ -30,11 +30,12 @@ public record ArchiveBucketBatchSource(
     private boolean offer(Found found, Resend resend) throws IOException, InterruptedException {
         ArchivePackReader.Entry entry = found.entry();
         resend.passed(entry.batch().rows());
+        ArchiveBatchSource.Scope scope = scopes.apply(found.name().folder());
         try {
             if (to.selection().takes(entry.tenant(), entry.signal())
-                    && scopes.apply(found.name().folder()).takes(entry.tenant(), entry.batch())
+                    && scope.takes(entry.tenant(), entry.batch())
                     && resend.wants(entry.batch().id())) {
-                ArchiveBatchSource.send(resend, to, entry.tenant(), entry.signal(), found.read());
+                ArchiveBatchSource.send(resend, to, scope, entry.tenant(), entry.signal(), found.read());
             }
             return true;
         } catch (MalformedBatchException e) {

@@ -2,6 +2,7 @@ package io.openwit.follower.archive.bucket;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.NodeId;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStore.Listed;
 import io.openwit.base.objects.ObjectUrl;
@@ -90,6 +91,20 @@ public final class ArchiveBucketReader {
         return url;
     }
 
+    public ObjectStore store() {
+        return store;
+    }
+
+    /// The oldest first.
+    public List<LocalDate> days() {
+        return List.copyOf(days.keySet());
+    }
+
+    /// The directory `URL/NODE` with the batches of a node. If there is only one, the node may have had another name.
+    public ObjectUrl folderOf(NodeId node) {
+        return summaries.size() == 1 ? summaries.keySet().iterator().next() : url.resolve(node.value());
+    }
+
     public boolean isEmpty() {
         return days.isEmpty();
     }
@@ -111,19 +126,28 @@ public final class ArchiveBucketReader {
     /// Visits the selected batches. The packs of all nodes take turns, by the arrival of their first batch.
     void visit(ArchiveSelection selection, Visitor visitor, Consumer<Damage> damages)
             throws IOException, InterruptedException {
-        for (Map.Entry<LocalDate, Set<ObjectUrl>> day : days.entrySet()) {
-            if (selection.day().map(day.getKey()::equals).orElse(true)) {
-                List<UploadedPack> packs = new ArrayList<>();
-                for (ObjectUrl folder : day.getValue()) {
-                    packs.addAll(packsOf(folder, day.getKey(), damages));
-                }
-                packs.sort(Comparator.comparing(UploadedPack::time).thenComparingInt(pack -> pack.name.number()));
+        for (LocalDate day : days.keySet()) {
+            if (selection.day().map(day::equals).orElse(true)) {
                 BatchIdSet taken = new BatchIdSet();
-                for (UploadedPack pack : packs) {
+                for (UploadedPack pack : packsOf(day, damages)) {
                     visit(pack, selection, taken, visitor, damages);
                 }
             }
         }
+    }
+
+    /// The packs of all nodes, by the arrival of their first batch.
+    List<Listed> packs(LocalDate day, Consumer<Damage> damages) throws IOException {
+        return packsOf(day, damages).stream().map(UploadedPack::object).toList();
+    }
+
+    private List<UploadedPack> packsOf(LocalDate day, Consumer<Damage> damages) throws IOException {
+        List<UploadedPack> packs = new ArrayList<>();
+        for (ObjectUrl folder : days.getOrDefault(day, Set.of())) {
+            packs.addAll(packsOf(folder, day, damages));
+        }
+        packs.sort(Comparator.comparing(UploadedPack::time).thenComparingInt(pack -> pack.name.number()));
+        return packs;
     }
 
     private record UploadedPack(ArchiveObjectName name, Listed object) {

@@ -7,12 +7,14 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
+import io.openwit.follower.sent.SentFileName;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.Queue;
 
 /// Deletes the expired days of one node in the bucket, once an hour. Owned by the uploader's thread.
@@ -70,12 +72,17 @@ final class ArchiveBucketRetention {
         Instant ofWal = Instant.ofEpochSecond(0, wal.nowNanos().getAsLong());
         LocalDate firstKept = firstKept(ofStore.isBefore(ofWal) ? ofStore : ofWal);
         store.list(config.folder(), object -> {
-            if (expired.size() < MAX_EXPIRED && ArchiveObjectName.parse(object.url())
-                    .filter(name -> name.folder().equals(config.folder()) && name.day().isBefore(firstKept))
-                    .isPresent()) {
+            if (expired.size() < MAX_EXPIRED && dayOf(object.url()).filter(firstKept::isAfter).isPresent()) {
                 expired.add(object.url());
             }
         });
+    }
+
+    /// Empty for an object that this node has not put.
+    private Optional<LocalDate> dayOf(ObjectUrl object) {
+        return ArchiveObjectName.parse(object).filter(name -> name.folder().equals(config.folder()))
+                .map(ArchiveObjectName::day)
+                .or(() -> SentFileName.of(object, config.folder()).map(SentFileName::day));
     }
 
     /// Thread-safe.

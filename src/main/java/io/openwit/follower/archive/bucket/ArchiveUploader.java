@@ -19,6 +19,7 @@ import io.openwit.follower.archive.ArchiveCatalogueTailReader.Located;
 import io.openwit.follower.archive.ArchiveCatalogueTailReader.Slice;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.handoff.StorageEndpointHistory;
+import io.openwit.follower.sent.SentRecordDirectory;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -84,6 +85,7 @@ public final class ArchiveUploader implements Stepper {
     private final ArchiveReader archive;
     private final ArchiveUploadProgress marks;
     private final MissedArchiveUploads notUploaded;
+    private final SentRecordUploader sentRecord;
     private final Job uploading;
     private final ArchiveBucketRetention retention;
     private final Map<TenantId, ArchiveBucketEraser> erasures = new ConcurrentHashMap<>();
@@ -111,6 +113,11 @@ public final class ArchiveUploader implements Stepper {
 
     private volatile long uploadedTo = -1;
     private volatile boolean isHurried;
+
+    /// Set when the outputs have stopped, until a round that began later has ended.
+    private volatile boolean isLastRoundDue;
+    private boolean isInLastRound;
+
     private final AtomicLong progress = new AtomicLong();
     private final AtomicLong failures = new AtomicLong();
 
@@ -142,6 +149,7 @@ public final class ArchiveUploader implements Stepper {
         archive = new ArchiveReader(disk, config.archive());
         marks = new ArchiveUploadProgress(disk, config.archive(), config.folder());
         notUploaded = new MissedArchiveUploads(disk, config.archive(), alarms);
+        sentRecord = new SentRecordUploader(config, store, disk);
         retention = new ArchiveBucketRetention(config, store, wal, clocks, alarms);
         // A file can vanish by a merge or an erasure while its batches are read, so one failure is no alarm.
         uploading = Job.inRounds(ROUND, clocks, this::shipSome).retrying(new Backoff(SHORT_ROUND, ROUND)).alarm(
@@ -162,7 +170,12 @@ public final class ArchiveUploader implements Stepper {
 
     /// Whether the bucket has all that the archive has forced. Thread-safe.
     public boolean isUploaded() {
-        return uploadedTo >= wal.archivedBytes().getAsLong();
+        return !isLastRoundDue && uploadedTo >= wal.archivedBytes().getAsLong();
+    }
+
+    /// Says that the outputs have written their last notes, so that [#flush] waits for them too. Thread-safe.
+    public void outputsStopped() {
+        isLastRoundDue = SentRecordDirectory.exists(disk, config.archive());
     }
 
     /// Changes while a pack is on its way. Thread-safe.
@@ -265,6 +278,7 @@ public final class ArchiveUploader implements Stepper {
 
     private void beginRound(long now) throws IOException {
         isHurried = false;
+        isInLastRound = isLastRoundDue;
         roundBeganNanos = now;
         roundTarget = wal.archivedBytes().getAsLong();
         notUploaded.review();
@@ -349,6 +363,10 @@ public final class ArchiveUploader implements Stepper {
     }
 
     private void endRound() throws IOException {
+        sentRecord.upload(isInLastRound, progress::incrementAndGet);
+        if (isInLastRound) {
+            isLastRoundDue = false;
+        }
         Optional<ArchiveCatalogueTailReader> damaged =
                 tails.values().stream().filter(ArchiveCatalogueTailReader::isDamaged).findFirst();
         if (damaged.isPresent()) {

@@ -203,6 +203,7 @@ public final class ArchiveService implements FollowerService {
 
     /// Uploads the rest while the bucket makes progress.
     private void uploadRest(ArchiveUploader own) {
+        own.outputsStopped();
         ShutdownDeadline.Peer bucket =
                 wiring.shutdownDeadline().watch("archive.url", () -> !own.isUploaded(), own::progress, () -> {});
         // The first failure may be that of an attempt which began before the stop.

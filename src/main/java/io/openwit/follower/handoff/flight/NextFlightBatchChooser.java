@@ -12,6 +12,7 @@ import io.openwit.follower.handoff.HandoffBatchReader;
 import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.SelectedRows;
+import io.openwit.follower.sent.SentNote;
 import io.openwit.wal.Frame;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.flight.SenderEpochAnnouncement;
@@ -250,6 +251,10 @@ final class NextFlightBatchChooser {
                 sendQueue.take(delivery, new FlightDelivery.Skipped());
                 context.window.slide();
                 return null;
+            }
+            if (recipient.selection().looksAtRows(sendQueue.signal) && !delivery.wasSent()) {
+                context.sent().note(SentNote.Kind.OFFERED, delivery);
+                context.sent().write();
             }
             FlightBatchMetadata metadata = new FlightBatchMetadata(
                     delivery.id, delivery.tenant, sendQueue.signal, rows.count(), Optional.of(start.sender()),

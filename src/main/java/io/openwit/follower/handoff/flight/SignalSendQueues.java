@@ -15,6 +15,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.flight.FlightDelivery.InFlight;
+import io.openwit.follower.sent.SentNote;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -182,6 +183,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
         stream.answered(delivery, now);
         endTransfer(delivery, "");
         delivery.moveTo(new FlightDelivery.Stored());
+        context.sent().note(SentNote.Kind.TAKEN, delivery);
         count("answered");
         telemetry.followed(context.follower.name(), delivery.id, delivery.arrivalNanos);
         rejections.taken(stream.sendQueue.signal, delivery, now);

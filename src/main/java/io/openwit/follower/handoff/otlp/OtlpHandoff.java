@@ -13,8 +13,8 @@ import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffProtocol;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.SelectedRows;
-import io.openwit.follower.handoff.select.OutputRowSelection;
-import io.openwit.follower.handoff.select.SampledSpans;
+import io.openwit.follower.handoff.select.RowChoice;
+import io.openwit.follower.sent.SentNote;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.io.IOException;
@@ -22,7 +22,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.LinkedHashSet;
-import java.util.Map;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.logging.Logger;
@@ -60,6 +59,9 @@ public final class OtlpHandoff implements HandoffProtocol {
     /// Batches of the window whose dead letter could not be kept.
     private int rejectedBatches;
 
+    /// Whether the last reply has a `partial_success`. The sender tells its batches directly after it.
+    private boolean isPartlyRejected;
+
     private long nextPostponedNanos;
     private long nextAheadNanos;
 
@@ -81,8 +83,9 @@ public final class OtlpHandoff implements HandoffProtocol {
         nextPostponedNanos = now;
         nextAheadNanos = now;
         OtlpSender.Observer observer = (signal, rows, bytes) -> {
-            progress.write(clocks.monotonicNanos()); // before the request leaves, so that a kill cannot hide it
-            return outputTelemetry.began(signal, rows, bytes);
+            writeProgress(clocks.monotonicNanos()); // before the request leaves, so that a kill cannot hide it
+            return outputTelemetry.began(signal, rows, bytes).andThen(
+                    reply -> isPartlyRejected = reply instanceof BackendRequestOutcome.Taken(long count, _) && count > 0);
         };
         sender = new OtlpSender(
                 endpoint, client, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, context.random, context::news, now);
@@ -92,9 +95,15 @@ public final class OtlpHandoff implements HandoffProtocol {
     @Override
     public boolean hear(long now) {
         boolean heard = sender.hear(now);
-        progress.write(now);
+        writeProgress(now);
         outputTelemetry.update(sender, context.window.full(), now);
         return heard;
+    }
+
+    /// The sent record comes first, because rows that the progress shows as taken are not noted again after a kill.
+    private void writeProgress(long now) {
+        context.sent().write();
+        progress.write(now);
     }
 
     @Override
@@ -280,7 +289,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     @Override
     public void close() {
         sender.close();
-        progress.write(clocks.monotonicNanos());
+        writeProgress(clocks.monotonicNanos());
         progress.close();
     }
 
@@ -291,8 +300,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         /// The rows that are no duplicates; set from [#sealed] until [#wanted].
         private @Nullable BitSet unique;
 
-        private boolean isChosen;
-        private SampledSpans sampled = SampledSpans.NONE;
+        private @Nullable RowChoice choice;
 
         WalBatch(OtlpDelivery delivery) {
             super(delivery.id, delivery.origin, delivery.tenant, delivery.signal);
@@ -311,7 +319,7 @@ public final class OtlpHandoff implements HandoffProtocol {
             if (frame == null) {
                 return null;
             }
-            unique = isChosen ? null : frame.keep();
+            unique = choice == null ? frame.keep() : null;
             return frame.lentRows();
         }
 
@@ -319,20 +327,17 @@ public final class OtlpHandoff implements HandoffProtocol {
         BitSet wanted(DecodedBatchRows rows) {
             BitSet wanted = requireNonNull(unique);
             unique = null;
-            isChosen = true;
-            OutputRowSelection selection = context.selectionOf(delivery);
-            Map<String, Integer> leftOut = selection.narrow(rows, wanted);
+            choice = context.selectionOf(delivery).choose(rows, wanted);
             if (!delivery.isRejected) {
-                recipient.countLeftOut(delivery.signal, leftOut);
+                recipient.countLeftOut(delivery.signal, choice.leftOut());
             }
             progress.removeTaken(delivery, wanted);
-            sampled = selection.sampledAmong(rows, wanted);
             return wanted;
         }
 
         @Override
         DecodedBatchRows outgoing(DecodedBatchRows rows) {
-            return sampled.withThresholds(rows);
+            return requireNonNull(choice).outgoing(rows);
         }
 
         @Override
@@ -343,6 +348,9 @@ public final class OtlpHandoff implements HandoffProtocol {
         @Override
         void answered(BitSet rows, boolean isTaken) {
             progress.answered(delivery, rows, isTaken);
+            if (isTaken) {
+                context.sent().note(isPartlyRejected ? SentNote.Kind.REJECTED : SentNote.Kind.TAKEN, delivery, rows);
+            }
         }
 
         @Override

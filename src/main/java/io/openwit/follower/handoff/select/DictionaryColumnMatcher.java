@@ -1,7 +1,5 @@
 package io.openwit.follower.handoff.select;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.openwit.wire.columnar.read.DecodedColumn;
 import java.util.Arrays;
 import java.util.function.ToIntFunction;
@@ -41,6 +39,6 @@ public final class DictionaryColumnMatcher {
     }
 
     private int match(int at) {
-        return matcher.applyAsInt(new String(column.bytes(), column.from(at), column.length(at), UTF_8));
+        return matcher.applyAsInt(column.text(at));
     }
 }

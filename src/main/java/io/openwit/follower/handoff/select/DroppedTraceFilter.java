@@ -1,6 +1,5 @@
 package io.openwit.follower.handoff.select;
 
-import com.google.common.hash.Hashing;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
@@ -26,10 +25,7 @@ public record DroppedTraceFilter(Map<Signal, Condition> dropping, LongPredicate 
     /// Turns what [KeptTraceSampler#idOf] gives into the id under which the trace is dropped; never 0. It depends on
     /// the tenant, so that no tenant can drop the traces of another one.
     public static LongUnaryOperator idsOf(DecodedBatchRows rows) {
-        DecodedColumn tenants = rows.column("tenant");
-        long salt = rows.rows() == 0 ? 0
-                : Hashing.farmHashFingerprint64().hashBytes(tenants.bytes(), tenants.from(0), tenants.length(0))
-                        .asLong();
+        long salt = rows.rows() == 0 ? 0 : rows.column("tenant").hash(0);
         return id -> id == salt ? 1 : id ^ salt;
     }
 

@@ -8,6 +8,7 @@ import io.openwit.wire.condition.Condition;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.LongPredicate;
@@ -20,12 +21,14 @@ import java.util.function.LongPredicate;
 /// @param keeping a trace is kept if one of its rows meets the condition of its signal; empty if the output only
 ///     drops traces
 /// @param waitTime the rows of a trace may arrive so long before the one that makes it kept
+/// @param perMinute how many traces each service can make kept in a minute; empty for any number
 /// @param isKept belongs to the thread that sends
 public record KeptTraceSampler(
-        Map<Signal, Condition> keeping, Duration waitTime, TraceSampler others, KeptTraces isKept)
+        Map<Signal, Condition> keeping, Duration waitTime, TraceSampler others, Optional<Integer> perMinute, KeptTraces isKept)
         implements
             RowCondition {
     private static final KeptTraces ALL = _ -> true;
+    private static final long SALT_OF_LAST = 0x6361707065642121L;
 
     /// Tests what [#idOf] gives.
     public interface KeptTraces extends LongPredicate {
@@ -34,7 +37,28 @@ public record KeptTraceSampler(
     }
 
     public KeptTraceSampler(Map<Signal, Condition> keeping, Duration waitTime, TraceSampler others) {
-        this(keeping, waitTime, others, ALL);
+        this(keeping, waitTime, others, Optional.empty());
+    }
+
+    public KeptTraceSampler(
+            Map<Signal, Condition> keeping, Duration waitTime, TraceSampler others, Optional<Integer> perMinute) {
+        this(keeping, waitTime, others, perMinute, ALL);
+    }
+
+    /// The last trace that `perMinute` allows is also kept under this id; never 0.
+    public static long idOfLast(long id) {
+        return id == SALT_OF_LAST ? 1 : id ^ SALT_OF_LAST;
+    }
+
+    /// The wanted rows of the last traces that `perMinute` has allowed.
+    BitSet lastBeforeCap(DecodedBatchRows rows, BitSet wanted) {
+        BitSet last = new BitSet();
+        if (perMinute.isPresent() && !isKept.equals(ALL) && appliesTo(rows.signal())) {
+            DecodedColumn traces = rows.column("trace_id");
+            wanted.stream().filter(row -> !traces.isNull(row) && isKept.test(idOfLast(idOf(traces, row))))
+                    .forEach(last::set);
+        }
+        return last;
     }
 
     /// 64 bits of a trace id, and never 0. If two traces share them, both are kept.
@@ -46,12 +70,13 @@ public record KeptTraceSampler(
 
     @Override
     public RowCondition knowing(KeptTraces found) {
-        return new KeptTraceSampler(keeping, waitTime, others, found);
+        return new KeptTraceSampler(keeping, waitTime, others, perMinute, found);
     }
 
     @Override
     public String toString() {
-        return "KeptTraces" + new TreeMap<>(keeping) + "[wait=" + waitTime + ", " + others + "]";
+        return "KeptTraces" + new TreeMap<>(keeping) + "[wait=" + waitTime + ", " + others
+                + perMinute.map(traces -> ", per_minute=" + traces).orElse("") + "]";
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.rules.LogSeverities;
 import java.util.function.IntPredicate;
+import java.util.function.IntUnaryOperator;
 
 /// Leaves out log records that are known to be less severe than a level.
 ///
@@ -38,13 +39,20 @@ public record MinSeverityCondition(int number) implements RowCondition {
 
     @Override
     public IntPredicate isMetIn(DecodedBatchRows rows) {
-        DecodedColumn numbers = rows.column("severity");
-        DictionaryColumnMatcher texts =
-                new DictionaryColumnMatcher(rows.column("severity_text"), LogSeverities::ofName);
+        IntUnaryOperator severities = severities(rows);
+        return row -> {
+            int severity = severities.applyAsInt(row);
+            return severity >= number || severity == 0;
+        };
+    }
+
+    /// Gives the severity of a log record by its number or else its text; 0 if it has none.
+    public static IntUnaryOperator severities(DecodedBatchRows logs) {
+        DecodedColumn numbers = logs.column("severity");
+        DictionaryColumnMatcher texts = new DictionaryColumnMatcher(logs.column("severity_text"), LogSeverities::ofName);
         return row -> {
             long given = numbers.isNull(row) ? 0 : numbers.number(row);
-            long severity = isSpecified(given) ? given : texts.of(row);
-            return severity >= number || !isSpecified(severity);
+            return isSpecified(given) ? (int) given : Math.max(0, texts.of(row));
         };
     }
 

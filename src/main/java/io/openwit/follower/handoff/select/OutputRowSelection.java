@@ -21,7 +21,7 @@ import java.util.UUID;
 ///
 /// @param tenants empty for all tenants
 /// @param conditions a row must meet each one that applies to its signal
-public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, List<RowCondition> conditions) {
+public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, List<RowCondition> conditions) implements RowChooser {
 
     public static final OutputRowSelection ALL = new OutputRowSelection(EnumSet.allOf(Signal.class), Set.of());
 
@@ -80,9 +80,21 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, Lis
                 .toList());
     }
 
-    /// Whether [#narrow] may leave out rows of this signal.
+    /// The entries of `select.cap`.
+    public List<RowCap> caps() {
+        return conditions.stream().filter(RowCap.class::isInstance).map(RowCap.class::cast).toList();
+    }
+
+    @Override
     public boolean looksAtRows(Signal signal) {
         return conditions.stream().anyMatch(condition -> condition.appliesTo(signal));
+    }
+
+    @Override
+    public RowChoice choose(DecodedBatchRows rows, BitSet wanted) {
+        Map<String, Integer> leftOut = narrow(rows, wanted);
+        return new RowChoice(wanted, leftOut, sampledAmong(rows, wanted),
+                keptTraces().map(kept -> kept.lastBeforeCap(rows, wanted)).orElseGet(BitSet::new));
     }
 
     /// Clears the bits of the rows that `select` leaves out.

@@ -6,12 +6,12 @@ import java.util.BitSet;
 import java.util.function.IntPredicate;
 
 /// One key of `select`. Every node and every retry comes to the same verdict, because it depends on the row alone,
-/// except in a [KeptTraceSampler] and a [DroppedTraceFilter]. Immutable.
+/// except in a [KeptTraceSampler], a [DroppedTraceFilter] and a [RowCap]. Immutable.
 ///
 /// The result of `toString` is hashed into the stored identity of an output, so that text must never change.
 public sealed interface RowCondition
         permits MinSeverityCondition, ServiceNameCondition, ExcludedValueCondition, TraceSampler, WhereCondition,
-        KeptTraceSampler, DroppedTraceFilter {
+        KeptTraceSampler, DroppedTraceFilter, RowCap {
     /// The name of the key below `select`.
     String key();
 

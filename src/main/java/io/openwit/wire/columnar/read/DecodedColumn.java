@@ -1,7 +1,9 @@
 package io.openwit.wire.columnar.read;
 
+import com.google.common.hash.Hashing;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -133,6 +135,16 @@ public record DecodedColumn(
             return Slice.of(dictionary.offsets[index], dictionary.offsets[index + 1] - dictionary.offsets[index]);
         }
         return width > 0 ? Slice.of(at * width, width) : Slice.of(offsets[at], offsets[at + 1] - offsets[at]);
+    }
+
+    /// The text of a value; empty for null.
+    public String text(int at) {
+        return isNull(at) ? "" : new String(bytes(), from(at), length(at), StandardCharsets.UTF_8);
+    }
+
+    /// 64 bits that stand for a text; 0 for null.
+    public long hash(int at) {
+        return isNull(at) ? 0 : Hashing.farmHashFingerprint64().hashBytes(bytes(), from(at), length(at)).asLong();
     }
 
     /// Whether a text that is not null has these bytes.

@@ -68,6 +68,52 @@ public final class OtlpWriter {
         return write(wanted::nextSetBit, maxBytes, target);
     }
 
+    /// Finds the bytes that the wanted rows take in a request. Rows that share a resource, scope and metric share the
+    /// bytes of these too.
+    ///
+    /// @param maxBytes a further request begins beyond this size
+    /// @param sizes takes the bytes of each wanted row
+    /// @param scratch is overwritten
+    /// @throws MalformedBatchException a value does not match its type, or a row is larger than `scratch` allows
+    public void measure(BitSet wanted, int maxBytes, int[] sizes, ByteSink scratch) throws MalformedBatchException {
+        out.open(scratch);
+        try {
+            for (int row = wanted.nextSetBit(0); row >= 0;) {
+                scratch.clear();
+                around.begin();
+                int first = row;
+                int count = 0;
+                int shared = 0;
+                for (; row >= 0 && scratch.length() <= maxBytes; row = wanted.nextSetBit(row + 1)) {
+                    int before = scratch.length();
+                    around.enter(row);
+                    int start = scratch.length();
+                    if (start != before) {
+                        share(shared, wanted, first, count, sizes);
+                        first = row;
+                        count = 0;
+                        shared = start - before;
+                    }
+                    rows.write(row);
+                    sizes[row] = scratch.length() - start;
+                    count++;
+                }
+                int unclosed = scratch.length();
+                around.close();
+                share(shared + scratch.length() - unclosed, wanted, first, count, sizes);
+            }
+        } catch (MalformedRequestException e) {
+            throw new MalformedBatchException("rows cannot be written as OTLP: " + e.getMessage(), e);
+        }
+    }
+
+    /// Divides bytes among `count` wanted rows from `first` on.
+    private static void share(int bytes, BitSet wanted, int first, int count, int[] sizes) {
+        for (int i = 0, row = first; i < count; i++, row = wanted.nextSetBit(row + 1)) {
+            sizes[row] += Math.floorDiv(bytes + i, count);
+        }
+    }
+
     /// @param next returns the first row to write from its argument on, or -1
     private int write(IntUnaryOperator next, int maxBytes, ByteSink target) throws MalformedBatchException {
         int start = target.length();

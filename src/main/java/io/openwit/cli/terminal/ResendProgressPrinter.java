@@ -1,8 +1,6 @@
-package io.openwit.cli;
+package io.openwit.cli.terminal;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.base.process.SystemClocks;
-import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.Resender.RowResults;
@@ -16,46 +14,47 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /// Prints the progress and the sums of a command that sends batches again.
-final class ResendProgressPrinter implements Resend.Listener {
+public final class ResendProgressPrinter implements Resend.Listener {
     private static final long PAUSE_NANOS = 1_000_000_000L;
 
     private final Source source;
     private final PrintWriter out;
     private final PrintWriter err;
     private final Optional<ProgressBar> bar;
-    private final Clocks clocks = new SystemClocks();
+    private final Clocks clocks;
     private long shownAtNanos;
     private Optional<Resend> resend = Optional.empty();
     private long answeredRows;
 
     /// Chooses the words of some lines.
-    enum Source {
+    public enum Source {
         WAL,
         WAL_COPY,
         ARCHIVE
     }
 
-    ResendProgressPrinter(Source source, CommandLine command, Optional<ProgressBar> bar) {
+    public ResendProgressPrinter(Source source, CommandLine command, Optional<ProgressBar> bar, Clocks clocks) {
+        this.clocks = clocks;
         this.source = source;
         this.bar = bar;
         out = command.getOut();
         err = command.getErr();
     }
 
-    static void printResumed(ResendCheckpoint state, PrintWriter out) {
+    public static void printResumed(ResendCheckpoint state, PrintWriter out) {
         if (state.size() > 0) {
             out.println("continuing: " + state.size() + " batches were answered before (" + state.path() + ")");
         }
     }
 
     /// As [#begin], after a line about earlier runs.
-    Resend resume(ResendCheckpoint state) {
+    public Resend resume(ResendCheckpoint state) {
         printResumed(state, out);
         return begin(state);
     }
 
     /// The loop that this reports on.
-    Resend begin(@Nullable ResendCheckpoint state) {
+    public Resend begin(@Nullable ResendCheckpoint state) {
         shownAtNanos = clocks.monotonicNanos();
         resend = Optional.of(new Resend(Optional.ofNullable(state), this));
         return resend.orElseThrow();
@@ -98,7 +97,7 @@ final class ResendProgressPrinter implements Resend.Listener {
     }
 
     /// @param isStorage false for an output, whose rows [#printRows] counts
-    void printSum(ResendProgress counts, boolean isStorage) {
+    public void printSum(ResendProgress counts, boolean isStorage) {
         String answers = " batches: " + counts.answered() + " answered, " + counts.answeredBefore()
                 + " answered before, " + counts.refused() + " refused";
         String places = "; " + counts.damaged() + " damaged places";
@@ -116,7 +115,7 @@ final class ResendProgressPrinter implements Resend.Listener {
     }
 
     /// Prints what has become of the rows, also after a failure.
-    void printRows(OutputConfig output) {
+    public void printRows(OutputConfig output) {
         RowResults rows = resend.map(Resend::results).orElse(RowResults.NONE);
         rows.rejectedBy(output.address()).ifPresent(line -> err.println("rejected: " + line));
         out.println("rows: " + rows.taken() + " taken, " + rows.refused() + " refused, " + rows.rejected()

@@ -1,0 +1,151 @@
+package io.openwit.admin.console.cost;
+
+import io.openwit.admin.AdminCaller;
+import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRequest;
+import io.openwit.admin.AdminServer;
+import io.openwit.admin.api.BatchLookupPages;
+import io.openwit.base.disk.FileSystemDisk;
+import io.openwit.base.keys.ConfigValueType;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.Wiring;
+import io.openwit.config.rules.OutputConfigFactory;
+import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.follower.archive.run.ArchiveService;
+import io.openwit.follower.archive.scan.ArchivedRowFilter;
+import io.openwit.follower.cost.CostScan;
+import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.handoff.select.RowCondition;
+import io.openwit.follower.metastore.BatchStatus;
+import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.output.OutputConfigReader;
+import io.openwit.follower.output.OutputService;
+import io.openwit.follower.sent.SentRecordOwner;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/// Answers `/api/cost`, `/api/caps` and `/api/sent`. Thread-safe.
+public final class CostPages {
+    /// A scan for the console reads about so many rows, and remembers so many traces for each selection.
+    private static final long MAX_ROWS = 5_000_000;
+    private static final int MAX_TRACES = 3 << 16;
+
+    private static final int MAX_BATCHES = 50;
+
+    private final Wiring wiring;
+    private final Supplier<List<OutputService.Open>> outputs;
+    private final BatchLookupPages.Lookup<BatchId, Optional<BatchStatus>> batches;
+    private final ArchiveScanner costs;
+    private final ArchiveScanner traces;
+
+    private record Caps(List<String> outputs, List<CappedGroup> groups) {}
+
+    private record CappedGroup(String output, TenantId tenant, String key, String group, int perMinute) {}
+
+    /// @param threads gives a thread for a name
+    public CostPages(
+            Wiring wiring, Supplier<List<OutputService.Open>> outputs,
+            BatchLookupPages.Lookup<BatchId, Optional<BatchStatus>> batches, Function<String, Executor> threads) {
+        this.wiring = wiring;
+        this.outputs = outputs;
+        this.batches = batches;
+        Path archive = ArchiveService.directory(wiring);
+        costs = new ArchiveScanner(new FileSystemDisk(), archive, wiring.clocks(), threads.apply("cost-scan"));
+        traces = new ArchiveScanner(new FileSystemDisk(), archive, wiring.clocks(), threads.apply("trace-scan"));
+    }
+
+    public void addTo(AdminServer routes) {
+        routes.add(AdminPath.CAPS, this::caps);
+        if (wiring.get(ArchiveSettings.ARCHIVE_ENABLED)) {
+            routes.add(AdminPath.COST, this::cost);
+            routes.add(AdminPath.SENT, this::sent);
+        }
+    }
+
+    /// A tenant sees the outputs that get its rows.
+    private List<OutputService.Open> outputsOf(AdminCaller caller) {
+        return outputs.get().stream()
+                .filter(output -> caller.tenant().map(output.config().selection()::takes).orElse(true)).toList();
+    }
+
+    private Caps caps(AdminRequest request) {
+        List<OutputService.Open> seen = outputsOf(request.caller());
+        return new Caps(seen.stream().map(output -> output.config().name()).toList(), seen.stream()
+                .flatMap(output -> output.capped().stream().filter(each -> request.caller().maySee(each.tenant()))
+                        .map(each -> new CappedGroup(
+                                output.config().name(), each.tenant(), each.key(), each.group(), each.perMinute())))
+                .toList());
+    }
+
+    private Record cost(AdminRequest request) throws IOException, InterruptedException {
+        Duration period = ConfigValueType.duration(request.parameter("from").orElse("1h"));
+        if (period.compareTo(Duration.ofDays(1)) > 0) {
+            throw new IllegalArgumentException("from is at most 24h; openwit cost reads longer times");
+        }
+        Optional<TenantId> tenant = request.caller().tenant();
+        Optional<String> name = request.parameter("output");
+        Optional<CostScan.Output> output = name.isEmpty() && request.body().isBlank()
+                ? Optional.empty()
+                : Optional.of(tried(request, name));
+        CostScan.Request asked = new CostScan.Request(last(period, tenant), output, MAX_ROWS, MAX_TRACES);
+        return costs.answer(List.of(tenant, period, output), (archive, progress) -> new CostScan(
+                archive, asked, wiring.randomOfOneThread(), wiring.clocks()).run(progress));
+    }
+
+    /// The output with this name, with the draft in place of its `select`.
+    private CostScan.Output tried(AdminRequest request, Optional<String> name) {
+        Optional<OutputConfig> config = name.map(wanted -> outputsOf(request.caller()).stream()
+                .map(OutputService.Open::config).filter(each -> each.name().equals(wanted)).findAny()
+                .orElseThrow(() -> new IllegalArgumentException("this node has no output " + wanted)));
+        OutputRowSelection present = config.map(OutputConfig::selection).orElse(OutputRowSelection.ALL);
+        if (!request.body().isBlank() && request.caller().tenant().isPresent()) {
+            throw new IllegalArgumentException("only an operator can try a draft");
+        }
+        List<RowCondition> conditions = request.body().isBlank() ? present.conditions()
+                : OutputConfigFactory.selection(OutputConfigReader.ofDraft(request.body())).conditions();
+        return new CostScan.Output(new OutputRowSelection(present.signals(), present.tenants(), conditions),
+                config.map(OutputConfig::recordOwner).orElse(new SentRecordOwner("", "", "", false)));
+    }
+
+    private ArchiveSelection last(Duration period, Optional<TenantId> tenant) {
+        return new ArchiveSelection(
+                Optional.empty(), tenant, Optional.empty(), wiring.clocks().wallNanos() - period.toNanos(), Long.MAX_VALUE);
+    }
+
+    private Record sent(AdminRequest request) throws IOException, InterruptedException {
+        String trace = ArchivedRowFilter.traceIdOf(request.parameter("trace").orElse("nothing"));
+        List<BatchId> ids = Stream.of(request.body().split("\\s+")).filter(id -> !id.isEmpty()).map(BatchId::parse).toList();
+        if (ids.size() > MAX_BATCHES) {
+            throw new IllegalArgumentException("the body names more than " + MAX_BATCHES + " batches");
+        }
+        Optional<TenantId> tenant = request.caller().tenant();
+        List<OutputConfig> seen = outputsOf(request.caller()).stream().map(OutputService.Open::config).toList();
+        return traces.answer(List.of(tenant, trace, ids), (archive, progress) -> SentTrace.find(
+                archive, timeOf(ids, tenant), trace, Set.copyOf(ids), seen, wiring.randomOfOneThread()));
+    }
+
+    /// From the first arrival of the batches to the last. The last hour stands for a batch that Postgres lacks, and for
+    /// no batch at all.
+    private ArchiveSelection timeOf(List<BatchId> ids, Optional<TenantId> tenant) throws IOException {
+        ArchiveSelection hour = last(Duration.ofHours(1), tenant);
+        LongSummaryStatistics nanos = new LongSummaryStatistics();
+        for (BatchId id : ids) {
+            Optional<Long> second = batches.of(id).map(batch -> batch.arrival().getEpochSecond());
+            nanos.accept(second.map(own -> TimeUnit.SECONDS.toNanos(own - 1)).orElse(hour.fromArrivalNanos()));
+            nanos.accept(second.map(own -> TimeUnit.SECONDS.toNanos(own + 2)).orElse(hour.toArrivalNanos()));
+        }
+        return ids.isEmpty() ? hour : hour.between(nanos.getMin(), nanos.getMax());
+    }
+}

@@ -1,0 +1,85 @@
+package io.openwit.admin.console.cost;
+
+import com.google.common.collect.Sets;
+import io.openwit.base.model.BatchId;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.scan.ArchiveScan;
+import io.openwit.follower.archive.scan.ArchiveScan.Joined;
+import io.openwit.follower.archive.scan.ArchivedRowFilter;
+import io.openwit.follower.archive.scan.ScannedArchive;
+import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.sent.SentRecord;
+import io.openwit.follower.sent.SentRecordOwner;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+
+/// What each output has done with the spans and logs of a trace that this node has archived.
+///
+/// @param otherBatches how many of the named batches the archive lacks: those of other nodes, and the very latest
+record SentTrace(long rows, int otherBatches, List<AtOutput> outputs) {
+    /// @param state `sent`, `partly_sent`, `left_out`, `rejected` or `unknown`
+    /// @param rejected rows that went to the dead letters, or were in a request with a partial success
+    /// @param unknown rows that the output has not passed yet, or of which it has no record
+    record AtOutput(String output, String state, long sent, long leftOut, long rejected, long unknown) {}
+
+    /// The rows of the trace in one batch.
+    private record Found(Archived batch, BitSet rows) {}
+
+    /// A trace with rows in more batches is shown with the first ones.
+    private static final int MAX_BATCHES = 10_000;
+
+    /// @param batches only these are opened; empty for all
+    static SentTrace find(
+            ScannedArchive archive, ArchiveSelection part, String trace, Set<BatchId> batches, List<OutputConfig> outputs,
+            RandomGenerator random) throws IOException {
+        ArchivedRowFilter filter = new ArchivedRowFilter(Map.of(), Optional.of(trace));
+        Map<BatchId, Found> found = new LinkedHashMap<>();
+        // What is damaged is missing from the answer's rows, and the archive has its own alarm.
+        try (ArchiveScan scan = new ArchiveScan(archive, part, _ -> {})) {
+            for (Joined joined = scan.next(); joined != null && found.size() < MAX_BATCHES; joined = scan.next()) {
+                if (batches.isEmpty() || joined.parts().stream().anyMatch(each -> batches.contains(each.batch().id()))) {
+                    BitSet rows = filter.rowsOf(joined);
+                    joined.parts().stream().map(each -> new Found(each.batch(), rows.get(each.from(), each.end())))
+                            .filter(each -> !each.rows.isEmpty()).forEach(each -> found.put(each.batch.id(), each));
+                }
+            }
+        }
+        List<AtOutput> states = new ArrayList<>();
+        for (OutputConfig output : outputs) {
+            SentRecordOwner owner = output.recordOwner();
+            states.add(at(output.name(), found.values(),
+                    new SentRecord(owner, archive.sentRecord(owner, random), found::containsKey, _ -> {})));
+        }
+        return new SentTrace(found.values().stream().mapToLong(each -> each.rows.cardinality()).sum(),
+                Sets.difference(batches, found.keySet()).size(), states);
+    }
+
+    private static AtOutput at(String output, Collection<Found> found, SentRecord record) throws IOException {
+        long sent = 0;
+        long leftOut = 0;
+        long rejected = 0;
+        long unknown = 0;
+        for (Found each : found) {
+            SentRecord.Rows noted = record.of(each.batch.id(), each.batch.arrivalNanos());
+            long taken = each.rows.stream().filter(noted.sent()::get).count();
+            long refused = each.rows.stream().filter(noted.rejected()::get).count();
+            long rest = each.rows.cardinality() - taken - refused;
+            sent += taken;
+            rejected += refused;
+            leftOut += noted.isPassed() ? rest : 0;
+            unknown += noted.isPassed() ? 0 : rest;
+        }
+        String state = sent > 0 ? (leftOut + rejected + unknown == 0 ? "sent" : "partly_sent")
+                : rejected > 0 ? "rejected" : unknown > 0 || leftOut == 0 ? "unknown" : "left_out";
+        return new AtOutput(output, state, sent, leftOut, rejected, unknown);
+    }
+}

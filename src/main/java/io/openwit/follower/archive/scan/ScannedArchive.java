@@ -1,0 +1,93 @@
+package io.openwit.follower.archive.scan;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.follower.archive.ArchiveGap;
+import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.ArchivedRows;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader;
+import io.openwit.follower.archive.bucket.BucketArchiveRows;
+import io.openwit.follower.sent.SentRecordBucket;
+import io.openwit.follower.sent.SentRecordDirectory;
+import io.openwit.follower.sent.SentRecordOwner;
+import io.openwit.follower.sent.SentRecordStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/// An archive that can be scanned, with its sent record.
+public sealed interface ScannedArchive {
+    /// The oldest first.
+    List<LocalDate> days() throws IOException;
+
+    /// The parts of the WAL that it is known to lack.
+    List<ArchiveGap> gaps() throws IOException;
+
+    /// It may also give rows that are not selected.
+    ArchivedRows.Source rows(ArchiveSelection selection, Consumer<String> damages) throws IOException;
+
+    /// The first store takes the notes of a restore. The caller closes it.
+    List<SentRecordStore> sentRecord(SentRecordOwner owner, RandomGenerator random);
+
+    /// @param copy `archive.url`, which has the notes of restores that have read the bucket
+    record OnDisk(Disk disk, ArchiveReader reader, Optional<Copy> copy) implements ScannedArchive {
+        public record Copy(ObjectStore store, ObjectUrl url) {}
+
+        public OnDisk(Disk disk, Path directory) {
+            this(disk, new ArchiveReader(disk, directory), Optional.empty());
+        }
+
+        @Override
+        public List<LocalDate> days() throws IOException {
+            return reader.days();
+        }
+
+        @Override
+        public List<ArchiveGap> gaps() throws IOException {
+            return reader.gaps();
+        }
+
+        @Override
+        public ArchivedRows.Source rows(ArchiveSelection selection, Consumer<String> damages) throws IOException {
+            return new DiskArchiveRows(reader, selection, damages);
+        }
+
+        @Override
+        public List<SentRecordStore> sentRecord(SentRecordOwner owner, RandomGenerator random) {
+            return Stream.<SentRecordStore>concat(
+                    Stream.of(new SentRecordDirectory(disk, reader.directory(), owner, random)),
+                    copy.stream().map(own -> new SentRecordBucket(
+                            own.store, node -> own.url.resolve(node.value()), owner, random)))
+                    .toList();
+        }
+    }
+
+    record InBucket(ArchiveBucketReader reader) implements ScannedArchive {
+        @Override
+        public List<LocalDate> days() {
+            return reader.days();
+        }
+
+        @Override
+        public List<ArchiveGap> gaps() {
+            return List.of();
+        }
+
+        @Override
+        public ArchivedRows.Source rows(ArchiveSelection selection, Consumer<String> damages) {
+            return new BucketArchiveRows(reader, selection, damages);
+        }
+
+        @Override
+        public List<SentRecordStore> sentRecord(SentRecordOwner owner, RandomGenerator random) {
+            return List.of(new SentRecordBucket(reader.store(), reader::folderOf, owner, random));
+        }
+    }
+}

@@ -1,0 +1,69 @@
+package io.openwit.follower.cost;
+
+import io.openwit.base.model.Signal;
+import io.openwit.follower.handoff.select.MinSeverityCondition;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.DecodedColumn;
+import io.openwit.wire.condition.OperandValue;
+import io.openwit.wire.condition.ValueExpression;
+import java.util.BitSet;
+import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
+import java.util.function.IntUnaryOperator;
+
+/// Opened rows of the archive, with their sizes.
+///
+/// @param counted the rows that count
+/// @param sizes the bytes of each of these as OTLP
+/// @param errors the error logs and failed spans
+record MeasuredRows(DecodedBatchRows rows, BitSet counted, int[] sizes, BitSet errors) {
+    /// Source: OpenTelemetry logs data model, "Error Semantics"; `Status.StatusCode`.
+    private static final int ERROR_SEVERITY = 17;
+    private static final int ERROR_STATUS = 2;
+
+    private static final ValueExpression PATTERN = ValueExpression.parse(Signal.LOGS, "log_pattern(body)");
+
+    static MeasuredRows of(DecodedBatchRows rows, BitSet counted, int[] sizes) {
+        BitSet errors = new BitSet();
+        IntPredicate isError = switch (rows.signal()) {
+            case LOGS -> {
+                IntUnaryOperator severity = MinSeverityCondition.severities(rows);
+                yield row -> severity.applyAsInt(row) >= ERROR_SEVERITY;
+            }
+            case TRACES -> {
+                DecodedColumn status = rows.column("status_code");
+                yield row -> !status.isNull(row) && status.number(row) == ERROR_STATUS;
+            }
+            case METRICS -> _ -> false;
+        };
+        counted.stream().filter(isError).forEach(errors::set);
+        return new MeasuredRows(rows, counted, sizes, errors);
+    }
+
+    /// Some of these rows, with other sizes.
+    MeasuredRows only(BitSet some, int[] theirSizes) {
+        return new MeasuredRows(rows, some, theirSizes, errors);
+    }
+
+    /// Adds each row to the line of its log pattern, or else of its name.
+    void countByKind(LargestKeys keys) {
+        if (rows.signal() != Signal.LOGS) {
+            countBy(rows.column("name"), keys);
+            return;
+        }
+        IntFunction<OperandValue> patterns = PATTERN.on(rows);
+        for (int row = counted.nextSetBit(0); row >= 0; row = counted.nextSetBit(row + 1)) {
+            keys.of(patterns.apply(row)).add(this, row);
+        }
+        keys.prune();
+    }
+
+    /// Adds each row to the line of its text in a column.
+    void countBy(DecodedColumn column, LargestKeys keys) {
+        IntFunction<LargestKeys.Entry> entries = keys.of(column);
+        for (int row = counted.nextSetBit(0); row >= 0; row = counted.nextSetBit(row + 1)) {
+            entries.apply(row).add(this, row);
+        }
+        keys.prune();
+    }
+}

@@ -1,0 +1,73 @@
+package io.openwit.follower.cost;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.NodeId;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.scan.ArchiveScan;
+import io.openwit.follower.archive.scan.ArchiveScan.Part;
+import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.handoff.select.RowCapper;
+import io.openwit.follower.handoff.select.RowChoice;
+import io.openwit.follower.traces.PredictedTraces;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/// Runs the selection of an output on archived rows, with the code that a running output uses. Owned by one thread.
+final class PredictedOutput {
+    private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /// Empty without `keep_traces` and `drop_traces`.
+    final Optional<PredictedTraces> traces;
+
+    private final OutputRowSelection selection;
+    private final Clocks clocks;
+
+    /// The caps hold for each node.
+    private final Map<NodeId, RowCapper> cappers = new HashMap<>();
+
+    /// The rows that the output would send.
+    ///
+    /// @param choices each covers some of them
+    record Chosen(BitSet rows, List<RowChoice> choices) {
+        DecodedBatchRows outgoing(DecodedBatchRows stored) {
+            DecodedBatchRows changed = stored;
+            for (RowChoice choice : choices) {
+                changed = choice.outgoing(changed);
+            }
+            return changed;
+        }
+    }
+
+    PredictedOutput(OutputRowSelection configured, int maxTraces, RandomGenerator random, Clocks clocks) {
+        this.clocks = clocks;
+        traces = configured.keptTraces().map(_ -> new PredictedTraces(configured, maxTraces, random, clocks));
+        selection = traces.map(PredictedTraces::selection).orElse(configured);
+    }
+
+    /// @param among stays unchanged
+    Chosen choose(ArchiveScan.Joined joined, DecodedBatchRows rows, BitSet among) {
+        Chosen chosen = new Chosen(new BitSet(), new ArrayList<>());
+        List<Part> parts = selection.takes(joined.tenant(), joined.signal()) ? joined.parts() : List.of();
+        // The batches of one minute are chosen together, because a choice has a cost whatever its size.
+        for (int first = 0, end = 0; first < parts.size(); first = end) {
+            Archived batch = parts.get(first).batch();
+            while (end < parts.size()
+                    && parts.get(end).batch().arrivalNanos() / MINUTE_NANOS == batch.arrivalNanos() / MINUTE_NANOS) {
+                end++;
+            }
+            BitSet wanted = among.get(0, parts.get(end - 1).end());
+            wanted.clear(0, parts.get(first).from());
+            chosen.choices.add(cappers.computeIfAbsent(batch.id().node(), _ -> new RowCapper(selection, clocks))
+                    .choose(rows, wanted, joined.tenant(), batch.arrivalNanos(), false));
+            chosen.rows.or(wanted);
+        }
+        return chosen;
+    }
+}

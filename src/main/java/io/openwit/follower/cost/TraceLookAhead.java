@@ -1,0 +1,76 @@
+package io.openwit.follower.cost;
+
+import com.google.common.math.LongMath;
+import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.scan.ArchiveScan;
+import io.openwit.follower.archive.scan.ScannedArchive;
+import io.openwit.follower.traces.PredictedTraces;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongPredicate;
+
+/// Reads the archive ahead of a [CostScan], and finds the kept and dropped traces of its selections, as the finder of a
+/// running output does. Owned by one thread.
+final class TraceLookAhead implements Closeable {
+    /// The archive has the batches of different streams in their order up to the first time, and those of different
+    /// nodes up to the second.
+    private static final long DISORDER_NANOS = Duration.ofSeconds(2).toNanos();
+    private static final long BUCKET_DISORDER_NANOS = Duration.ofSeconds(45).toNanos();
+
+    /// A trace of the selected time may be kept because of a row this long before it.
+    private static final long EARLIER_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private final List<PredictedTraces> traces;
+    private final LongPredicate isRead;
+    private final long aheadNanos;
+    private final ArchiveScan scan;
+    private long readToNanos = Long.MIN_VALUE;
+
+    /// @param isRead tests the arrival of a batch
+    TraceLookAhead(ScannedArchive archive, ArchiveSelection part, List<PredictedTraces> traces, LongPredicate isRead)
+            throws IOException {
+        this.traces = traces;
+        this.isRead = isRead;
+        aheadNanos = traces.stream().mapToLong(PredictedTraces::waitNanos).max().orElse(0)
+                + (archive instanceof ScannedArchive.InBucket ? BUCKET_DISORDER_NANOS : DISORDER_NANOS);
+        // The other scan reports the damage.
+        scan = new ArchiveScan(archive, new ArchiveSelection(
+                part.day(), part.tenant(), Optional.empty(),
+                LongMath.saturatedSubtract(part.fromArrivalNanos(), EARLIER_NANOS),
+                LongMath.saturatedAdd(part.toArrivalNanos(), aheadNanos)), _ -> {});
+    }
+
+    /// Finds the traces that decide about a batch of this arrival.
+    void readFor(long arrivalNanos) throws IOException {
+        while (!traces.isEmpty() && readToNanos < arrivalNanos + aheadNanos) {
+            ArchiveScan.Joined joined = scan.next();
+            readToNanos = joined == null ? Long.MAX_VALUE : joined.parts().getFirst().batch().arrivalNanos();
+            if (joined != null && isRead.test(readToNanos)) {
+                note(joined);
+            }
+        }
+    }
+
+    private void note(ArchiveScan.Joined joined) throws IOException {
+        Set<String> columns = new HashSet<>();
+        traces.forEach(each -> columns.addAll(each.columns(joined.tenant(), joined.signal())));
+        DecodedBatchRows rows = columns.isEmpty() ? null : joined.open(columns::contains);
+        for (PredictedTraces each : traces) {
+            if (rows != null && !each.columns(joined.tenant(), joined.signal()).isEmpty()) {
+                joined.parts().forEach(part -> each.note(rows, part.from(), part.end(), part.batch().id().node(),
+                        joined.tenant(), part.batch().arrivalNanos()));
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        scan.close();
+    }
+}

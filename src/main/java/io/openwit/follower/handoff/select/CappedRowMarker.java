@@ -1,0 +1,123 @@
+package io.openwit.follower.handoff.select;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.IntArrayList;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.DecodedColumn;
+import io.openwit.wire.columnar.read.DecodedColumn.Kind;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+
+/// Gives rows the attribute `openwit.capped=true`, which tells the reader at a backend that later rows were left out.
+final class CappedRowMarker {
+    static final String KEY = "openwit.capped";
+
+    private static final byte[] KEY_BYTES = KEY.getBytes(UTF_8);
+    private static final byte BOOLEAN_LETTER = 'b';
+    private static final byte[] NO_NULLS = {};
+
+    private CappedRowMarker() {}
+
+    /// A row that has the key already stays as it is.
+    static DecodedBatchRows mark(DecodedBatchRows rows, BitSet marked) {
+        if (marked.isEmpty()) {
+            return rows;
+        }
+        DecodedColumn map = rows.column("attributes");
+        DecodedColumn types = rows.column("attributes_types");
+        TextCopy keys = new TextCopy(map.keys());
+        TextCopy values = new TextCopy(map.mapValues());
+        TextCopy letters = new TextCopy(types);
+        int[] offsets = new int[rows.rows() + 1];
+        for (int row = 0; row < rows.rows(); row++) {
+            int place = marked.get(row) ? placeOfKey(map, row) : -1;
+            for (int at = map.first(row); at <= map.end(row); at++) {
+                if (at == place) {
+                    keys.add(KEY_BYTES);
+                    values.add("true".getBytes(UTF_8));
+                }
+                if (at < map.end(row)) {
+                    keys.copy(at);
+                    values.copy(at);
+                }
+            }
+            if (place < 0) {
+                letters.copy(row);
+            } else {
+                letters.add(withLetter(types, row, place - map.first(row)));
+            }
+            offsets[row + 1] = keys.count;
+        }
+        DecodedColumn entries = DecodedColumn.nested(map.elements().name(), Kind.STRUCT, keys.count, NO_NULLS,
+                DecodedColumn.NO_OFFSETS, List.of(keys.column(), values.column()));
+        return rows.with(DecodedColumn.nested(map.name(), Kind.MAP, rows.rows(), NO_NULLS, offsets, List.of(entries)))
+                .with(letters.column());
+    }
+
+    /// The entry before which the key stands in a sorted map; -1 if the map has it.
+    private static int placeOfKey(DecodedColumn map, int row) {
+        DecodedColumn keys = map.keys();
+        int place = map.first(row);
+        for (int at = place; at < map.end(row); at++) {
+            int order = Arrays.compareUnsigned(
+                    keys.bytes(), keys.from(at), keys.from(at) + keys.length(at), KEY_BYTES, 0, KEY_BYTES.length);
+            if (order == 0) {
+                return -1;
+            }
+            place = order < 0 ? at + 1 : place;
+        }
+        return place;
+    }
+
+    private static byte[] withLetter(DecodedColumn types, int row, int place) {
+        if (types.isNull(row)) {
+            return new byte[] {BOOLEAN_LETTER};
+        }
+        return ByteBuffer.allocate(types.length(row) + 1).put(types.bytes(), types.from(row), place).put(BOOLEAN_LETTER)
+                .put(types.bytes(), types.from(row) + place, types.length(row) - place).array();
+    }
+
+    /// A column with values of another one, and new ones. It extends the dictionary, and so expands nothing.
+    private static final class TextCopy {
+        private final DecodedColumn source;
+        private final Bytes texts = new Bytes(0);
+        private final IntArrayList offsets = new IntArrayList(1);
+        private final Bytes indices = new Bytes(0);
+        private final BitSet present = new BitSet();
+        private int count;
+
+        TextCopy(DecodedColumn source) {
+            this.source = source;
+            offsets.put(0);
+            DecodedColumn known = requireNonNull(source.dictionary());
+            for (int index = 0; index < known.count(); index++) {
+                texts.put(known.bytes(), known.from(index), known.length(index));
+                offsets.put(texts.size());
+            }
+        }
+
+        void copy(int at) {
+            indices.putInt(source.isNull(at) ? 0 : source.dictionaryIndex(at));
+            present.set(count++, !source.isNull(at));
+        }
+
+        void add(byte[] text) {
+            indices.putInt(offsets.size - 1);
+            present.set(count++);
+            texts.put(text, 0, text.length);
+            offsets.put(texts.size());
+        }
+
+        DecodedColumn column() {
+            String name = source.name();
+            return DecodedColumn.indices(
+                    name, count, Arrays.copyOf(present.toByteArray(), count / Byte.SIZE + 1), indices.array(),
+                    DecodedColumn.sized(name, Kind.TEXT, offsets.size - 1, NO_NULLS, texts.array(), offsets.array));
+        }
+    }
+}

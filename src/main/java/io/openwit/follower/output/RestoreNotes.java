@@ -1,0 +1,178 @@
+package io.openwit.follower.output;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.archive.ArchiveBatchSource;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.scan.ScannedArchive;
+import io.openwit.follower.handoff.Resender.Answer;
+import io.openwit.follower.handoff.select.KeptTraceSampler;
+import io.openwit.follower.resend.Resend;
+import io.openwit.follower.sent.SentNote;
+import io.openwit.follower.sent.SentRecord;
+import io.openwit.follower.sent.SentRecordStore;
+import io.openwit.wal.WalPosition;
+import io.openwit.wal.WalVerifier;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/// The sent record of an output during a restore: says what the backend has, and notes what it takes. The node may be
+/// running. Owned by one thread.
+public final class RestoreNotes implements Closeable {
+    private static final long FORCE_NANOS = 1_000_000_000L;
+
+    /// Notes reach a bucket within this time after their output has passed the batch.
+    private static final Duration UPLOAD = Duration.ofMinutes(2);
+
+    private final OutputConfig output;
+    private final SentRecordStore store;
+    private final SentRecord record;
+    private final Clocks clocks;
+    private final Predicate<Archived> isInGap;
+    private final Predicate<Archived> isAhead;
+    private final Optional<Consumer<String>> warnings;
+    private long forcedNanos;
+    private boolean hasFailed;
+
+    /// @param damages takes a line for each damaged file of the record
+    /// @param warnings is told once if the record cannot be read or written, and the restore goes on; if empty, it fails
+    public RestoreNotes(
+            ScannedArchive archive, OutputConfig output, Clocks clocks, RandomGenerator random, Consumer<String> damages,
+ Optional<Consumer<String>> warnings)
+            throws IOException {
+        this.warnings = warnings;
+        this.output = output;
+        this.clocks = clocks;
+        forcedNanos = clocks.monotonicNanos();
+        List<SentRecordStore> stores = archive.sentRecord(output.recordOwner().asRestore(), random);
+        store = stores.getFirst();
+        record = new SentRecord(output.recordOwner(), stores, _ -> true, damages);
+        switch (archive) {
+            case ScannedArchive.OnDisk(Disk disk, ArchiveReader reader, _) -> {
+                Path data = ArchiveToOutputRestorer.dataOf(reader);
+                OutputDirectory directory = OutputDirectory.of(disk, data, output.name());
+                // The output writes its notes and its gaps before it moves its position, so this is read first.
+                long position = new WalVerifier(disk, data).followers()
+                        .getOrDefault(directory.follower(), Optional.empty()).map(WalPosition::bytes)
+                        .orElse(Long.MAX_VALUE);
+                GapBatchFinder gaps = GapBatchFinder.read(disk, reader, OutputGap.list(directory));
+                isInGap = batch -> !gaps.gapsOf(batch).isEmpty();
+                isAhead = batch -> batch.position() >= position;
+            }
+            case ScannedArchive.InBucket _ -> {
+                Duration wait = output.selection().keptTraces().map(KeptTraceSampler::waitTime).orElse(Duration.ZERO);
+                long passedNanos = clocks.wallNanos() - wait.plus(UPLOAD).toNanos();
+                isInGap = _ -> false;
+                isAhead = batch -> batch.arrivalNanos() > passedNanos;
+            }
+        }
+    }
+
+    /// What the output has done with a batch; empty if that is not known, or not yet.
+    Optional<SentRecord.Rows> of(Archived batch) throws IOException {
+        try {
+            return hasFailed ? Optional.empty() : Optional.of(record.of(batch.id(), batch.arrivalNanos()))
+                    .filter(rows -> rows.isPassed() || isInGap.test(batch) && !isAhead.test(batch));
+        } catch (IOException e) {
+            failed(e);
+            return Optional.empty();
+        }
+    }
+
+    /// Whether the output may yet reach a batch about which nothing is known.
+    boolean isAhead(Archived batch) {
+        return isAhead.test(batch);
+    }
+
+    /// For a restore that sends batches under their own ids.
+    ///
+    /// @param skipsSent whether the rows that the backend has are left out
+    public ArchiveBatchSource.Scope scope(Predicate<Archived> takes, boolean skipsSent) {
+        return new ArchiveBatchSource.Scope() {
+            @Override
+            public boolean takes(TenantId tenant, Archived batch) {
+                return takes.test(batch);
+            }
+
+            @Override
+            public Resend.RowListener narrow(Archived batch, BitSet rows) throws IOException {
+                Optional<SentRecord.Rows> known = of(batch);
+                known.filter(_ -> skipsSent).ifPresent(before -> rows.andNot(before.sent()));
+                // A Flight server that knows the id confirms the batch, and stores nothing.
+                return known.filter(before -> output.storesDuplicates() || !before.wasOffered()).isEmpty()
+                        ? (_, _) -> {}
+                        : (answer, sentRows) -> answered(batch, answer, sentRows);
+            }
+        };
+    }
+
+    /// Notes that the output is done with a batch, which also shows that the record can be written.
+    void passed(Archived batch) throws IOException {
+        store.write(List.of(new SentNote(SentNote.Kind.PASSED, batch.id(), batch.arrivalNanos(), new BitSet())));
+        store.force();
+    }
+
+    /// As [Resend.RowListener#answered].
+    void answered(Archived batch, Answer answer, BitSet sentRows) throws IOException {
+        BitSet all = answer.batch().allRows();
+        List<SentNote> notes = new ArrayList<>(switch (answer) {
+            case Answer.Taken _ -> notes(batch, sentRows, all, new BitSet());
+            case Answer.TakenInPart part -> notes(batch, sentRows, all, part.undelivered());
+            case Answer.Refused refusal -> notes(batch, sentRows, refusal.taken(), refusal.undelivered());
+            case Answer.Unfinished rest -> notes(batch, sentRows, rest.taken(), rest.undelivered());
+        });
+        if (isInGap.test(batch)) {
+            notes.add(new SentNote(SentNote.Kind.PASSED, batch.id(), batch.arrivalNanos(), new BitSet()));
+        }
+        try {
+            store.write(notes);
+            if (clocks.monotonicNanos() - forcedNanos > FORCE_NANOS) {
+                forcedNanos = clocks.monotonicNanos();
+                store.force();
+            }
+        } catch (IOException e) {
+            failed(e);
+        }
+    }
+
+    private void failed(IOException cause) throws IOException {
+        if (!hasFailed) {
+            warnings.orElseThrow(() -> cause)
+                    .accept("the sent rows are not noted, so --left-out may repeat them: " + FailureText.of(cause));
+        }
+        hasFailed = true;
+    }
+
+    /// @param taken and `undelivered` as in an [Answer]
+    private static List<SentNote> notes(Archived batch, BitSet sentRows, BitSet taken, BitSet undelivered) {
+        int[] indexes = sentRows.stream().toArray();
+        BitSet confirmed = new BitSet();
+        BitSet inDoubt = new BitSet();
+        taken.stream().forEach(row -> (undelivered.get(row) ? inDoubt : confirmed).set(indexes[row]));
+        return Stream.of(new SentNote(SentNote.Kind.TAKEN, batch.id(), batch.arrivalNanos(), confirmed),
+                new SentNote(SentNote.Kind.REJECTED, batch.id(), batch.arrivalNanos(), inDoubt))
+                .filter(note -> !note.rows().isEmpty()).toList();
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (store) {
+            store.force();
+        } catch (IOException e) {
+            failed(e);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.openwit.follower.sent;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.NodeId;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Says what one output has sent of archived batches. It holds the notes on some minutes, so ask it roughly in the
+/// order of arrival. Owned by one thread.
+///
+/// An output keeps its record through a new name, or through a new account or address. Files with its address and
+/// account count first, and those with only its name count for the other batches.
+public final class SentRecord {
+    private static final Rows UNKNOWN = new Rows(false, false, new BitSet(), new BitSet());
+
+    private final SentRecordOwner output;
+    private final List<SentRecordStore> stores;
+    private final Predicate<BatchId> isAsked;
+    private final Consumer<String> damages;
+    private final Map<Place, Map<BatchId, Notes>> loaded = new HashMap<>();
+
+    /// What has become of the rows of a batch. The caller does not change the sets.
+    ///
+    /// @param isPassed whether the output is done with the batch; if not, it may have sent further rows, or yet do so
+    /// @param wasOffered whether a Flight server may know the id of the batch
+    /// @param rejected as [SentNote.Kind#REJECTED], and not sent later
+    public record Rows(boolean isPassed, boolean wasOffered, BitSet sent, BitSet rejected) {}
+
+    private record Place(NodeId node, long slot) {}
+
+    /// The joined notes on one batch.
+    private static final class Notes {
+        private final BitSet taken = new BitSet(0);
+        private final BitSet restored = new BitSet(0);
+        private final BitSet rejected = new BitSet(0);
+        private @Nullable BitSet inAllOffers;
+        private boolean isPassed;
+        private boolean isPassedInAccount;
+
+        void add(SentNote note, boolean isRestore, boolean hasAccount) {
+            switch (note.kind()) {
+                case TAKEN -> (isRestore ? restored : taken).or(note.rows());
+                case REJECTED -> rejected.or(note.rows());
+                case OFFERED -> {
+                    inAllOffers = Objects.requireNonNullElse(inAllOffers, note.rows());
+                    inAllOffers.and(note.rows());
+                }
+                case PASSED -> {
+                    isPassed = true;
+                    isPassedInAccount |= hasAccount;
+                }
+            }
+        }
+
+        Rows rows() {
+            BitSet sent = (BitSet) taken.clone();
+            sent.and(Objects.requireNonNullElse(inAllOffers, taken));
+            sent.or(restored);
+            rejected.andNot(sent);
+            return new Rows(isPassed, inAllOffers != null || !sent.isEmpty() || !rejected.isEmpty(), sent, rejected);
+        }
+    }
+
+    /// @param isAsked the notes on other batches take no memory
+    /// @param damages takes a line for each damaged file
+    public SentRecord(
+            SentRecordOwner output, List<SentRecordStore> stores, Predicate<BatchId> isAsked, Consumer<String> damages) {
+        this.output = output;
+        this.stores = List.copyOf(stores);
+        this.isAsked = isAsked;
+        this.damages = damages;
+    }
+
+    public Rows of(BatchId batch, long arrivalNanos) throws IOException {
+        Place place = new Place(batch.node(), SentFileName.slotOf(arrivalNanos));
+        Map<BatchId, Notes> batches = loaded.get(place);
+        if (batches == null) {
+            loaded.keySet().removeIf(other -> other.node.equals(place.node) && Math.abs(other.slot - place.slot) > 1);
+            batches = load(place);
+            loaded.put(place, batches);
+        }
+        Notes notes = batches.get(batch);
+        return notes == null ? UNKNOWN : notes.rows();
+    }
+
+    private Map<BatchId, Notes> load(Place place) throws IOException {
+        List<SentFileFormat.Content> files = new ArrayList<>();
+        for (SentRecordStore store : stores) {
+            for (SentRecordStore.StoredFile file : store.files(place.node, place.slot)) {
+                read(file, place.slot).ifPresent(files::add);
+            }
+        }
+        files.sort(Comparator.comparing(file -> !hasAccount(file.owner.orElseThrow())));
+        Map<BatchId, Notes> batches = new HashMap<>();
+        for (SentFileFormat.Content file : files) {
+            SentRecordOwner owner = file.owner.orElseThrow();
+            file.forEach(note -> {
+                if (isAsked.test(note.batch())) {
+                    Notes notes = batches.computeIfAbsent(note.batch(), _ -> new Notes());
+                    if (hasAccount(owner) || owner.isRestore() || !notes.isPassedInAccount) {
+                        notes.add(note, owner.isRestore(), hasAccount(owner));
+                    }
+                }
+            });
+        }
+        return batches;
+    }
+
+    /// Empty if the file says nothing about this output.
+    private Optional<SentFileFormat.Content> read(SentRecordStore.StoredFile file, long slot) throws IOException {
+        SentFileFormat.Content content;
+        try {
+            content = new SentFileFormat.Content(file.reader().read(), slot);
+        } catch (NoSuchFileException _) {
+            return Optional.empty(); // retention has deleted the day, whose batches then count as unknown
+        } catch (IOException e) {
+            throw new IOException(file.place() + ": " + FailureText.of(e), e);
+        }
+        if (content.isDamaged && content.owner.map(this::isOwn).orElse(true)) {
+            damages.accept(file.place() + ": the later notes on sent rows cannot be read");
+        }
+        return content.owner.filter(this::isOwn).map(_ -> content);
+    }
+
+    /// A restore may have been given another address under the name of the output.
+    private boolean isOwn(SentRecordOwner owner) {
+        return hasAccount(owner)
+                || owner.name().equals(output.name()) && (!owner.isRestore() || owner.address().equals(output.address()));
+    }
+
+    private boolean hasAccount(SentRecordOwner owner) {
+        return owner.address().equals(output.address()) && owner.account().equals(output.account());
+    }
+}

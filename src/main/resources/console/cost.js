@@ -1,0 +1,160 @@
+// What is large, what a selection would send, and which groups are being capped.
+
+import * as api from './api.js';
+import {h, patch, show} from './dom.js';
+import * as format from './format.js';
+import {bar, choice, code, empty, failure, field, form, heading, panel, prose, table, tenantLink} from './parts.js';
+import {remember} from './route.js';
+
+const REFRESH_MILLIS = 5000;
+const LINES = 10;
+const PERIODS = [
+  ['1h', 'last hour'],
+  ['24h', 'last day'],
+];
+const DIMENSIONS = {
+  signal: 'Signal',
+  service: 'Service',
+  level: 'Level',
+  log_pattern: 'Log pattern',
+  span_name: 'Span name',
+  metric: 'Metric',
+  attribute_key: 'Attribute key',
+};
+
+export function openCost(root, {from = '1h', output = ''}, visit) {
+  const [controls, capped, figures] = [h(''), h(''), h('.stack')];
+  show(root, heading('Cost', 'What the archive holds, in bytes of uncompressed OTLP.'), controls, capped, figures);
+  if (!visit.flow.has.wal) {
+    show(figures, empty('This node has no archive', 'Open the console of an ingest node.'));
+    return;
+  }
+  let reading = new AbortController();
+  const read = ({draft = '', ...parameters}) => {
+    reading.abort();
+    reading = new AbortController();
+    const signal = AbortSignal.any([visit.signal, reading.signal]);
+    const onWait = words => show(figures, h('p.muted', {role: 'status'}, words));
+    onWait('Reading the archive …');
+    visit.attempt(
+      async () => show(figures, report(await api.scan('cost', draft, parameters, signal, onWait), parameters.output)),
+      error => signal.aborted || show(figures, failure(error)),
+    );
+  };
+  const submit = values => {
+    remember('cost', {from: values.from, output: values.output});
+    read(values);
+  };
+  const refresh = async () => {
+    const {outputs, groups} = await api.get('caps', {}, visit.signal);
+    if (!controls.hasChildNodes()) {
+      show(controls, question(submit, {from, output}, outputs, visit.flow.viewer.operator));
+    }
+    patch(capped, groups.length > 0 && cappedGroups(groups));
+  };
+  visit.every(REFRESH_MILLIS, refresh, error => patch(capped, failure(error)));
+  read({from, output});
+}
+
+function question(submit, {from, output}, outputs, mayDraft) {
+  return form(
+    submit,
+    field('Time', choice('from', from, PERIODS)),
+    field('Output', choice('output', output, [['', 'none'], ...outputs.map(name => [name, name])])),
+    mayDraft &&
+      field(
+        'Draft of select',
+        h('textarea', {name: 'draft', rows: 2, spellcheck: 'false', placeholder: 'min_severity: INFO'}),
+      ),
+    h('button.primary', 'Count'),
+  );
+}
+
+const keyText = key => h('span.id.reason', key || '(none)');
+
+const cappedGroups = groups =>
+  panel(
+    'Being capped',
+    table(
+      [
+        ['Group', each => keyText(each.group)],
+        ['Tenant', each => tenantLink(each.tenant)],
+        ['Output', each => each.output],
+        ['Key', each => each.key],
+        ['Limit a minute', each => format.count(each.per_minute), 'number'],
+      ],
+      groups,
+    ),
+  );
+
+function report(cost, output) {
+  const warnings = [...cost.missing, ...cost.notes].map(words => h('p.note.warn', prose(words)));
+  if (cost.total.rows === 0) {
+    return [warnings, empty('No rows in this time', 'A row is in the archive about a second after its arrival.')];
+  }
+  const named = Object.entries(cost.by).filter(([, lines]) => lines.length > 0);
+  return [
+    warnings,
+    panel(
+      null,
+      h('p.total', h('b', format.bytes(cost.total.bytes)), `in ${format.plural(cost.total.rows, 'row')}`),
+      h('p.muted', `${format.time(cost.from)} to ${format.time(cost.to)}. ~ marks an estimate.`),
+      lineTable('Largest', cost.largest, line => [h('small', DIMENSIONS[line.dimension]), nameOf(line)]),
+    ),
+    cost.would_send && prediction(cost, output),
+    cost.suggestions.length > 0 && suggestions(cost.suggestions),
+    named.map(([dimension, lines]) => panel(null, lineTable(DIMENSIONS[dimension], lines.slice(0, LINES)))),
+  ];
+}
+
+function nameOf({key, series, widest_attribute: widest, values}) {
+  const width = widest === undefined ? '' : `, ~${format.short(values)} values of ${widest}`;
+  return [keyText(key), series !== undefined && h('small', `~${format.short(series)} series${width}`)];
+}
+
+const lineTable = (title, lines, label = nameOf) =>
+  h(
+    '.costs',
+    table(
+      [
+        [title, label],
+        [
+          'Share',
+          line => h('span.meter', bar('Share of all bytes', [['accepted', line.share]]), format.percent(line.share)),
+        ],
+        ['Bytes', line => (line.estimate ? '~' : '') + format.bytes(line.bytes), 'number'],
+        ['Rows', line => format.count(line.rows), 'number'],
+      ],
+      lines,
+    ),
+  );
+
+function prediction(cost, output) {
+  const line = (key, total) => ({key, ...total, share: total.bytes / cost.total.bytes, estimate: cost.read_share < 1});
+  const lost = cost.errors_left_out.rows;
+  const lines = [
+    line('would send', cost.would_send),
+    output && line('has sent', cost.sent),
+    output && cost.sent_unknown.rows > 0 && line('not passed yet, or without a record', cost.sent_unknown),
+  ];
+  return panel(
+    output ? `Output ${output}` : 'Draft',
+    lineTable('Selection', lines.filter(Boolean), each => each.key),
+    h(`p.note.${lost ? 'warn' : 'ok'}`, `It would leave out ${format.count(lost)} error logs and failed spans.`),
+    lost > 0 && lineTable('Errors left out', cost.errors_left_out_by.slice(0, LINES)),
+  );
+}
+
+const suggestions = entries =>
+  panel(
+    'To try in select',
+    entries.map(({title, yaml, bytes, share, errors}) => [
+      h(
+        'p',
+        h('b', title[0].toUpperCase() + title.slice(1)),
+        `: saves ~${format.bytes(bytes)} (${format.percent(share)}), with ${format.plural(errors, 'error')}.`,
+      ),
+      code(yaml),
+    ]),
+    h('p.muted', 'The savings overlap. Put an entry into the draft to count exactly.'),
+  );

@@ -1,0 +1,46 @@
+// Whether the backend of each output has a trace.
+
+import * as api from './api.js';
+import {h, show} from './dom.js';
+import * as format from './format.js';
+import {badge, code, failure, panel, table} from './parts.js';
+
+const MAX_BATCHES = 50;
+const LEVELS = {sent: 'ok', partly_sent: 'warn', left_out: 'warn', rejected: 'bad', unknown: ''};
+
+/** @param batches the ids of the trace's batches; without them the node searches the last hour of its archive */
+export async function showSent(root, traceId, batches, visit) {
+  if (!visit.flow.has.wal || (await api.get('caps', {}, visit.signal)).outputs.length === 0) {
+    return;
+  }
+  const onWait = words => show(root, panel('Outputs', h('p.muted', words)));
+  const body = batches.slice(0, MAX_BATCHES).join(' ');
+  await visit.attempt(
+    async () => {
+      const found = await api.scan('sent', body, {trace: traceId}, visit.signal, onWait);
+      show(root, outputs(found, traceId, found.other_batches + Math.max(0, batches.length - MAX_BATCHES)));
+    },
+    error => show(root, panel('Outputs', failure(error))),
+  );
+}
+
+function outputs({rows, outputs: all}, traceId, otherBatches) {
+  const lacking = all.find(each => each.left_out > 0)?.output;
+  const count = (title, name) => [title, each => format.count(each[name]), 'number'];
+  const columns = [
+    ['Output', each => each.output],
+    ['Trace', each => badge(each.state.replace('_', ' '), LEVELS[each.state])],
+    count('Sent', 'sent'),
+    count('Left out', 'left_out'),
+    count('Rejected', 'rejected'),
+    count('Waiting or unknown', 'unknown'),
+  ];
+  return panel(
+    'Outputs',
+    rows > 0 ? table(columns, all) : h('p.muted', "This node's archive has no recent row of this trace."),
+    otherBatches > 0 &&
+      h('p.note.warn', `${format.plural(otherBatches, 'batch', 'batches')} of the trace are not counted here.`),
+    lacking &&
+      code(`openwit archive restore DATA_DIR --config FILE --output ${lacking} --left-out --trace ${traceId}`),
+  );
+}
