@@ -8,7 +8,6 @@ import io.openwit.wire.columnar.bytes.IntArrayList;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.DecodedColumn.Kind;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -18,7 +17,6 @@ final class CappedRowMarker {
     static final String KEY = "openwit.capped";
 
     private static final byte[] KEY_BYTES = KEY.getBytes(UTF_8);
-    private static final byte BOOLEAN_LETTER = 'b';
     private static final byte[] NO_NULLS = {};
 
     private CappedRowMarker() {}
@@ -49,7 +47,7 @@ final class CappedRowMarker {
             if (place < 0) {
                 letters.copy(row);
             } else {
-                letters.add(withLetter(types, row, place - map.first(row)));
+                letters.add(withLetter(types, row, map.end(row) - map.first(row), place - map.first(row)));
             }
             offsets[row + 1] = keys.count;
         }
@@ -74,12 +72,10 @@ final class CappedRowMarker {
         return place;
     }
 
-    private static byte[] withLetter(DecodedColumn types, int row, int place) {
-        if (types.isNull(row)) {
-            return new byte[] {BOOLEAN_LETTER};
-        }
-        return ByteBuffer.allocate(types.length(row) + 1).put(types.bytes(), types.from(row), place).put(BOOLEAN_LETTER)
-                .put(types.bytes(), types.from(row) + place, types.length(row) - place).array();
+    /// A row has no letters if all its values are strings.
+    private static byte[] withLetter(DecodedColumn types, int row, int entries, int place) {
+        return new StringBuilder(types.isNull(row) ? "s".repeat(entries) : types.text(row)).insert(place, 'b').toString()
+                .getBytes(UTF_8);
     }
 
     /// A column with values of another one, and new ones. It extends the dictionary, and so expands nothing.
