@@ -387,6 +387,8 @@ outputs: []
 #       logs: ""
 #       # how long rows wait in the WAL for a later row that makes their trace kept
 #       wait: 30s
+#       # how many traces each service can make kept in a minute, on each node; the others fall to select.sample
+#       per_minute: ""
 #     drop_traces:
 #       # all spans and logs of a trace are left out if one of its spans meets this condition in SQL, unless
 #       # select.keep_traces keeps the trace
@@ -395,6 +397,9 @@ outputs: []
 #       logs: ""
 #       # takes the place of select.keep_traces.wait in an output without select.keep_traces
 #       wait: 30s
+#     # lets through the first rows of each group in each minute, on each node, such as [{signal: logs, by:
+#     # [service_name, log_pattern(body)], per_minute: 100}]; an entry may have a where
+#     cap: ""
 #   # backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap: the
 #   # output skips batches and records which
 #   on_lag: backpressure

@@ -127,12 +127,14 @@ final class ArchiveRestoreCommand extends Subcommand {
                 Stream.concat(Stream.of("--gaps", "--all-rows", "--all-traces"), RowFetchOptions.NAMES.stream())
                         .toArray(String[]::new));
         if (rowOptions.isGiven() && (gaps || state != null)) {
-            throw CommandException.usage("--gaps and --state do not go with " + String.join(", ", RowFetchOptions.NAMES));
+            throw CommandException
+                    .usage("--gaps and --state do not go with " + String.join(", ", RowFetchOptions.NAMES));
         }
         if (!allRows && !allTraces && !rowOptions.ignoresKeptTraces()
                 && output.flatMap(config -> config.selection().keptTraces()).isPresent()) {
-            throw CommandException.usage("the output has select.keep_traces or drop_traces, and the archive does not say"
- + " which traces were kept: add --all-traces to send them all, or --left-out to send what the backend lacks");
+            throw CommandException
+                    .usage("the output has select.keep_traces or drop_traces, and the archive does not say"
+                            + " which traces were kept: add --all-traces to send them all, or --left-out to send what the backend lacks");
         }
         try (ProgressBar bar = openBar("restoring", Unit.ROWS)) {
             ResendProgressPrinter report = new ResendProgressPrinter(ResendProgressPrinter.Source.ARCHIVE,
@@ -168,7 +170,8 @@ final class ArchiveRestoreCommand extends Subcommand {
     }
 
     private RestoreNotes notesIn(ScannedArchive archive, Request request) throws IOException {
-        return new RestoreNotes(archive, request.output(), clocks, new SecureRandom(), this::warn, Optional.of(this::warn));
+        return new RestoreNotes(archive, request.output(), clocks, new SecureRandom(), this::warn,
+                Optional.of(this::warn));
     }
 
     private ArchiveReader open(ArchiveSelection selection, ProgressBar bar)

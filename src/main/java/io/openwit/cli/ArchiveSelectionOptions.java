@@ -140,7 +140,8 @@ final class ArchiveSelectionOptions {
     ScannedArchive scanned(Disk disk, ObjectStore store, Optional<ObjectUrl> copy) throws CommandException {
         return isBucket()
                 ? new ScannedArchive.InBucket(open(store))
-                : new ScannedArchive.OnDisk(disk, open(disk), copy.map(url -> new ScannedArchive.OnDisk.Copy(store, url)));
+                : new ScannedArchive.OnDisk(disk, open(disk),
+                        copy.map(url -> new ScannedArchive.OnDisk.Copy(store, url)));
     }
 
     CommandException unreadable(IOException e) {

@@ -85,7 +85,8 @@ final class OutputResendOptions {
         }
 
         Optional<ObjectUrl> archiveUrl() throws ConfigException {
-            return ConfigReader.read(Optional.ofNullable(file), overrides(Optional.empty()), System::getenv, _ -> List.of())
+            return ConfigReader
+                    .read(Optional.ofNullable(file), overrides(Optional.empty()), System::getenv, _ -> List.of())
                     .get(ArchiveSettings.ARCHIVE_URL);
         }
 

@@ -86,12 +86,13 @@ final class RowFetchOptions {
         Optional<ResendTarget> target =
                 isDryRun ? Optional.empty() : Optional.of(OutputResendOptions.target(output, OutputRowSelection.ALL));
         if (!leftOut && !isDryRun) {
-            command.say("output " + output.name() + " stores again what it already has; --left-out sends only the rest");
+            command.say(
+                    "output " + output.name() + " stores again what it already has; --left-out sends only the rest");
         }
         Resend resend = report.begin(null);
         SecureRandom random = new SecureRandom();
         try (RestoreNotes notes = new RestoreNotes(archive, output, new SystemClocks(), random, resend::damaged,
- leftOut ? Optional.empty() : Optional.of(command::warn))) {
+                leftOut ? Optional.empty() : Optional.of(command::warn))) {
             ArchivedRowFetcher fetcher = new ArchivedRowFetcher(archive, request, notes, target, random);
             ResendProgress counts = resend.run(fetcher);
             print(command, output, fetcher.result());
@@ -123,7 +124,8 @@ final class RowFetchOptions {
         if (conditions.isEmpty()) {
             throw CommandException.usage("--where has a mistake: " + mistakes.firstEntry().getValue());
         }
-        mistakes.keySet().forEach(signal -> command.say("--where does not fit " + signal.label() + ", so none are sent"));
+        mistakes.keySet()
+                .forEach(signal -> command.say("--where does not fit " + signal.label() + ", so none are sent"));
         return conditions;
     }
 

@@ -130,7 +130,8 @@ final class WalReplayCommand extends WalCommand.Reading {
         List<String> undelivered =
                 known.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
         ResendProgressPrinter report =
-                new ResendProgressPrinter(ResendProgressPrinter.Source.WAL_COPY, spec.commandLine(), Optional.empty(), new SystemClocks());
+                new ResendProgressPrinter(ResendProgressPrinter.Source.WAL_COPY, spec.commandLine(), Optional.empty(),
+                        new SystemClocks());
         boolean isComplete;
         if (output.isPresent()) {
             // Without any head, nothing is known about the outputs, and nothing counts as undelivered.
@@ -220,7 +221,8 @@ final class WalReplayCommand extends WalCommand.Reading {
                 ProgressBar bar = openBar("replaying", Unit.BYTES)) {
             bar.expect(replay::backlogBytes);
             ResendProgressPrinter report =
-                    new ResendProgressPrinter(ResendProgressPrinter.Source.WAL, spec.commandLine(), Optional.of(bar), new SystemClocks());
+                    new ResendProgressPrinter(ResendProgressPrinter.Source.WAL, spec.commandLine(), Optional.of(bar),
+                            new SystemClocks());
             ResendProgress counts = send(replay, output, before, report);
             // An OTLP backend stores a duplicate, so the answers of an output stay until it has everything.
             if (before != null && (output.isPresent() ? counts.complete() : counts.failures() == 0)) {

@@ -71,7 +71,8 @@ final class FollowerWiring {
     /// @param deadLetters the batches that the followers could not deliver
     /// @param replacedBy and `askedNanos` tell what Postgres knows of a later start of this node, and since when
     record Open(
-            FollowerLifecycle all, Supplier<List<RecipientDeadLetters>> deadLetters, Supplier<List<OutputService.Open>> outputs,
+            FollowerLifecycle all, Supplier<List<RecipientDeadLetters>> deadLetters,
+            Supplier<List<OutputService.Open>> outputs,
             Supplier<Optional<String>> replacedBy, LongSupplier askedNanos) {}
 
     /// Opens the buckets, which a start asks before it opens the WAL.
@@ -174,7 +175,8 @@ final class FollowerWiring {
         erasure.erasures().cutAt(ofWal);
         erasure.erasures().add(ofWal);
         return new Open(
-                new FollowerLifecycle(all, wiring.shutdownDeadline(), wiring.clocks()), deadLetters::kinds, outputs::open,
+                new FollowerLifecycle(all, wiring.shutdownDeadline(), wiring.clocks()), deadLetters::kinds,
+                outputs::open,
                 metastore::replacedBy, metastore::askedNanos);
     }
 }

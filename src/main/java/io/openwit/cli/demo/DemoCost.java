@@ -40,7 +40,8 @@ final class DemoCost {
                 "openwit cost finds " + UnitFormat.bytes((double) report.total().bytes()) + " in the archive; the "
                         + largest.dimension().replace('_', ' ') + " " + largest.key() + " has "
                         + UnitFormat.percent(largest.share()) + " of them",
-                String.format(Locale.ROOT, "openwit archive restore --left-out can send that output the other %,d spans",
+                String.format(Locale.ROOT,
+                        "openwit archive restore --left-out can send that output the other %,d spans",
                         spans - report.sent().orElseThrow().rows()));
     }
 }

@@ -30,7 +30,8 @@ public final class CostText {
             lines.add("the output would send " + shareOf(report.wouldSend().get(), report));
             lines.add("it has sent " + shareOf(report.sent().orElseThrow(), report) + report.sentUnknown()
                     .filter(unknown -> unknown.rows() > 0)
-                    .map(unknown -> String.format(Locale.ROOT, "; its record lacks %,d rows", unknown.rows())).orElse(""));
+                    .map(unknown -> String.format(Locale.ROOT, "; its record lacks %,d rows", unknown.rows()))
+                    .orElse(""));
             lines.add(String.format(Locale.ROOT, "it would leave out %,d error logs and failed spans",
                     report.errorsLeftOut().orElseThrow().rows()));
             table("errors left out", report.errorsLeftOutBy().orElseThrow(), CostText::keyOf, lines);
@@ -53,7 +54,8 @@ public final class CostText {
         }
         largest.stream().limit(LINES).forEach(line -> into.add(String.format(
                 Locale.ROOT, "  %5.1f %% %11s %,13d rows  %s", 100 * line.share(),
-                (line.estimate() ? "~" : "") + UnitFormat.bytes((double) line.bytes()), line.rows(), label.apply(line))));
+                (line.estimate() ? "~" : "") + UnitFormat.bytes((double) line.bytes()), line.rows(),
+                label.apply(line))));
     }
 
     private static String wordsOf(String dimension) {
@@ -62,9 +64,11 @@ public final class CostText {
 
     private static String keyOf(Line line) {
         String series = line.series().map(count -> " (~" + count + " series"
-                + line.widestAttribute().map(key -> ", ~" + line.values().orElseThrow() + " values of " + key).orElse("")
+                + line.widestAttribute().map(key -> ", ~" + line.values().orElseThrow() + " values of " + key)
+                        .orElse("")
                 + ")").orElse("");
-        return ((line.key().isEmpty() ? "(none)" : line.key()) + series).replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", " ");
+        return ((line.key().isEmpty() ? "(none)" : line.key()) + series).replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]",
+                " ");
     }
 
     private static String sizeOf(Total total) {

@@ -72,7 +72,7 @@ public final class DryRunOutputReport {
                     + output.selection.keptTraces().filter(kept -> !kept.keeping().isEmpty())
                             .map(_ -> "; keep_traces decides later").orElse("")
                     + (output.selection.dropping().isEmpty() ? "" : "; drop_traces decides later")
- + (output.selection.caps().isEmpty() ? "" : "; cap decides later"));
+                    + (output.selection.caps().isEmpty() ? "" : "; cap decides later"));
         }
         lines.addAll(listed);
         if (rows > listed.size()) {

@@ -28,7 +28,7 @@ final class OutputMemoryEstimate {
 
     private static long heapBytes(OutputConfigEntry entry) {
         return sendingBytes(entry) + (entry.waitsForTraces() ? KeptTraceFinder.HEAP_BYTES : 0)
- + (entry.get(OutputEntryKeys.CAP).isEmpty() ? 0 : CapCounter.HEAP_BYTES);
+                + (entry.get(OutputEntryKeys.CAP).isEmpty() ? 0 : CapCounter.HEAP_BYTES);
     }
 
     private static long sendingBytes(OutputConfigEntry entry) {

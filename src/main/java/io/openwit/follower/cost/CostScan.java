@@ -96,7 +96,8 @@ public final class CostScan {
         this.request = request;
         Function<OutputRowSelection, PredictedOutput> outputs =
                 selection -> new PredictedOutput(selection, request.maxTraces, random, clocks);
-        suggestions = new CostSuggestions(request.output.map(Output::selection).orElse(OutputRowSelection.ALL), outputs);
+        suggestions =
+                new CostSuggestions(request.output.map(Output::selection).orElse(OutputRowSelection.ALL), outputs);
         draft = request.output.map(own -> new Draft(outputs.apply(own.selection),
                 new SentRecord(own.owner, archive.sentRecord(own.owner, random), _ -> true, this::noteMissing)));
     }

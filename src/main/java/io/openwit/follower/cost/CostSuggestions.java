@@ -78,7 +78,8 @@ final class CostSuggestions {
         }
         if (present.keptTraces().isEmpty() && !keys.contains("sample")) {
             Map<Signal, Condition> keeping = Map.of(
-                    Signal.TRACES, Condition.parse(Signal.TRACES, FAILED), Signal.LOGS, Condition.parse(Signal.LOGS, ERROR));
+                    Signal.TRACES, Condition.parse(Signal.TRACES, FAILED), Signal.LOGS,
+                    Condition.parse(Signal.LOGS, ERROR));
             offer.accept(List.of("send all traces with an error, and a tenth of the others",
                     "sample: 0.1\nkeep_traces: {spans: " + quoted(FAILED) + ", logs: " + quoted(ERROR) + "}"),
                     List.of(new KeptTraceSampler(keeping, WAIT, new TraceSampler(0.1))));
@@ -109,8 +110,10 @@ final class CostSuggestions {
         Stream<Suggestion> ofPattern = patterns.largest(CostBreakdown.LINES).stream()
                 .filter(pattern -> !hasWhereForLogs && pattern.errors == 0 && !pattern.key.isEmpty()
                         && pattern.bytes >= DOMINANT_SHARE * sent.bytes)
-                .limit(1).map(pattern -> suggestion("leave out a dominant log line", without(pattern.key), pattern, scale));
-        return Stream.concat(trials.stream().map(each -> suggestion(each.title, each.yaml, each.saved, scale)), ofPattern)
+                .limit(1)
+                .map(pattern -> suggestion("leave out a dominant log line", without(pattern.key), pattern, scale));
+        return Stream
+                .concat(trials.stream().map(each -> suggestion(each.title, each.yaml, each.saved, scale)), ofPattern)
                 .filter(each -> each.share() >= MIN_SHARE).sorted(Comparator.comparingLong(each -> -each.bytes()))
                 .toList();
     }
@@ -121,7 +124,8 @@ final class CostSuggestions {
     }
 
     private static String without(String pattern) {
-        return "where: {logs: " + quoted("coalesce(log_pattern(body), '') != '" + pattern.replace("'", "''") + "'") + "}";
+        return "where: {logs: " + quoted("coalesce(log_pattern(body), '') != '" + pattern.replace("'", "''") + "'")
+                + "}";
     }
 
     /// A text in the double quotes of YAML. The configuration would take `${` for a variable.

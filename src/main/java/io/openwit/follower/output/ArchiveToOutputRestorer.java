@@ -101,7 +101,8 @@ public final class ArchiveToOutputRestorer {
         GapBatchFinder gapBatches = GapBatchFinder.read(disk, archive, gaps);
         FilledOutputGapFinder finder = new FilledOutputGapFinder(disk, data, archive, gapBatches);
         ArchiveBatchSource source = new ArchiveBatchSource(
-                archive, request.part, notes.scope(batch -> !request.gapsOnly || !gapBatches.gapsOf(batch).isEmpty(), request.gapsOnly), to);
+                archive, request.part,
+                notes.scope(batch -> !request.gapsOnly || !gapBatches.gapsOf(batch).isEmpty(), request.gapsOnly), to);
         boolean fillsGaps = directory.ownerOfGaps().map(request.output::deliversAs).orElse(true);
         boolean fillsGapsInPassing = fillsGaps && !request.gapsOnly && !gaps.isEmpty();
         // Both files are locked before anything is sent.

@@ -63,7 +63,8 @@ public final class ArchivedRowFetcher implements BatchSource {
     /// Rows about which the record says nothing, with the first and the last arrival.
     public record Unknown(long rows, long fromNanos, long toNanos) {
         Unknown plus(Unknown later) {
-            return new Unknown(rows + later.rows, Math.min(fromNanos, later.fromNanos), Math.max(toNanos, later.toNanos));
+            return new Unknown(rows + later.rows, Math.min(fromNanos, later.fromNanos),
+                    Math.max(toNanos, later.toNanos));
         }
 
         @Override
@@ -79,7 +80,8 @@ public final class ArchivedRowFetcher implements BatchSource {
     /// @param unknown matching rows without a record
     /// @param ahead matching rows that the output has not reached yet
     public record Result(
-            long rows, long bytes, long sentBefore, long rejectedBefore, List<Unknown> unknown, Optional<Unknown> ahead) {}
+            long rows, long bytes, long sentBefore, long rejectedBefore, List<Unknown> unknown,
+            Optional<Unknown> ahead) {}
 
     /// @param to takes all rows; empty for a dry run
     public ArchivedRowFetcher(

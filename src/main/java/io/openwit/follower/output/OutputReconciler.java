@@ -171,18 +171,21 @@ public final class OutputReconciler {
         resumeWait(output, config.selection().keptTraces(), end);
     }
 
-    private void resumeWait(OutputDirectory output, Optional<KeptTraceSampler> kept, WalPosition end) throws IOException {
+    private void resumeWait(OutputDirectory output, Optional<KeptTraceSampler> kept, WalPosition end)
+            throws IOException {
         Duration wait = kept.map(KeptTraceSampler::waitTime).orElse(Duration.ZERO);
         boolean onlyDrops = kept.filter(own -> own.keeping().isEmpty()).isPresent();
         OutputWaitFile before = OutputWaitFile.read(output);
         // A finder without the file comes from version 0.5.0.
         boolean isShorter = wait.compareTo(before.waitTime()) < 0
                 || wait.isZero() && followers.positions().containsKey(output.finder());
-        WalPosition unsampled = isShorter || before.onlyDrops() && !onlyDrops || before.unsampledBefore().bytes() > end.bytes()
-                ? end
-                : before.unsampledBefore();
+        WalPosition unsampled =
+                isShorter || before.onlyDrops() && !onlyDrops || before.unsampledBefore().bytes() > end.bytes()
+                        ? end
+                        : before.unsampledBefore();
         OutputWaitFile after = new OutputWaitFile(
-                wait, followers.hasUndelivered(output.follower(), unsampled) ? unsampled : WalPosition.BEGINNING, onlyDrops);
+                wait, followers.hasUndelivered(output.follower(), unsampled) ? unsampled : WalPosition.BEGINNING,
+                onlyDrops);
         if (!after.equals(before)) {
             after.write(output);
         }

@@ -27,7 +27,7 @@ public record OutputWaitFile(Duration waitTime, WalPosition unsampledBefore, boo
             Optional<OutputWaitFile> found = ChecksummedTextFormat.read(
                     output.disk(), output.path().resolve(NAME), KIND, lines -> new OutputWaitFile(
                             Duration.parse(lines.get(0)), new WalPosition(Long.parseLong(lines.get(1))),
- lines.contains(ONLY_DROPS)));
+                            lines.contains(ONLY_DROPS)));
             return found.orElse(NONE);
         } catch (DamagedFileException _) {
             return new OutputWaitFile(Duration.ZERO, new WalPosition(Long.MAX_VALUE), false);
@@ -39,7 +39,8 @@ public record OutputWaitFile(Duration waitTime, WalPosition unsampledBefore, boo
             output.disk().deleteDurably(output.path().resolve(NAME));
         } else {
             output.disk().replace(output.path().resolve(NAME), ChecksummedTextFormat.encode(
-                    KIND, List.of(waitTime.toString(), Long.toString(unsampledBefore.bytes()), onlyDrops ? ONLY_DROPS : "")));
+                    KIND,
+                    List.of(waitTime.toString(), Long.toString(unsampledBefore.bytes()), onlyDrops ? ONLY_DROPS : "")));
         }
     }
 }

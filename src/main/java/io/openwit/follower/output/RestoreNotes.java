@@ -50,8 +50,9 @@ public final class RestoreNotes implements Closeable {
     /// @param damages takes a line for each damaged file of the record
     /// @param warnings is told once if the record cannot be read or written, and the restore goes on; if empty, it fails
     public RestoreNotes(
-            ScannedArchive archive, OutputConfig output, Clocks clocks, RandomGenerator random, Consumer<String> damages,
- Optional<Consumer<String>> warnings)
+            ScannedArchive archive, OutputConfig output, Clocks clocks, RandomGenerator random,
+            Consumer<String> damages,
+            Optional<Consumer<String>> warnings)
             throws IOException {
         this.warnings = warnings;
         this.output = output;

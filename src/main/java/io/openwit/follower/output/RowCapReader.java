@@ -22,7 +22,8 @@ final class RowCapReader {
     private RowCapReader() {}
 
     static List<RowCap> read(YamlValue value, YamlStructureReader form) {
-        List<YamlValue> items = form.items(value, "select.cap", "[{signal: logs, by: [service_name], per_minute: 100}]");
+        List<YamlValue> items =
+                form.items(value, "select.cap", "[{signal: logs, by: [service_name], per_minute: 100}]");
         if (items.size() > MAX_CAPS) {
             throw new ConfigValueType.WrongValueException("has more than " + MAX_CAPS + " entries");
         }
@@ -59,7 +60,8 @@ final class RowCapReader {
             throw new IllegalArgumentException("by has a mistake: " + e.getMessage()
                     + (written.contains("(") && !written.endsWith(")")
                             ? "; in a list of YAML, an expression with a comma needs quotes"
-                            : ""), e);
+                            : ""),
+                    e);
         }
     }
 }

@@ -76,7 +76,8 @@ public final class SentRecord {
     /// @param isAsked the notes on other batches take no memory
     /// @param damages takes a line for each damaged file
     public SentRecord(
-            SentRecordOwner output, List<SentRecordStore> stores, Predicate<BatchId> isAsked, Consumer<String> damages) {
+            SentRecordOwner output, List<SentRecordStore> stores, Predicate<BatchId> isAsked,
+            Consumer<String> damages) {
         this.output = output;
         this.stores = List.copyOf(stores);
         this.isAsked = isAsked;
@@ -137,7 +138,8 @@ public final class SentRecord {
     /// A restore may have been given another address under the name of the output.
     private boolean isOwn(SentRecordOwner owner) {
         return hasAccount(owner)
-                || owner.name().equals(output.name()) && (!owner.isRestore() || owner.address().equals(output.address()));
+                || owner.name().equals(output.name())
+                        && (!owner.isRestore() || owner.address().equals(output.address()));
     }
 
     private boolean hasAccount(SentRecordOwner owner) {

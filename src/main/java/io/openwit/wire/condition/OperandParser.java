@@ -145,7 +145,7 @@ final class OperandParser {
                     : "there is no function " + name.replaceAll("\\p{Cntrl}", " ") + "; the nearest known one is "
                             + NameSuggester.of(name, Stream.concat(SqlFunctions.NAMES.stream(),
                                     ConditionParser.FUNCTIONS.stream()).toList()).orElseThrow()
- + " (values come from " + String.join(", ", SqlFunctions.NAMES) + ")");
+                            + " (values come from " + String.join(", ", SqlFunctions.NAMES) + ")");
         }
         tokens.advance();
         tokens.expect("(");

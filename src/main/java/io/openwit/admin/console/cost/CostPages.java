@@ -121,12 +121,14 @@ public final class CostPages {
 
     private ArchiveSelection last(Duration period, Optional<TenantId> tenant) {
         return new ArchiveSelection(
-                Optional.empty(), tenant, Optional.empty(), wiring.clocks().wallNanos() - period.toNanos(), Long.MAX_VALUE);
+                Optional.empty(), tenant, Optional.empty(), wiring.clocks().wallNanos() - period.toNanos(),
+                Long.MAX_VALUE);
     }
 
     private Record sent(AdminRequest request) throws IOException, InterruptedException {
         String trace = ArchivedRowFilter.traceIdOf(request.parameter("trace").orElse("nothing"));
-        List<BatchId> ids = Stream.of(request.body().split("\\s+")).filter(id -> !id.isEmpty()).map(BatchId::parse).toList();
+        List<BatchId> ids =
+                Stream.of(request.body().split("\\s+")).filter(id -> !id.isEmpty()).map(BatchId::parse).toList();
         if (ids.size() > MAX_BATCHES) {
             throw new IllegalArgumentException("the body names more than " + MAX_BATCHES + " batches");
         }

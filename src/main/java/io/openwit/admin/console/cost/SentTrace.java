@@ -39,14 +39,16 @@ record SentTrace(long rows, int otherBatches, List<AtOutput> outputs) {
 
     /// @param batches only these are opened; empty for all
     static SentTrace find(
-            ScannedArchive archive, ArchiveSelection part, String trace, Set<BatchId> batches, List<OutputConfig> outputs,
+            ScannedArchive archive, ArchiveSelection part, String trace, Set<BatchId> batches,
+            List<OutputConfig> outputs,
             RandomGenerator random) throws IOException {
         ArchivedRowFilter filter = new ArchivedRowFilter(Map.of(), Optional.of(trace));
         Map<BatchId, Found> found = new LinkedHashMap<>();
         // What is damaged is missing from the answer's rows, and the archive has its own alarm.
         try (ArchiveScan scan = new ArchiveScan(archive, part, _ -> {})) {
             for (Joined joined = scan.next(); joined != null && found.size() < MAX_BATCHES; joined = scan.next()) {
-                if (batches.isEmpty() || joined.parts().stream().anyMatch(each -> batches.contains(each.batch().id()))) {
+                if (batches.isEmpty()
+                        || joined.parts().stream().anyMatch(each -> batches.contains(each.batch().id()))) {
                     BitSet rows = filter.rowsOf(joined);
                     joined.parts().stream().map(each -> new Found(each.batch(), rows.get(each.from(), each.end())))
                             .filter(each -> !each.rows.isEmpty()).forEach(each -> found.put(each.batch.id(), each));

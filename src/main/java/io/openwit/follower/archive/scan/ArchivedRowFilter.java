@@ -35,7 +35,8 @@ public record ArchivedRowFilter(Map<Signal, Condition> where, Optional<String> t
             throw new IllegalArgumentException(
                     "must be up to 32 hex digits, a UUID or a traceparent header, not " + written);
         }
-        return Strings.padStart(Objects.requireNonNullElse(parts.group(1), parts.group(2)).replace("-", ""), DIGITS, '0');
+        return Strings.padStart(Objects.requireNonNullElse(parts.group(1), parts.group(2)).replace("-", ""), DIGITS,
+                '0');
     }
 
     public boolean isEmpty() {

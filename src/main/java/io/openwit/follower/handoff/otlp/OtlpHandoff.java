@@ -85,7 +85,8 @@ public final class OtlpHandoff implements HandoffProtocol {
         OtlpSender.Observer observer = (signal, rows, bytes) -> {
             writeProgress(clocks.monotonicNanos()); // before the request leaves, so that a kill cannot hide it
             return outputTelemetry.began(signal, rows, bytes).andThen(
-                    reply -> isPartlyRejected = reply instanceof BackendRequestOutcome.Taken(long count, _) && count > 0);
+                    reply -> isPartlyRejected =
+                            reply instanceof BackendRequestOutcome.Taken(long count, _) && count > 0);
         };
         sender = new OtlpSender(
                 endpoint, client, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, context.random, context::news, now);

@@ -74,7 +74,8 @@ final class CappedRowMarker {
 
     /// A row has no letters if all its values are strings.
     private static byte[] withLetter(DecodedColumn types, int row, int entries, int place) {
-        return new StringBuilder(types.isNull(row) ? "s".repeat(entries) : types.text(row)).insert(place, 'b').toString()
+        return new StringBuilder(types.isNull(row) ? "s".repeat(entries) : types.text(row)).insert(place, 'b')
+                .toString()
                 .getBytes(UTF_8);
     }
 

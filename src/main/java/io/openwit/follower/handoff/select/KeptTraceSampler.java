@@ -24,7 +24,8 @@ import java.util.function.LongPredicate;
 /// @param perMinute how many traces each service can make kept in a minute; empty for any number
 /// @param isKept belongs to the thread that sends
 public record KeptTraceSampler(
-        Map<Signal, Condition> keeping, Duration waitTime, TraceSampler others, Optional<Integer> perMinute, KeptTraces isKept)
+        Map<Signal, Condition> keeping, Duration waitTime, TraceSampler others, Optional<Integer> perMinute,
+        KeptTraces isKept)
         implements
             RowCondition {
     private static final KeptTraces ALL = _ -> true;

@@ -49,7 +49,8 @@ public record MinSeverityCondition(int number) implements RowCondition {
     /// Gives the severity of a log record by its number or else its text; 0 if it has none.
     public static IntUnaryOperator severities(DecodedBatchRows logs) {
         DecodedColumn numbers = logs.column("severity");
-        DictionaryColumnMatcher texts = new DictionaryColumnMatcher(logs.column("severity_text"), LogSeverities::ofName);
+        DictionaryColumnMatcher texts =
+                new DictionaryColumnMatcher(logs.column("severity_text"), LogSeverities::ofName);
         return row -> {
             long given = numbers.isNull(row) ? 0 : numbers.number(row);
             return isSpecified(given) ? (int) given : Math.max(0, texts.of(row));

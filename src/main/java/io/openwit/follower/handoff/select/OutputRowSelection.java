@@ -21,7 +21,8 @@ import java.util.UUID;
 ///
 /// @param tenants empty for all tenants
 /// @param conditions a row must meet each one that applies to its signal
-public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants, List<RowCondition> conditions) implements RowChooser {
+public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants,
+        List<RowCondition> conditions) implements RowChooser {
 
     public static final OutputRowSelection ALL = new OutputRowSelection(EnumSet.allOf(Signal.class), Set.of());
 

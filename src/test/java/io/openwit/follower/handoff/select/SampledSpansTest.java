@@ -65,7 +65,8 @@ class SampledSpansTest {
         List<Long> kept = IntStream.range(0, 3).mapToObj(row -> KeptTraceSampler.idOf(ids, row)).toList();
         TraceSampler quarter = new TraceSampler(0.25);
 
-        assertThat(states(sent(new KeptTraceSampler(Map.of(), Duration.ZERO, quarter, Optional.empty(), kept::contains), spans)))
+        assertThat(states(
+                sent(new KeptTraceSampler(Map.of(), Duration.ZERO, quarter, Optional.empty(), kept::contains), spans)))
                 .containsExactly("ot=th:8", "", "a=b", "ot=th:c", "ot=th:c");
         assertThat(states(sent(new KeptTraceSampler(Map.of(), Duration.ZERO, quarter), spans))).as("all are kept")
                 .containsExactly("ot=th:8", "", "a=b", "left=out", "ot=th:8", "");
