@@ -134,7 +134,8 @@ final class ArchiveRestoreCommand extends Subcommand {
                 && output.flatMap(config -> config.selection().keptTraces()).isPresent()) {
             throw CommandException
                     .usage("the output has select.keep_traces or drop_traces, and the archive does not say"
-                            + " which traces were kept: add --all-traces to send them all, or --left-out to send what the backend lacks");
+                            + " which traces were kept: add --all-traces to send them all, or --left-out"
+ + " to send what the backend lacks");
         }
         try (ProgressBar bar = openBar("restoring", Unit.ROWS)) {
             ResendProgressPrinter report = new ResendProgressPrinter(ResendProgressPrinter.Source.ARCHIVE,

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.gateway.access.Token;
 import io.openwit.guards.Effort;
+import io.openwit.pipeline.Ended;
 import io.openwit.pipeline.NodeInJvm;
 import io.openwit.pipeline.Shape;
 import java.io.IOException;
@@ -126,6 +127,55 @@ class ConsoleTest {
                 browser.run("open", "about:blank");
             }
         }
+    }
+
+    @Test
+    void costNamesTheCappedGroupAndATraceShowsItsOutputUntilItsRestIsFetchedOverFlight() throws Exception {
+        Path data = directory.resolve("capping");
+        try (FakeStorage backend = new FakeStorage(0)) {
+            Path file = write("capping.yaml", """
+                    outputs:
+                      - name: vendor
+                        flight.endpoint: grpc://127.0.0.1:%d
+                        select.cap: [{signal: logs, by: [log_pattern(body)], per_minute: 1}]
+                    """.formatted(backend.port()));
+            try (NodeInJvm capping = NodeInJvm.startWithFile(directory, file, Shape.common(data, "n3"))) {
+                String line = JSON.writeValueAsString(Map.of("level", "error", "message", MARKUP + " %d", "trace_id", TRACE));
+                assertThat(post(capping, "", "/v1/logs", "application/x-ndjson", line.formatted(1) + "\n" + line.formatted(2)))
+                        .isEqualTo(200);
+                List.of("handoff", "archive", "output:vendor").forEach(follower -> capping.awaitDone(follower, LIMIT));
+
+                browser.run("open", capping.url("admin", "/") + "#/cost?output=vendor");
+                assertThat(browser.sees(".panel", "Being capped")).contains("<img src=* onerror=* *");
+                browser.sees(".note", "would leave out 1 error");
+                saveInBothThemes("cost");
+                browser.run("fill", "textarea", "min_severity: FATAL");
+                browser.clicks("button.primary");
+                browser.sees(".note", "would leave out 2 error");
+                browser.run("open", capping.url("admin", "/") + "#/find?id=" + TRACE);
+                browser.sees(".badge", "partly sent");
+
+                for (int call = 0; call < 2; call++) {
+                    assertThat(Ended.openwit(directory, "archive", "restore", data.toString(), "--config", file.toString(),
+                            "--output", "vendor", "--left-out", "--trace", TRACE).code()).isZero();
+                }
+                assertThat(backend.received()).map(FakeStorage.Received::texts)
+                        .containsExactly(List.of(MARKUP + " 1"), List.of(MARKUP + " 2"));
+                assertThat(backend.timesReceived()).as("batch ids").hasSize(2);
+                browser.run("reload");
+                browser.sees("tr:has-text('vendor') .badge.ok", "sent");
+                browser.run("open", "about:blank");
+            }
+        }
+    }
+
+    @Test
+    void costShowsATenantOnlyItsOwnRows() throws Exception {
+        node.awaitDone("archive", LIMIT);
+        open("cost", "till");
+
+        browser.sees(".total", "in 250 rows");
+        assertThat(browser.sees("main", "order *")).doesNotContain("declined", "checkout", "Draft");
     }
 
     @Test

@@ -66,7 +66,7 @@ final class ArchiveRetention {
                 disk.rename(config.dir().resolve(ArchiveDayPaths.folderOf(day)), config.dir().resolve(DROPPED + day));
             }
             removeDropped();
-            removeSentRecord();
+            removeSentRecord(today);
         } catch (IOException e) {
             failed(e);
         }
@@ -113,8 +113,8 @@ final class ArchiveRetention {
     }
 
     /// An output may write notes on a day after its deletion, so each run looks for them.
-    private void removeSentRecord() throws IOException {
-        LocalDate first = ArchiveDayPaths.days(disk, config.dir()).stream().findFirst().orElse(LocalDate.MIN);
+    private void removeSentRecord(LocalDate today) throws IOException {
+        LocalDate first = ArchiveDayPaths.days(disk, config.dir()).stream().findFirst().orElse(today);
         for (LocalDate day : SentRecordDirectory.days(disk, config.dir())) {
             if (day.isBefore(first)) {
                 disk.deleteTree(SentRecordDirectory.folderOf(config.dir(), day));

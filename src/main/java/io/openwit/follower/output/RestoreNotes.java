@@ -48,7 +48,7 @@ public final class RestoreNotes implements Closeable {
     private boolean hasFailed;
 
     /// @param damages takes a line for each damaged file of the record
-    /// @param warnings is told once if the record cannot be read or written, and the restore goes on; if empty, it fails
+    /// @param warnings is told once if the record cannot be read or written; without it, the restore fails then
     public RestoreNotes(
             ScannedArchive archive, OutputConfig output, Clocks clocks, RandomGenerator random,
             Consumer<String> damages,

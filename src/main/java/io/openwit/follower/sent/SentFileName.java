@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// The name of a file of the sent record, such as `1405-5f3a9c0e12d4b678.sent`. It has notes on the batches that arrived
-/// in the five minutes from 14:05 UTC, and belongs to one writer.
+/// The name of a file of the sent record, such as `1405-5f3a9c0e12d4b678.sent`. It has notes on the batches that
+/// arrived in the five minutes from 14:05 UTC, and belongs to one writer.
 ///
 /// @param slot the number of those five minutes since 1970
 public record SentFileName(long slot, long writer) {

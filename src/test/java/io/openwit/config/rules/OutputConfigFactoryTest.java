@@ -100,6 +100,35 @@ class OutputConfigFactoryTest {
     }
 
     @Test
+    void capsReachTheSelection() throws Exception {
+        OutputRowSelection selection = OutputConfigFactory.of(read("""
+                outputs:
+                  - name: x
+                    flight.endpoint: b
+                    select:
+                      cap: [{signal: logs, where: severity < 17, by: [k8s.pod.name, log_pattern(body)], per_minute: 100}]
+                      keep_traces: {spans: status_code = 2, per_minute: 600}
+                """)).getFirst().selection();
+
+        assertThat(selection.keptTraces().flatMap(KeptTraceSampler::perMinute)).contains(600);
+        assertThat(selection.caps()).hasToString("[{signal: logs, where: severity < 17, by: [coalesce(attributes["
+                + "'k8s.pod.name'], resource['k8s.pod.name']), log_pattern(body)], per_minute: 100}]");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            signal: traces, per_minute: 1                  | set select.keep_traces.per_minute
+            signal: logs                                   | a cap needs per_minute
+            signal: logs, per_minute: 0                    | per_minute must be a whole number
+            signal: logs, per_minute: 1, by: [pattern(body)] | the nearest known one is log_pattern
+            signal: logs, per_minute: 1, where: bod = 1    | the nearest known one is body
+            """)
+    void aMistakeInACapIsNamedWithItsLine(String entry, String message) {
+        assertThat(mistakes("outputs:\n- name: x\n  flight.endpoint: b\n  select.cap: [{" + entry + "}]"))
+                .singleElement().asString().contains("openwit.yaml:4", message);
+    }
+
+    @Test
     void allKeysReachTheSettings() throws Exception {
         Config config = read("""
                 outputs:

@@ -42,6 +42,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// `archive restore --output` on the files of a real WAL and archive.
 class ArchiveToOutputRestorerTest {
@@ -356,6 +358,49 @@ class ArchiveToOutputRestorerTest {
             assertThat(restore(0, "--tenant", "acme").out()).contains("3 answered, 0 answered before");
             assertThat(restore(0).out()).contains("1 answered, 2 answered before", "rows: 1 taken");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--left-out, --gaps", "--gaps, --left-out"})
+    void theRowsOfAGapAreSentOnceWhicheverOptionComesFirst(String first, String second) throws Exception {
+        append(ACME, "a", "debug");
+        archive();
+        leaveGap(range("a", "debug"));
+        entry += ", select: {where: {logs: body != 'debug'}}";
+
+        restore(0, first);
+        restore(0, second);
+
+        assertThat(backend.takenBodies()).containsExactly("a", "debug");
+        assertThat(OutputGap.list(directory())).isEmpty();
+    }
+
+    @Test
+    void aTimeThatTheRecordOrTheArchiveLacksIsNamed() throws Exception {
+        append(ACME, "expires");
+        archive();
+        clocks.advanceMillis(7 * DAY_MILLIS);
+        append(ACME, "before the output");
+        archive();
+
+        assertThat(restore(1, "--left-out", "--from", "2026-11-24T00:00:00Z").errors())
+                .contains("lacks the time before 2026-12-01", "1 rows that arrived from 2026-12-01T10:00:03Z");
+        assertThat(backend.requests()).isEmpty();
+    }
+
+    @Test
+    void whereNarrowsARestoreAndADryRunSendsNothing() throws Exception {
+        append(ACME, "a", "b", "secret");
+        archive();
+        entry += ", select: {where: {logs: body != 'secret'}}";
+
+        assertThat(restore(0, "--dry-run").out()).contains("would send 2 rows");
+        restore(0, "--where", "body > 'a'");
+
+        assertThat(backend.takenBodies()).containsExactly("b");
+        assertThat(restore(2, "--where", "bod = 1").errors()).contains("nearest known one is body");
+        assertThat(restore(2, "--trace", "xyz").errors()).contains("--trace must be");
+        assertThat(restore(2, "--from", "yesterday").errors()).contains("an age such as 2h");
     }
 
     @Test

@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.TraceSampler;
 import io.openwit.guards.Effort;
+import io.openwit.wire.condition.Condition;
 import io.openwit.wire.otlp.Reading;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -156,6 +160,27 @@ class KeptTracesTest {
         pass(80);
 
         assertThat(sent()).containsExactly("failed");
+    }
+
+    @Test
+    void eachServiceKeepsOnlySoManyTracesInAMinuteAndTheLastOneIsMarked() throws Exception {
+        selection = SamplingNode.selecting(new KeptTraceSampler(
+                Map.of(Signal.TRACES, Condition.parse(Signal.TRACES, "status_code = 2")), SamplingNode.WAIT,
+                new TraceSampler(0), Optional.of(2)));
+        startWithClocks(0, 0);
+        for (int trace : List.of(1, 2, 3)) {
+            one.accept(trace, "failed " + trace, true);
+            one.accept(1, "failed again " + trace, true);
+        }
+        one.accept(TenantId.DEFAULT, "pay", SamplingNode.span(4, "of pay", true));
+        other.accept(2, "child 2", false);
+        other.accept(3, "child 3", false);
+        pass(60);
+        one.accept(5, "next minute", true);
+        pass(40);
+
+        assertThat(sent()).containsExactlyInAnyOrder(
+                "failed 1", "failed again 1", "failed again 2", "failed again 3", "failed 2 (capped)", "child 2 (capped)", "of pay", "next minute");
     }
 
     private void assertSentExactly(Set<String> due) {

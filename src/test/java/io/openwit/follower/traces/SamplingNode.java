@@ -264,7 +264,8 @@ final class SamplingNode implements AutoCloseable {
             try {
                 SelectedRows rows = context.reader.lend(context.reader.again(delivery), context.selectionOf(delivery));
                 if (rows.count() > 0) {
-                    OpenedRows.of(Signal.TRACES, rows.sealed()).forEach(row -> sent.add((String) row.get("name")));
+                    OpenedRows.of(Signal.TRACES, rows.sealed()).forEach(row -> sent.add(row.get("name")
+ + (String.valueOf(row.get("attributes")).contains("openwit.capped=true") ? " (capped)" : "")));
                 }
             } catch (MalformedBatchException e) {
                 throw new AssertionError(e);

@@ -12,6 +12,7 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.ScopeLogs;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Batch;
+import io.openwit.base.model.ClasspathText;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
@@ -173,6 +174,24 @@ class ConditionAgainstSqlTest {
     }
 
     @Test
+    void logPatternGivesWhatItsMacroGives() throws Exception {
+        List<String> parts = List.of(" ", " ", "=", ",", "\"", "\t", "/", "@", "7", "*", "a", "word", "é", "🚀", "\\", "٣");
+        List<String> texts = new ArrayList<>(ALL_TEXTS);
+        for (int i = 0; i < Effort.of(2_000, 20_000); i++) {
+            // Long words of digits let a text reach the limit of the input before that of the result.
+            texts.add(random.ints(random.nextInt(i % 4 == 0 ? 400 : 12), 0, 200)
+                    .mapToObj(n -> n == 0 && random.nextBoolean() ? "\r\n".substring(random.nextInt(2))
+                            : n > 194 ? "1é".repeat(random.nextInt(200)) : parts.get(n % parts.size()))
+                    .collect(joining()));
+        }
+
+        assertSameAsSql(texts, List.of("log_pattern(body)"));
+        assertThat(values(ValueExpression.parse(Signal.LOGS, "log_pattern(body)"),
+                withBodies(List.of("charged order 693 in 12 ms\nat A.b", "user=ann, to a@b via /x"))))
+                .containsExactly("charged order * in * ms", "user=*, to * via *");
+    }
+
+    @Test
     void theCasesOfAllLettersAreThoseOfSql() throws Exception {
         assertSameAsSql(
                 IntStream.range(1, 0x1f000)
@@ -188,6 +207,7 @@ class ConditionAgainstSqlTest {
                 Statement query = duckDb.createStatement()) {
             query.execute("set threads = 1; create table logs as select unnest("
                     + texts.stream().map(DrawnCondition::quoted).toList() + ") as body");
+            query.execute(ClasspathText.read("/sql/macros.sql").replaceAll("(?s).*(create macro log_pattern.*?;).*", "$1"));
             for (String sql : expressions) {
                 List<@Nullable String> expected = new ArrayList<>();
                 try (ResultSet result = query.executeQuery(

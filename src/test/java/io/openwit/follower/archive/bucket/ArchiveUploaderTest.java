@@ -28,6 +28,10 @@ import io.openwit.follower.archive.bucket.ArchiveBucketReader.Damage;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.sent.SentNote;
+import io.openwit.follower.sent.SentRecordDirectory;
+import io.openwit.follower.sent.SentRecordOwner;
+import io.openwit.follower.sent.SentRecordStore;
 import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,6 +43,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -292,6 +297,27 @@ class ArchiveUploaderTest {
         assertThat(shipped()).containsExactly(kept);
         assertThat(damages).isEmpty();
         assertThat(files(foreign.getParent(), "")).containsExactly(foreign);
+    }
+
+    @Test
+    void theSentRecordFollowsTheArchiveIntoTheBucketAndExpiresWithIt() throws Exception {
+        List<SentNote> notes =
+                List.of(new SentNote(SentNote.Kind.PASSED, append(ACME, "a"), clocks.wallNanos(), new BitSet()));
+        try (SentRecordStore record = new SentRecordDirectory(
+                disk, data.resolve("archive"), new SentRecordOwner("vendor", "", "", false), random)) {
+            for (int block = 0; block < 2; block++) {
+                record.write(notes);
+                round();
+                assertThat(files(bucket, ".sent")).singleElement()
+                        .satisfies(object -> assertThat(object).hasSameBinaryContentAs(files(data, ".sent").getFirst()));
+            }
+        }
+
+        clocks.advanceMillis(7 * DAY_MILLIS);
+        append(ACME, "b");
+        round();
+
+        assertThat(files(directory, ".sent")).isEmpty();
     }
 
     @Test

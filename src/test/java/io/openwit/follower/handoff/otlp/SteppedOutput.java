@@ -21,6 +21,7 @@ import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.sent.SentRecordStore;
 import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
 import java.net.URI;
@@ -80,6 +81,8 @@ final class SteppedOutput implements AutoCloseable {
     OutputRowSelection selection = OutputRowSelection.ALL;
     OptionalLong maxLagBytes = OptionalLong.empty();
 
+    Supplier<Optional<SentRecordStore>> sentRecord = Optional::empty;
+
     int requests;
     BatchDeadLetterStore letters;
     FollowerCursor follower;
@@ -111,6 +114,7 @@ final class SteppedOutput implements AutoCloseable {
                 new HandoffRecipient.Output(NAME, endpoint.toString(), selection, telemetry.metrics());
         HandoffDeliveryContext<OtlpDelivery> backlog = new HandoffDeliveryContext<>(
                 follower, recipient, maxBatches, letters, Runnable::run, clocks, new SplittableRandom(1), telemetry);
+        sentRecord.get().ifPresent(backlog::noteIn);
         HandoffProtocol wire =
                 new OtlpHandoff(endpoint, new Client(), backlog,
                         new OutputProgressFile(new FileSystemDisk(), progress));
