@@ -135,7 +135,7 @@ final class ArchiveRestoreCommand extends Subcommand {
             throw CommandException
                     .usage("the output has select.keep_traces or drop_traces, and the archive does not say"
                             + " which traces were kept: add --all-traces to send them all, or --left-out"
- + " to send what the backend lacks");
+                            + " to send what the backend lacks");
         }
         try (ProgressBar bar = openBar("restoring", Unit.ROWS)) {
             ResendProgressPrinter report = new ResendProgressPrinter(ResendProgressPrinter.Source.ARCHIVE,
@@ -277,7 +277,8 @@ final class ArchiveRestoreCommand extends Subcommand {
         String duplicates = output.storesDuplicates()
                 ? ", which stores again what it already has"
                 : ", which drops a batch whose id it knows"
-                        + (request.allRows() ? ", even if it has only the selected rows of it" : "");
+                        + (request.allRows() ? ", even if it has only the selected rows of it" : "")
+                        + ", but stores again what --left-out, --where or --trace have sent";
         return "sending every selected batch" + to + duplicates + "; " + recordedGaps
                 + " gaps are recorded, and --gaps sends only those";
     }

@@ -18,6 +18,7 @@ final class CommandErrorText {
             new Page("docs/kafka.md", "ingestion.kafka"),
             new Page("docs/security.md#tls", "tls|.*\\.(tls|cert_path|key_path|ca_path)"),
             new Page("docs/security.md#tokens", "security|.*\\.tokens_file|openwit token"),
+            new Page("docs/cost.md", "openwit cost"),
             new Page("docs/outputs.md", "outputs"),
             new Page("docs/rules.md", "validation|normalisation|openwit normalize"),
             new Page("docs/storage.md#retention", "storage_node.retention"),

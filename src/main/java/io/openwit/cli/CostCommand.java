@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
         description = {
             "Shows what is large in the archive, what an output would send, and entries of select to try.",
             "Without --from it reads the last 24 hours. Bytes are those of uncompressed OTLP. It changes nothing, and"
-                    + " the node may be running. Exit code 1 if the archive lacks rows of that time."
+                    + " the node may be running. Exit code 1 if rows of that time are damaged or were skipped."
         })
 final class CostCommand extends Subcommand {
     enum Format {
@@ -52,6 +52,9 @@ final class CostCommand extends Subcommand {
             description = "Tries the select of this output of --config, which may be a draft.")
     private @Nullable String output;
 
+    @Option(names = "--forward", paramLabel = "URL", description = "As for run: adds an output named forward.")
+    private @Nullable String forward;
+
     @Option(names = "--format", paramLabel = "FORMAT", description = "text or json. Default: text.")
     private Format format = Format.TEXT;
 
@@ -61,7 +64,7 @@ final class CostCommand extends Subcommand {
         ArchiveSelection part = times.of(all, Optional.of("24h").filter(_ -> all.day().isEmpty()));
         Optional<CostScan.Output> tried = Optional.empty();
         if (output != null) {
-            OutputConfig config = configuration.output(output, Optional.empty());
+            OutputConfig config = configuration.output(output, Optional.ofNullable(forward));
             tried = Optional.of(new CostScan.Output(config.selection(), config.recordOwner()));
         }
         CostReport report;

@@ -96,6 +96,10 @@ final class RowFetchOptions {
             ArchivedRowFetcher fetcher = new ArchivedRowFetcher(archive, request, notes, target, random);
             ResendProgress counts = resend.run(fetcher);
             print(command, output, fetcher.result());
+            if (trace != null && !fetcher.result().hasMatches()) {
+                command.tell("missing: the archive has no such row of this trace in that time");
+                return false;
+            }
             return counts.complete() && fetcher.result().unknown().isEmpty();
         } finally {
             target.ifPresent(_ -> report.printRows(output));
@@ -124,8 +128,9 @@ final class RowFetchOptions {
         if (conditions.isEmpty()) {
             throw CommandException.usage("--where has a mistake: " + mistakes.firstEntry().getValue());
         }
-        mistakes.keySet()
-                .forEach(signal -> command.say("--where does not fit " + signal.label() + ", so none are sent"));
+        if (!mistakes.isEmpty()) {
+            command.say("--where fits only " + conditions.keySet().stream().map(Signal::label).toList());
+        }
         return conditions;
     }
 
@@ -140,6 +145,7 @@ final class RowFetchOptions {
         result.ahead().ifPresent(rows -> command.say(
                 "not sent: " + rows + ", because the output has not passed them yet; repeat the command later"));
         result.unknown().forEach(rows -> command.tell("missing: no record says what the output has sent of " + rows
-                + "; they are not sent, but a restore of that time without --left-out sends them all"));
+                + "; they are not sent. A restore of that time with --all-rows sends them, also those that the"
+                + " backend has"));
     }
 }

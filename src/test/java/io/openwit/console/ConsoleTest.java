@@ -140,8 +140,10 @@ class ConsoleTest {
                         select.cap: [{signal: logs, by: [log_pattern(body)], per_minute: 1}]
                     """.formatted(backend.port()));
             try (NodeInJvm capping = NodeInJvm.startWithFile(directory, file, Shape.common(data, "n3"))) {
-                String line = JSON.writeValueAsString(Map.of("level", "error", "message", MARKUP + " %d", "trace_id", TRACE));
-                assertThat(post(capping, "", "/v1/logs", "application/x-ndjson", line.formatted(1) + "\n" + line.formatted(2)))
+                String line =
+                        JSON.writeValueAsString(Map.of("level", "error", "message", MARKUP + " %d", "trace_id", TRACE));
+                assertThat(post(capping, "", "/v1/logs", "application/x-ndjson",
+                        line.formatted(1) + "\n" + line.formatted(2)))
                         .isEqualTo(200);
                 List.of("handoff", "archive", "output:vendor").forEach(follower -> capping.awaitDone(follower, LIMIT));
 
@@ -156,8 +158,10 @@ class ConsoleTest {
                 browser.sees(".badge", "partly sent");
 
                 for (int call = 0; call < 2; call++) {
-                    assertThat(Ended.openwit(directory, "archive", "restore", data.toString(), "--config", file.toString(),
-                            "--output", "vendor", "--left-out", "--trace", TRACE).code()).isZero();
+                    assertThat(
+                            Ended.openwit(directory, "archive", "restore", data.toString(), "--config", file.toString(),
+                                    "--output", "vendor", "--left-out", "--trace", TRACE).code())
+                            .isZero();
                 }
                 assertThat(backend.received()).map(FakeStorage.Received::texts)
                         .containsExactly(List.of(MARKUP + " 1"), List.of(MARKUP + " 2"));

@@ -33,7 +33,7 @@ final class CostBreakdown {
             Stream.of("none", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL").map(OperandValue::ofText).toList();
 
     final RowTally total = new RowTally();
-    private final LargestKeys patterns = new LargestKeys("log_pattern", MAX_KEYS);
+    final LargestKeys patterns = new LargestKeys("log_pattern", MAX_KEYS);
     private final LargestKeys signals = new LargestKeys("signal", MAX_KEYS);
     private final LargestKeys services = new LargestKeys("service", MAX_KEYS);
     private final LargestKeys levels = new LargestKeys("level", MAX_KEYS);

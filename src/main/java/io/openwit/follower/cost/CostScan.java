@@ -2,6 +2,7 @@ package io.openwit.follower.cost;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.ArchiveScan.Joined;
@@ -60,6 +61,7 @@ public final class CostScan {
         private final RowTally sent = new RowTally();
         private final RowTally unknown = new RowTally();
         private final RowTally errorsLeftOut = new RowTally();
+        private final LargestKeys patterns = new LargestKeys("log_pattern", CostBreakdown.MAX_KEYS);
         private final LargestKeys errors = new LargestKeys("error", CostBreakdown.MAX_KEYS);
 
         Draft(PredictedOutput output, SentRecord record) {
@@ -73,6 +75,9 @@ public final class CostScan {
             MeasuredRows sending =
                     all.only(chosen.rows(), meter.measure(chosen.outgoing(all.rows()), joined.parts(), chosen.rows()));
             wouldSend.addAll(sending, chosen.rows());
+            if (joined.signal() == Signal.LOGS) {
+                sending.countByKind(patterns);
+            }
             BitSet lost = (BitSet) all.errors().clone();
             lost.andNot(chosen.rows());
             errorsLeftOut.addAll(all, lost);
@@ -181,7 +186,8 @@ public final class CostScan {
                 1 / scale, total.total(scale), breakdown.largest(scale), breakdown.lines(scale),
                 draft.map(own -> own.wouldSend.total(scale)), draft.map(own -> own.sent.total(scale)),
                 draft.map(own -> own.unknown.total(scale)), draft.map(own -> own.errorsLeftOut.total(scale)),
-                draft.map(own -> own.errors.lines(CostBreakdown.LINES, total, scale, false)), suggestions.list(scale),
+                draft.map(own -> own.errors.lines(CostBreakdown.LINES, total, scale, false)),
+                suggestions.list(draft.map(own -> own.patterns).orElse(breakdown.patterns), scale),
                 List.copyOf(missing), notes);
     }
 }

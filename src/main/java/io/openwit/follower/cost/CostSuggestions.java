@@ -48,7 +48,6 @@ final class CostSuggestions {
     private final List<Trial> trials = new ArrayList<>();
     private final boolean hasWhereForLogs;
     private final RowTally sent = new RowTally();
-    private final LargestKeys patterns = new LargestKeys("log_pattern", CostBreakdown.MAX_KEYS);
 
     private record Trial(String title, String yaml, PredictedOutput output, RowTally saved) {}
 
@@ -93,9 +92,6 @@ final class CostSuggestions {
     /// @param measured the rows that the output sends
     void add(ArchiveScan.Joined joined, MeasuredRows measured) {
         sent.addAll(measured, measured.counted());
-        if (joined.signal() == Signal.LOGS) {
-            measured.countByKind(patterns);
-        }
         for (Trial trial : trials) {
             BitSet saved = (BitSet) measured.counted().clone();
             saved.andNot(trial.output.choose(joined, measured.rows(), measured.counted()).rows());
@@ -105,8 +101,9 @@ final class CostSuggestions {
 
     /// At most five, the largest saving first.
     ///
+    /// @param patterns of the logs that the output sends
     /// @param scale as for [RowTally#total]
-    List<Suggestion> list(double scale) {
+    List<Suggestion> list(LargestKeys patterns, double scale) {
         Stream<Suggestion> ofPattern = patterns.largest(CostBreakdown.LINES).stream()
                 .filter(pattern -> !hasWhereForLogs && pattern.errors == 0 && !pattern.key.isEmpty()
                         && pattern.bytes >= DOMINANT_SHARE * sent.bytes)

@@ -143,9 +143,9 @@ public final class Handoff implements Stepper, AutoCloseable {
         return sentBytes;
     }
 
-    /// The groups that have exceeded their cap lately. Thread-safe.
-    public List<CapCounter.Capped> capped() {
-        return context.capped();
+    /// That of `select.cap`.
+    public CapCounter counter() {
+        return context.counter();
     }
 
     /// Moves a batch that waits for the recipient to the dead letters. Thread-safe.

@@ -23,7 +23,6 @@ import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.BitSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -126,9 +125,9 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
         return sent;
     }
 
-    /// The groups that have exceeded their cap lately. Thread-safe.
-    public List<CapCounter.Capped> capped() {
-        return capper.capped();
+    /// That of `select.cap`.
+    public CapCounter counter() {
+        return capper.counter();
     }
 
     /// Chooses the rows of a batch that the recipient gets, the same ones at each call.

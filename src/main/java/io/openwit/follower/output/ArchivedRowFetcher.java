@@ -49,6 +49,7 @@ public final class ArchivedRowFetcher implements BatchSource {
 
     private final List<Unknown> unknown = new ArrayList<>();
     private Optional<Unknown> ahead = Optional.empty();
+    private boolean hasMatches;
     private boolean hasProbed;
     private long rows;
     private long bytes;
@@ -81,7 +82,7 @@ public final class ArchivedRowFetcher implements BatchSource {
     /// @param ahead matching rows that the output has not reached yet
     public record Result(
             long rows, long bytes, long sentBefore, long rejectedBefore, List<Unknown> unknown,
-            Optional<Unknown> ahead) {}
+            Optional<Unknown> ahead, boolean hasMatches) {}
 
     /// @param to takes all rows; empty for a dry run
     public ArchivedRowFetcher(
@@ -95,7 +96,7 @@ public final class ArchivedRowFetcher implements BatchSource {
     }
 
     public Result result() {
-        return new Result(rows, bytes, sentBefore, rejectedBefore, List.copyOf(unknown), ahead);
+        return new Result(rows, bytes, sentBefore, rejectedBefore, List.copyOf(unknown), ahead, hasMatches);
     }
 
     @Override
@@ -110,11 +111,13 @@ public final class ArchivedRowFetcher implements BatchSource {
                 }
                 resend.passed(joined.rows().cardinality());
             }
+            scan.lacksTimeBefore().ifPresent(day -> resend.damaged("the archive lacks the time before " + day));
         }
     }
 
     private void fetch(ArchiveScan.Joined joined, Resend resend) throws IOException, InterruptedException {
         BitSet wanted = request.filter.rowsOf(joined);
+        hasMatches |= !wanted.isEmpty();
         for (Part part : request.leftOutOnly ? joined.parts() : List.<Part>of()) {
             keepLeftOut(part, wanted);
         }

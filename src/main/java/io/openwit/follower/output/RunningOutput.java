@@ -30,6 +30,7 @@ import io.openwit.follower.handoff.otlp.OtlpHandoff;
 import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.otlp.OutputProgressFile;
 import io.openwit.follower.handoff.otlp.client.BackendClient;
+import io.openwit.follower.handoff.select.CapCounter;
 import io.openwit.follower.metastore.KeptTraceTables;
 import io.openwit.follower.metastore.OutputStateAtStart;
 import io.openwit.follower.resend.ResendTarget;
@@ -79,6 +80,7 @@ final class RunningOutput {
     private final HandoffRecipient.Output recipient;
     private final RecipientDeadLetters refused;
     private final StepperThreads.Group threads;
+    private long erasuresSeen;
     private boolean isClosing;
     private boolean isClosed;
 
@@ -98,6 +100,7 @@ final class RunningOutput {
         threads = wiring.threads();
         directory = OutputDirectory.of(context.disk, wiring.directory().path(), name());
         follower = context.node.wal().follower(directory.follower(), true);
+        erasuresSeen = follower.erased().changes();
         sampling = openSampling(opening);
         recipient = new HandoffRecipient.Output(
                 name(), config.address(), sampling.selection(), wiring.telemetry().metrics());
@@ -175,11 +178,16 @@ final class RunningOutput {
         return delivery;
     }
 
-    /// Thread-safe.
-    OutputService.Open shown() {
-        return new OutputService.Open(config, Stream.concat(
-                handoff.capped().stream(), sampling.finder().stream().flatMap(finder -> finder.capped().stream()))
-                .toList());
+    /// The names of capped groups are users' text, so an erasure ends them. Thread-safe.
+    synchronized OutputService.Open shown() {
+        List<CapCounter> counters = Stream
+                .concat(Stream.of(handoff.counter()), sampling.finder().stream().map(KeptTraceFinder::counter))
+                .toList();
+        if (erasuresSeen != follower.erased().changes()) {
+            erasuresSeen = follower.erased().changes();
+            counters.forEach(CapCounter::forgetCapped);
+        }
+        return new OutputService.Open(config, counters.stream().flatMap(each -> each.capped().stream()).toList());
     }
 
     private void recordGaps() {

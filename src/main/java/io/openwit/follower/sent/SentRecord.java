@@ -59,7 +59,7 @@ public final class SentRecord {
                 }
                 case PASSED -> {
                     isPassed = true;
-                    isPassedInAccount |= hasAccount;
+                    isPassedInAccount |= hasAccount && !isRestore;
                 }
             }
         }

@@ -118,9 +118,9 @@ public final class KeptTraceFinder implements Stepper {
         return cursor;
     }
 
-    /// The services that have exceeded `per_minute` lately. Thread-safe.
-    public List<CapCounter.Capped> capped() {
-        return ids.capped();
+    /// That of `per_minute`.
+    public CapCounter counter() {
+        return ids.counter();
     }
 
     /// How long a batch waits at the gate if all is well: `wait`, its margin, the sync, and the reports of two nodes.

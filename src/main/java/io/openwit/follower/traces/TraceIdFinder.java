@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 
 /// Finds the traces that the rows of a batch make kept or dropped, and applies `keep_traces.per_minute`.
 ///
-/// Owned by one thread, except for [#capped].
+/// Owned by one thread.
 final class TraceIdFinder {
     private static final String TRACE = "trace_id";
     private static final String SERVICE = "service_name";
@@ -65,8 +65,8 @@ final class TraceIdFinder {
         return read;
     }
 
-    List<CapCounter.Capped> capped() {
-        return counter.capped();
+    CapCounter counter() {
+        return counter;
     }
 
     /// Looks at the rows from `from` to before `end`.

@@ -78,7 +78,7 @@ public final class RowRuleSettings {
             "turns the fields in the body of a log into columns and attributes, such as [{where: \"service_name ="
                     + " 'shop'\", format: json}]; format is json, logfmt, text or auto, and a pattern with"
                     + " named groups can take its place; zone, such as Europe/Berlin, is that of times that name none;"
- + " the first entry"
+                    + " the first entry"
                     + " that matches applies; read again when the file changes");
     public static final ConfigKey<List<DiscardRule>> DISCARD = SECTION.key(
             "normalisation.discard", RowShapingReader.DISCARD, List.of(),

@@ -101,14 +101,17 @@ class OutputConfigFactoryTest {
 
     @Test
     void capsReachTheSelection() throws Exception {
-        OutputRowSelection selection = OutputConfigFactory.of(read("""
-                outputs:
-                  - name: x
-                    flight.endpoint: b
-                    select:
-                      cap: [{signal: logs, where: severity < 17, by: [k8s.pod.name, log_pattern(body)], per_minute: 100}]
-                      keep_traces: {spans: status_code = 2, per_minute: 600}
-                """)).getFirst().selection();
+        OutputRowSelection selection = OutputConfigFactory
+                .of(read(
+                        """
+                                outputs:
+                                  - name: x
+                                    flight.endpoint: b
+                                    select:
+                                      cap: [{signal: logs, where: severity < 17, by: [k8s.pod.name, log_pattern(body)], per_minute: 100}]
+                                      keep_traces: {spans: status_code = 2, per_minute: 600}
+                                """))
+                .getFirst().selection();
 
         assertThat(selection.keptTraces().flatMap(KeptTraceSampler::perMinute)).contains(600);
         assertThat(selection.caps()).hasToString("[{signal: logs, where: severity < 17, by: [coalesce(attributes["

@@ -52,7 +52,8 @@ class CostScanTest {
     Path data;
 
     private final TestClocks clocks =
-            new TestClocks(Instant.now().minusSeconds(3_600).truncatedTo(ChronoUnit.MINUTES).toEpochMilli() * 1_000_000);
+            new TestClocks(
+                    Instant.now().minusSeconds(3_600).truncatedTo(ChronoUnit.MINUTES).toEpochMilli() * 1_000_000);
     private final Random random = new Random(Effort.SEED);
 
     private FollowedWal wal;
@@ -87,7 +88,8 @@ class CostScanTest {
                 count -> assertThat(count.orElseThrow()).isCloseTo(700L, withinPercentage(10)));
         assertThat(report.by().get("signal").stream().mapToLong(CostReport.Line::bytes).sum())
                 .isEqualTo(report.total().bytes());
-        assertThat(Ended.openwit(data, "cost", data.toString()).out()).contains("~", "values of user", "to try in select")
+        assertThat(Ended.openwit(data, "cost", data.toString()).out())
+                .contains("~", "values of user", "to try in select")
                 .doesNotContain("\u001b", "\u202e", "\u0085");
     }
 
@@ -177,7 +179,8 @@ class CostScanTest {
 
     private CostReport cost(String... options) throws Exception {
         Ended ended = Ended.openwit(data,
-                Stream.concat(Stream.of("cost", data.toString(), "--format", "json"), Stream.of(options)).toArray(String[]::new));
+                Stream.concat(Stream.of("cost", data.toString(), "--format", "json"), Stream.of(options))
+                        .toArray(String[]::new));
         assertThat(ended.code()).as(ended.errors()).isZero();
         return AdminPageJson.read(new ByteArrayInputStream(ended.out().getBytes(UTF_8)), CostReport.class);
     }

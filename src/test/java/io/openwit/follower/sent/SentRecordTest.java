@@ -78,11 +78,12 @@ class SentRecordTest {
         write(VENDOR, note(TAKEN, 1, rows(0)), note(PASSED, 1, rows()));
         write(new SentRecordOwner("other", "here", "key2", false), note(TAKEN, 1, rows(1)), note(PASSED, 1, rows()));
         write(new SentRecordOwner("vendor", "a test", "key1", true), note(TAKEN, 1, rows(2)));
+        write(new SentRecordOwner("vendor", "here", "key3", true), note(PASSED, 1, rows()));
 
         assertThat(read(new SentRecordOwner("renamed", "here", "key1", false), 1).sent()).isEqualTo(rows(0));
         assertThat(read(new SentRecordOwner("vendor", "here", "key3", false), 1).sent()).isEqualTo(rows(0));
         assertThat(read(new SentRecordOwner("vendor", "here", "key2", false), 1).sent()).isEqualTo(rows(1));
-        assertThat(read(new SentRecordOwner("new", "here", "key3", false), 1).isPassed()).isFalse();
+        assertThat(read(new SentRecordOwner("new", "here", "key4", false), 1).isPassed()).isFalse();
     }
 
     private static BitSet rows(int... indexes) {
@@ -105,7 +106,8 @@ class SentRecordTest {
     }
 
     private SentRecord.Rows read(SentRecordOwner output, int batch) throws IOException {
-        return new SentRecord(output, List.of(new SentRecordDirectory(disk, archive, output, random)), _ -> true, damages::add)
+        return new SentRecord(output, List.of(new SentRecordDirectory(disk, archive, output, random)), _ -> true,
+                damages::add)
                 .of(id(batch), ARRIVAL);
     }
 }

@@ -265,7 +265,8 @@ final class SamplingNode implements AutoCloseable {
                 SelectedRows rows = context.reader.lend(context.reader.again(delivery), context.selectionOf(delivery));
                 if (rows.count() > 0) {
                     OpenedRows.of(Signal.TRACES, rows.sealed()).forEach(row -> sent.add(row.get("name")
- + (String.valueOf(row.get("attributes")).contains("openwit.capped=true") ? " (capped)" : "")));
+                            + (String.valueOf(row.get("attributes")).contains("openwit.capped=true") ? " (capped)"
+                                    : "")));
                 }
             } catch (MalformedBatchException e) {
                 throw new AssertionError(e);

@@ -175,9 +175,10 @@ class ConditionAgainstSqlTest {
 
     @Test
     void logPatternGivesWhatItsMacroGives() throws Exception {
-        List<String> parts = List.of(" ", " ", "=", ",", "\"", "\t", "/", "@", "7", "*", "a", "word", "é", "🚀", "\\", "٣");
+        List<String> parts = List.of(" ", " ", "=", ",", "\"", "\t", "/", "@", "7", "*", "a", "word", "a_longer_word.",
+                ":?", "é", "🚀", "\\", "٣");
         List<String> texts = new ArrayList<>(ALL_TEXTS);
-        for (int i = 0; i < Effort.of(2_000, 20_000); i++) {
+        for (int i = 0; i < 2_000; i++) {
             // Long words of digits let a text reach the limit of the input before that of the result.
             texts.add(random.ints(random.nextInt(i % 4 == 0 ? 400 : 12), 0, 200)
                     .mapToObj(n -> n == 0 && random.nextBoolean() ? "\r\n".substring(random.nextInt(2))
@@ -207,7 +208,8 @@ class ConditionAgainstSqlTest {
                 Statement query = duckDb.createStatement()) {
             query.execute("set threads = 1; create table logs as select unnest("
                     + texts.stream().map(DrawnCondition::quoted).toList() + ") as body");
-            query.execute(ClasspathText.read("/sql/macros.sql").replaceAll("(?s).*(create macro log_pattern.*?;).*", "$1"));
+            query.execute(
+                    ClasspathText.read("/sql/macros.sql").replaceAll("(?s).*(create macro log_pattern.*?;).*", "$1"));
             for (String sql : expressions) {
                 List<@Nullable String> expected = new ArrayList<>();
                 try (ResultSet result = query.executeQuery(

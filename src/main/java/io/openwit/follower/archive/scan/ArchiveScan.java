@@ -41,6 +41,7 @@ public final class ArchiveScan implements Closeable {
     /// The first day, if the selection begins before it.
     private Optional<LocalDate> firstDay;
 
+    private long firstNanos = Long.MAX_VALUE;
     private @Nullable Archived last;
 
     /// A selected batch, whose rows begin at `from`.
@@ -110,7 +111,7 @@ public final class ArchiveScan implements Closeable {
         }
     }
 
-    /// @param damages takes a line for each place that is damaged, and for each time that is missing
+    /// @param damages takes a line for each place that is damaged, and for each time that the archive has skipped
     public ArchiveScan(ScannedArchive archive, ArchiveSelection selection, Consumer<String> damages)
             throws IOException {
         this.selection = selection;
@@ -141,15 +142,20 @@ public final class ArchiveScan implements Closeable {
         return null;
     }
 
+    /// The archive's first day, if rows before it were selected and are gone. Valid at the end of the scan.
+    public Optional<LocalDate> lacksTimeBefore() {
+        return firstDay;
+    }
+
     /// Reports the times that the archive lacks since the last batch.
     ///
     /// @param next null at the end
     private void checkBefore(@Nullable Archived next) {
-        // The first batch of a start may be the first that the node has ever had.
-        if (firstDay.isPresent() && (next == null || next.id().sequence() > 1)) {
-            damages.accept("the archive lacks the time before " + firstDay.get());
+        if (next != null) {
+            firstNanos = Math.min(firstNanos, next.arrivalNanos());
+            // The first batch of a start may be the first that the node has ever had. Others can stand before it.
+            firstDay = next.id().sequence() <= 1 && next.arrivalNanos() == firstNanos ? Optional.empty() : firstDay;
         }
-        firstDay = Optional.empty();
         Archived before = last;
         last = next == null || before == null || next.position() > before.position() ? next : before;
         if (before != null && gaps.removeIf(

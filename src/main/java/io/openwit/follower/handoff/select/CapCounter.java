@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// A tenant gets a further group only while it has fewer than are free. Beyond that, its members count in one group
 /// for each service, and when those are used up in the same way, in one group for the rest.
 ///
-/// Owned by one thread, except for [#capped].
+/// Owned by one thread, except for [#capped] and [#forgetCapped].
 public final class CapCounter {
     /// The memory of all groups.
     public static final long HEAP_BYTES = 8 << 20;
@@ -74,6 +74,13 @@ public final class CapCounter {
         });
         minute.isUsed = true;
         return minute;
+    }
+
+    /// Thread-safe.
+    public void forgetCapped() {
+        synchronized (named) {
+            named.clear();
+        }
     }
 
     /// The groups that have exceeded their cap in the last two minutes. Thread-safe.

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 
 /// Applies the `select` of one output to its batches, with the caps. Each row must be shown to it only once.
 ///
-/// Owned by one thread, except for [#capped].
+/// Owned by one thread.
 public final class RowCapper {
     private static final long MIXER = 0x9E3779B97F4A7C15L;
 
@@ -29,9 +29,8 @@ public final class RowCapper {
         counter = new CapCounter(clocks);
     }
 
-    /// As [CapCounter#capped].
-    public List<CapCounter.Capped> capped() {
-        return counter.capped();
+    public CapCounter counter() {
+        return counter;
     }
 
     /// As [RowChooser#choose].

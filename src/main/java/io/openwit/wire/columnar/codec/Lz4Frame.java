@@ -13,6 +13,7 @@ import net.jpountz.lz4.LZ4JNIFastResetCompressor;
 import net.jpountz.lz4.LZ4SafeDecompressor;
 import net.jpountz.xxhash.XXHash32;
 import net.jpountz.xxhash.XXHashFactory;
+import org.jspecify.annotations.Nullable;
 
 /// Writes and reads LZ4 frames. It reads all forms except frames that need a dictionary.
 ///
@@ -56,10 +57,14 @@ public final class Lz4Frame implements AutoCloseable {
     private static final byte LARGEST_BLOCKS = 7 << 4;
     private static final byte HEADER_CHECKSUM = (byte) (HASH.hash(new byte[] {FLAGS, LARGEST_BLOCKS}, 0, 2, 0) >>> 8);
 
-    private final LZ4JNIFastResetCompressor compressor = LZ4Factory.nativeInstance().fastResetCompressor(ACCELERATION);
+    /// Only [#close] frees its 16 KiB. It is made at its first use, because many short-lived readers never compress.
+    private @Nullable LZ4JNIFastResetCompressor compressor;
 
     /// Appends the bytes to `out` as one frame.
     public void compress(byte[] bytes, int from, int length, Bytes out) {
+        if (compressor == null) {
+            compressor = LZ4Factory.nativeInstance().fastResetCompressor(ACCELERATION);
+        }
         putHeader(out);
         for (int done = 0; done < length; done += MAX_BLOCK_BYTES) {
             int block = Math.min(MAX_BLOCK_BYTES, length - done);
@@ -121,7 +126,9 @@ public final class Lz4Frame implements AutoCloseable {
     /// Releases the native state, which the garbage collector does not release.
     @Override
     public void close() {
-        compressor.close();
+        if (compressor != null) {
+            compressor.close();
+        }
     }
 
     /// Reads one frame. It must fill `frame`, and its content must fill `content`, each from position to limit.

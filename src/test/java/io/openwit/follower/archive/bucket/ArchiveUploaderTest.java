@@ -309,7 +309,8 @@ class ArchiveUploaderTest {
                 record.write(notes);
                 round();
                 assertThat(files(bucket, ".sent")).singleElement()
-                        .satisfies(object -> assertThat(object).hasSameBinaryContentAs(files(data, ".sent").getFirst()));
+                        .satisfies(
+                                object -> assertThat(object).hasSameBinaryContentAs(files(data, ".sent").getFirst()));
             }
         }
 

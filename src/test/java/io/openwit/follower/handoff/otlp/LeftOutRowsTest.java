@@ -198,8 +198,10 @@ class LeftOutRowsTest {
         });
         archiveAll();
 
-        CostReport report = new CostScan(new ScannedArchive.OnDisk(disk, data), new CostScan.Request(ArchiveSelection.ALL,
-                Optional.of(new CostScan.Output(output.selection, CONFIG.recordOwner())), Long.MAX_VALUE, 16), random,
+        CostReport report = new CostScan(new ScannedArchive.OnDisk(disk, data),
+                new CostScan.Request(ArchiveSelection.ALL,
+                        Optional.of(new CostScan.Output(output.selection, CONFIG.recordOwner())), Long.MAX_VALUE, 16),
+                random,
                 output.clocks).run(_ -> {});
 
         assertThat(report.total().rows()).isEqualTo(ends.size()).isGreaterThan(output.taken.size());
@@ -298,7 +300,8 @@ class LeftOutRowsTest {
         ArchivedRowFetcher.Request request = new ArchivedRowFetcher.Request(
                 ArchiveSelection.ALL, new ArchivedRowFilter(where, Optional.empty()), OutputRowSelection.ALL, true);
         ResendTarget backend = new ResendTarget(OutputRowSelection.ALL, () -> new OtlpResender(
-                UsualWays.otlp(URI.create("http://127.0.0.1:1")), new TakingClient(), OtlpResender.PATIENCE, output.clocks,
+                UsualWays.otlp(URI.create("http://127.0.0.1:1")), new TakingClient(), OtlpResender.PATIENCE,
+                output.clocks,
                 random));
         Resend resend = new Resend(Optional.empty(), new Resend.Listener() {
             @Override

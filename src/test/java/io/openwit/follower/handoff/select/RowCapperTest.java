@@ -55,10 +55,11 @@ class RowCapperTest {
         assertThat(choose(capper, rows, ACME, 2 * MINUTE - 1).rows()).hasToString("{2, 4, 5, 6}");
         assertThat(choose(capper, rows, TenantId.DEFAULT, MINUTE).rows()).isEqualTo(first.rows());
         assertThat(choose(capper, rows, ACME, 2 * MINUTE).rows()).isEqualTo(first.rows());
-        assertThat(capper.capped()).extracting(CapCounter.Capped::tenant).containsOnly(ACME, TenantId.DEFAULT);
-        assertThat(capper.capped()).allMatch(capped -> capped.group().endsWith(" · try *"));
+        assertThat(capper.counter().capped()).extracting(CapCounter.Capped::tenant).containsOnly(ACME,
+                TenantId.DEFAULT);
+        assertThat(capper.counter().capped()).allMatch(capped -> capped.group().endsWith(" · try *"));
         clocks.advanceMillis(121_000);
-        assertThat(capper.capped()).isEmpty();
+        assertThat(capper.counter().capped()).isEmpty();
     }
 
     @Test
@@ -75,7 +76,8 @@ class RowCapperTest {
         ByteBuffer forFlight = SelectedRowsBatchBuilder.keep(choice.outgoing(rows), choice.rows(), new BatchSealer());
 
         KeyValue mark = entry("openwit.capped", AnyValue.newBuilder().setBoolValue(true).build());
-        for (DecodedBatchRows sent : List.of(choice.outgoing(rows), new SealedBatchDecoder(1 << 20).open(Signal.LOGS, forFlight))) {
+        for (DecodedBatchRows sent : List.of(choice.outgoing(rows),
+                new SealedBatchDecoder(1 << 20).open(Signal.LOGS, forFlight))) {
             ByteSink bytes = new ByteSink(1 << 20);
             new OtlpWriter(sent).write(bytes);
             assertThat(ExportLogsServiceRequest.parseFrom(ByteBuffer.wrap(bytes.array(), 0, bytes.length()))
@@ -93,7 +95,8 @@ class RowCapperTest {
                         new TraceSampler(1)),
                 cap("body != ''", 1)));
 
-        assertThat(choose(new RowCapper(selection.knowing(_ -> true), clocks), rows, ACME, 0).rows()).hasToString("{0, 1, 2}");
+        assertThat(choose(new RowCapper(selection.knowing(_ -> true), clocks), rows, ACME, 0).rows())
+                .hasToString("{0, 1, 2}");
         RowCapper keepingNone = new RowCapper(selection.knowing(_ -> false), clocks);
         assertThat(choose(keepingNone, rows, ACME, 0).rows()).hasToString("{0}");
         assertThat(keepingNone.choose(rows, all(rows), ACME, 0, true).rows()).hasToString("{0, 1, 2}");
@@ -105,13 +108,15 @@ class RowCapperTest {
         int passed = 0;
         for (int batch = 0; batch < 40; batch++) {
             int first = batch * 1_000;
-            DecodedBatchRows rows = open(IntStream.range(first, first + 1_000).mapToObj(n -> "n" + n).toArray(String[]::new));
+            DecodedBatchRows rows =
+                    open(IntStream.range(first, first + 1_000).mapToObj(n -> "n" + n).toArray(String[]::new));
             passed += choose(capper, rows, ACME, 0).rows().cardinality();
         }
         DecodedBatchRows few = open("a", "b", "c", "d", "e", "f", "g");
 
         assertThat(passed).isEqualTo(CapCounter.MAX_GROUPS / 2 + 5);
-        assertThat(capper.capped()).singleElement().matches(capped -> capped.group().startsWith("further groups"));
+        assertThat(capper.counter().capped()).singleElement()
+                .matches(capped -> capped.group().startsWith("further groups"));
         assertThat(choose(capper, few, TenantId.DEFAULT, 0).rows().cardinality()).isEqualTo(7);
         assertThat(choose(capper, few, ACME, MINUTE).rows().cardinality()).isEqualTo(7);
     }
