@@ -69,7 +69,7 @@ final class TraceCommand extends AdminClientCommand {
         List<TraceNote> logs = ask(admin, LOGS.formatted(digits, MAX_ROWS + 1), TraceNote.class);
         warnings.forEach(this::warn);
         if (spans.isEmpty() && logs.isEmpty()) {
-            throw CommandException.failed("storage has no span and no log of the trace " + digits);
+            throw CommandException.failed("storage has no span and no log of the trace " + id.strip());
         }
         String text = new TraceWaterfall(spans, logs, showsStacks).text();
         System.out.writeBytes(TerminalEscaper.lines(text).getBytes(UTF_8));
