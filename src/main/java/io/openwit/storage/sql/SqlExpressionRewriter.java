@@ -80,6 +80,7 @@ final class SqlExpressionRewriter {
                     case "COLUMN_REF" -> column(node, scope);
                     case "FUNCTION", "WINDOW" -> function(node, scope);
                     case "SUBQUERY" -> subquery(node, scope);
+                    case "LAMBDA" -> arrow(node, scope);
                     default -> {
                         visit(new ArrayList<>(node.values()), scope);
                         yield fromParts(node, scope);
@@ -156,6 +157,19 @@ final class SqlExpressionRewriter {
         comparisons.typed(lambda, expression(lambda.node("expr"), inside));
     }
 
+    /// The parser takes the operator `->` for a lambda, and reads `x->'a'->>'b'` as `x->('a'->>'b')`. The engine groups
+    /// that from the left again, so `'a'` is a path, and these calls of `->>` must stay as they are.
+    private SqlExpressionType arrow(Node node, SqlNameScope scope) throws SQLException, QueryFailedException {
+        expression(node.node("lhs"), scope);
+        Node path = node.node("expr");
+        while (SqlTreeEditor.isCall(path, "->>") && arguments(path).size() == 2) {
+            expression(arguments(path).getLast(), scope);
+            path = arguments(path).getFirst();
+        }
+        expression(path, scope);
+        return Plain.JSON;
+    }
+
     private SqlExpressionType subquery(Node node, SqlNameScope scope) throws SQLException, QueryFailedException {
         visit(node.get("child"), scope);
         Row columns = subqueries.rewrite(node.node("subquery").node("node"), scope);
@@ -177,8 +191,6 @@ final class SqlExpressionRewriter {
                         ? SqlStarColumnFinder.sharedType(SqlStarColumnFinder.ofStar(node, scope, comparisons::typeOf))
                         : Plain.UNKNOWN;
             case "COLLATE" -> comparisons.typeOf(node.node("child"));
-            // The parser takes the operator `->` for a lambda.
-            case "LAMBDA" -> Plain.JSON;
             case "CAST" -> cast(node);
             case "COMPARISON" -> compare(node, List.of(node.node("left"), node.node("right")));
             case "BETWEEN" -> compare(node, List.of(node.node("input"), node.node("lower"), node.node("upper")));

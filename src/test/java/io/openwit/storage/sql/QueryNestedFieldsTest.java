@@ -1,0 +1,58 @@
+package io.openwit.storage.sql;
+
+import static io.openwit.wire.otlp.OtlpRequests.entry;
+import static io.openwit.wire.otlp.OtlpRequests.text;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.StoredIncident;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Reads the fields of JSON texts with `->` and `->>`.
+class QueryNestedFieldsTest {
+    @TempDir
+    static Path dir;
+
+    private static RunningStorage storage;
+
+    @BeforeAll
+    static void oneRecordHasJsonAndOneHasNone() throws Exception {
+        storage = RunningStorage.start(RunningStorage.eager(dir));
+        StoredIncident.storeRecords(storage, 1, List.of(record("{\"a\":{\"b\":{\"c\":\"found\"}}}"), record("plain")));
+    }
+
+    private static LogRecord.Builder record(String body) {
+        return LogRecord.newBuilder().setTimeUnixNano(1_000_000).setBody(text(body)).addAttributes(entry("key", "b"));
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        storage.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "body->>'$.a.b.c'", "body->>'a'->>'b'->>'c'", "body->'a'->'b'->>'c'", "body->'a'->>'b'->>'c'",
+                "body->>'a'->'b'->>'c'", "(body->'a'->'b')->>'c'", "body->'a'->attributes['key']->>'c'",
+                "body->'$.a.b'->>'$.c'", "body->lower('A')->>attributes['key']->>'c'"
+            })
+    void bothArrowsCanBeMixed(String field) throws QueryFailedException {
+        assertThat(storage.json("select " + field + " as v from logs where body != 'plain'"))
+                .isEqualTo("[\n{\"v\":\"found\"}\n]\n");
+    }
+
+    @Test
+    void aTextThatIsNoJsonHasNoFields() throws QueryFailedException {
+        assertThat(storage.number("select count(*) from logs where (body->>'a'->>'b') is null")).isEqualTo(1);
+    }
+}
