@@ -79,8 +79,7 @@ final class PatternGroups {
     void take(LogfmtLine line, byte[] bytes, long slice) throws MalformedRequestException {
         matched = bytes;
         whole = slice;
-        // Unlike a group, a value keeps its key in the text, where `redact` finds it.
-        hidden = secrets.hasAny() ? new SecretGroups(line, bytes, this::isListed) : null;
+        hidden = secrets.in(line, bytes);
         LogfmtPairs.writeJson(bytes, line, json);
     }
 

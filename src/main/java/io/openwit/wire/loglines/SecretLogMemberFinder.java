@@ -3,6 +3,8 @@ package io.openwit.wire.loglines;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.loglines.LogFieldNames.Field;
+import io.openwit.wire.otlp.shaping.LogfmtLine;
+import io.openwit.wire.otlp.shaping.SecretGroups;
 import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
@@ -41,8 +43,10 @@ public final class SecretLogMemberFinder {
         isSuspended = suspended;
     }
 
-    boolean hasAny() {
-        return !secrets.isEmpty();
+    /// The secret values of a line of logfmt; null if the rules have no key to look for.
+    @Nullable
+    SecretGroups in(LogfmtLine line, byte[] text) {
+        return secrets.hasKeysToFind() ? new SecretGroups(line, text, secrets) : null;
     }
 
     /// The verdict on a key, which is a [Slice] of `from`.

@@ -91,7 +91,7 @@ final class RedactingRequestCopier {
     /// Copies a line that is not valid JSON. The secrets are removed as far as their keys can be recognised.
     void line(byte[] text, long line, int maxBytes, ByteArrayOutputStream out) {
         AttributeDropAndHashRules secrets = row.rules.secrets();
-        Bytes rest = !secrets.searchesRejectedInput()
+        Bytes rest = !secrets.hasKeysToFind()
                 ? null
                 : JsonMemberRedactor.ofRejected(
                         secrets, row.hashedValues.hashes, text, Slice.at(line), Slice.end(line), maxBytes);
@@ -197,8 +197,7 @@ final class RedactingRequestCopier {
             }
             LogfmtLine pairs = new LogfmtLine(text, 0, text.length);
             if (formats.stream().anyMatch(pairs::fits)) {
-                new SecretGroups(pairs, text, key -> row.rules.secrets().of(key).isSecret()).write(0, text.length,
-                        hidden);
+                new SecretGroups(pairs, text, row.rules.secrets()).write(0, text.length, hidden);
                 text = Arrays.copyOf(hidden.array(), hidden.length());
                 hidden.clear();
             }

@@ -165,12 +165,12 @@ public final class AttributeDropAndHashRules {
 
     /// Whether `redact` looks for secrets, and only the new name of a key tells that it has one. The [Redactor] misses
     /// such a key in a text.
-    boolean isRenamedToSecret(String key) {
+    public boolean isRenamedToSecret(String key) {
         return renamedToSecrets.contains(key);
     }
 
-    /// Whether [JsonMemberRedactor#ofRejected] has any key to look for.
-    public boolean searchesRejectedInput() {
+    /// Whether any key is dropped, hashed or renamed to the name of a secret.
+    public boolean hasKeysToFind() {
         return !isEmpty || !renamedToSecrets.isEmpty();
     }
 

@@ -94,6 +94,25 @@ class ParsedTextsTest extends ShapingFixture {
     @ParameterizedTest
     @CsvSource(delimiter = '|',
             textBlock = """
+                    drop: [req.pin];nested: true                  | req={"pin":"s3cr3t"}          | req=<req>
+                    hash: [req.pin];nested: true                  | req="{\\"pin\\":\\"s3cr3t\\"}" | req="<req>"
+                    drop: [req.pin];nested: true                  | req=plain                     | req=plain
+                    rename: {k: password};redact.find: [secret]   | k=s3cr3t                      | k=<k>
+                    """)
+    void aSecretThatOnlyAPathOrANewNameRevealsIsHiddenInTheBody(String rules, String pair, String body)
+            throws Exception {
+        use(Signal.LOGS, "parse: [{}]\n" + rules.replace(';', '\n'),
+                "validation.schemas: [{tenant: acme, signal: logs, attributes: {n: int}}]");
+
+        List<Map<String, @Nullable Object>> rows = stored(request("shop", log(pair + " n=1"), log(pair + " n=x")));
+
+        assertThat(rows).extracting("body").containsExactly(body + " n=1");
+        assertThat(rows + new String(letters.kept.getFirst().value(), UTF_8)).contains("n=x").doesNotContain("s3cr3t");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|',
+            textBlock = """
                     2026-09-21T10:00:00.1Z ERROR 7 --- [shop] [main] [TRACE-SPAN] c.e.Shop : failed           | TRACE | SPAN
                     2026-09-21 10:00:00.100 ERROR [shop,TRACE,SPAN] 7 --- [main] c.e.Shop : failed            | TRACE | SPAN
                     ERROR [shop,SPAN,SPAN,true] failed                                         | 0000000000000000SPAN | SPAN

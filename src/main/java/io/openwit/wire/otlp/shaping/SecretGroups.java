@@ -8,10 +8,13 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.redact.PatternInput;
+import io.openwit.wire.rules.AttributeDropAndHashRules;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /// The places of a text that the secret groups of a pattern match, or the secret values of a [LogfmtLine]. Immutable.
 ///
@@ -42,16 +45,25 @@ public final class SecretGroups {
         places.sort(Comparator.comparingInt(Place::from).thenComparingInt(place -> -place.end));
     }
 
+    /// Finds the values in which a search of the text would miss a secret. Unlike a group, a value keeps its key in the
+    /// text, so `redact` finds it under that name.
+    ///
     /// @param text borrowed; `line` has been read from it
-    /// @param isSecret tests a key
-    public SecretGroups(LogfmtLine line, byte[] text, Predicate<String> isSecret) {
+    public SecretGroups(LogfmtLine line, byte[] text, AttributeDropAndHashRules rules) {
         this.text = text;
         for (LogfmtLine.Pair pair : line.pairs()) {
             String key = new String(text, Slice.at(pair.key()), Slice.length(pair.key()), UTF_8);
-            if (Slice.length(pair.value()) > 0 && isSecret.test(key)) {
-                places.add(new Place(key, Slice.at(pair.value()), Slice.end(pair.value())));
+            Place value = new Place(key, Slice.at(pair.value()), Slice.end(pair.value()));
+            Verdict verdict = rules.of(key);
+            if (value.end > value.from && (verdict.isSecret() || rules.isRenamedToSecret(key)
+                    || !verdict.paths().isEmpty() && hasObject(value))) {
+                places.add(value);
             }
         }
+    }
+
+    private boolean hasObject(Place value) {
+        return IntStream.range(value.from, value.end).anyMatch(at -> text[at] == '{');
     }
 
     private void find(Matcher matcher, PatternInput input, List<String> names) {
