@@ -453,6 +453,28 @@ class EraseTest {
         }
     }
 
+    @Test
+    void theConsoleForgetsTheCappedGroupsOfAnErasedTenant() throws Exception {
+        try (FakeStorage backend = new FakeStorage(0)) {
+            Path file = Files.writeString(directory.resolve("capping.yaml"), """
+                    outputs:
+                      - name: vendor
+                        flight.endpoint: grpc://127.0.0.1:%d
+                        select.cap: [{signal: logs, by: [service_name], per_minute: 1}]
+                    """.formatted(backend.port()));
+            RunningNode node = NodeInJvm.startWithFile(directory, file, Shape.common(directory.resolve("data"), "n1"));
+            nodes.add(node);
+            send(node, "acme", MARKER, 0, 3);
+            node.awaitDone("output:vendor", LIMIT);
+            assertThat(node.admin("/api/caps")).contains(MARKER);
+            assertThat(node.metric("openwit_output_cap_groups")).isEqualTo(1);
+
+            assertThat(erase(node, "--tenant", "acme", "--yes", "--wait", "120").code()).isZero();
+
+            assertThat(node.admin("/api/caps")).contains("vendor").doesNotContain(MARKER);
+        }
+    }
+
     private void restore(NodeInJvm node, Path backup, String name, boolean isIsolated) throws IOException {
         copy(backup, directory.resolve(name));
         node.settings.put("node.data_dir", directory.resolve(name).toString());

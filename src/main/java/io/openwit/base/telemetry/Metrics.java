@@ -271,6 +271,9 @@ public final class Metrics {
     public final Counter outputLeftOutRows = counter(
             "openwit_output_left_out_rows_total", "rows", "Rows that an output has left out, by the cause", OUTPUT,
             new Label("key", "the first key that leaves a row out: `signals`, `tenants`, or one below `select`"));
+    public final Gauge outputCapGroups = gauge(
+            "openwit_output_cap_groups", "groups",
+            "Groups that select.cap counts in; the limit is 65,536, and one tenant gets about half", OUTPUT);
     public final Gauge keptTraces = gauge(
             "openwit_output_kept_traces", "traces",
             "Kept and dropped traces that an output has in memory; the limit is 1,572,864", OUTPUT);

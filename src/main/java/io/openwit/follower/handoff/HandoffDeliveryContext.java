@@ -146,6 +146,9 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
                 if (batch.choice == null) {
                     batch.choice = capper.choose(rows, batch.uniqueRows(), batch.tenant, batch.arrivalNanos,
                             gate != null && gate.keepsAllTraces(batch));
+                    if (!recipient.selection().caps().isEmpty()) {
+                        telemetry.metrics().outputCapGroups.labelValues(recipient.subject()).set(counter().groups());
+                    }
                 }
                 RowChoice first = batch.choice;
                 wanted.and(first.rows());

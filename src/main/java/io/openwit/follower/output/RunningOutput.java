@@ -252,6 +252,7 @@ final class RunningOutput {
         }
         wiring.telemetry().metrics().outputInFlightBytes.remove(name());
         wiring.telemetry().metrics().keptTraces.remove(name());
+        wiring.telemetry().metrics().outputCapGroups.remove(name());
     }
 
     /// A second call does nothing. If the first has failed, the output sends its last batches again.

@@ -76,6 +76,10 @@ public final class CapCounter {
         return minute;
     }
 
+    public int groups() {
+        return groups;
+    }
+
     /// Thread-safe.
     public void forgetCapped() {
         synchronized (named) {
