@@ -1,9 +1,8 @@
--- The view `increases`. IncreasesView fills in the durations, as nanoseconds.
+-- The query of the view `increases`. IncreasesView fills in the durations, as nanoseconds.
 --
 -- The view is not a secure one, so that the engine applies a condition on the name before it sorts the points. It reads
 -- only the secure view `metrics`. The points are sorted with a hash in place of their series, whose columns are joined
 -- afterwards: with its maps, a point would take several times the memory and twice the time.
-create temp view increases as
 with points as not materialized (
     select *,
         hash(tenant, attributes, resource, scope, scope_name, scope_version, unit, type, temporality) as series,

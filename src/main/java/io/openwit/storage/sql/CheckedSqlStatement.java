@@ -28,7 +28,8 @@ record CheckedSqlStatement(
         String text,
         Set<String> localTimes,
         SqlTimeFilterFinder times,
-        Optional<String> comparisonWarning) {
+        Optional<String> comparisonWarning,
+        ColumnsHiddenByAliases hidden) {
     /// The parser returns no syntax tree for EXPLAIN, so the guard checks the query that follows it. EXPLAIN ANALYZE is
     /// rejected.
     private static final Pattern EXPLAIN = Pattern.compile("(?i)^\\s*explain\\s+(?!analyze\\b)");
@@ -45,18 +46,23 @@ record CheckedSqlStatement(
         Node tree = parse(connection, sql.substring(prefix.length()));
         Set<Signal> views = SqlGuard.viewsOf(tree);
         SqlPlannerExpansionLimit.check(tree);
+        ColumnsHiddenByAliases hidden = ColumnsHiddenByAliases.of(tree);
         SqlRewriter rewriter = new SqlRewriter(expression -> nameOf(connection, expression));
         Set<String> localTimes =
                 rewriter.rewrite(tree.nodes("statements").getFirst().node("node"));
         SqlTimeFilterFinder times = SqlTimeFilterFinder.of(tree);
         if (!rewriter.hasChanged()) {
-            return new CheckedSqlStatement(views, sql, localTimes, times, rewriter.warning());
+            return new CheckedSqlStatement(views, sql, localTimes, times, rewriter.warning(), hidden);
         }
         SqlPlannerExpansionLimit.check(tree);
         String text = write(connection, tree);
         // The guard also checks the new text, so that an error in the engine's translation cannot open a way around it.
         Set<Signal> viewsOfText = SqlGuard.viewsOf(parse(connection, text));
-        return new CheckedSqlStatement(viewsOfText, prefix + text, localTimes, times, rewriter.warning());
+        return new CheckedSqlStatement(viewsOfText, prefix + text, localTimes, times, rewriter.warning(), hidden);
+    }
+
+    CheckedSqlStatement withAllColumns() {
+        return new CheckedSqlStatement(views, text, localTimes, times, comparisonWarning, ColumnsHiddenByAliases.NONE);
     }
 
     /// Whether the result is the plan of a query, and not its rows.

@@ -182,14 +182,15 @@ final class DuckDbEngine implements AutoCloseable {
     /// The statement that creates the view of a signal.
     ///
     /// @param queries of [#rows]; the view has the rows of all
-    String viewStatement(Signal signal, List<String> queries) {
+    String viewStatement(Signal signal, List<String> queries, ColumnsHiddenByAliases hidden) {
         List<String> parts = new ArrayList<>();
         parts.add(rows(signal).none(shape(signal)));
         parts.addAll(queries);
         String seen = switch (signal) {
             case LOGS -> "*";
             case TRACES -> "*, try(epoch_ns(end_time) - epoch_ns(start_time)) / 1e6 as " + Operand.Column.DURATION
-                    + Operand.Column.OF_EXCEPTION.stream().map(DuckDbEngine::ofException).collect(Collectors.joining());
+                    + Operand.Column.OF_EXCEPTION.stream().filter(column -> !hidden.ofTraces().contains(column))
+                            .map(DuckDbEngine::ofException).collect(Collectors.joining());
             // Storage has whole numbers only in `value_int`.
             case METRICS -> "* replace (coalesce(value, value_int::double) as value)";
         };

@@ -22,8 +22,10 @@ final class IncreasesView {
     /// reads this much after its end. The test of a fall looks back about three times as far, which [#LOOKBACK] covers.
     static final Duration NEARBY = Duration.ofMinutes(15);
 
-    /// Needs the view `metrics`.
-    static final String STATEMENT =
+    /// See [ColumnsHiddenByAliases].
+    static final List<String> LATER_COLUMNS = List.of("sum_increase", "has_several_writers");
+
+    private static final String QUERY =
             ClasspathText.read("/sql/increases.sql").replace("LOOKBACK", Long.toString(LOOKBACK.toNanos()))
                     .replace("NEARBY", Long.toString(NEARBY.toNanos()));
 
@@ -47,6 +49,12 @@ final class IncreasesView {
             new Member("has_several_writers", Plain.UNKNOWN)), true);
 
     private IncreasesView() {}
+
+    /// Creates the view, which needs the view `metrics`.
+    static String statement(ColumnsHiddenByAliases hidden) {
+        return "create temp view " + NAME + " as " + (hidden.ofIncreases().isEmpty() ? QUERY
+                : "select * exclude (" + String.join(", ", hidden.ofIncreases()) + ") from (" + QUERY + ")");
+    }
 
     /// Whether a table in `from` has the name of this view.
     static boolean isNamedBy(Node table) {

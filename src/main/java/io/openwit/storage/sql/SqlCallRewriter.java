@@ -25,6 +25,9 @@ import java.util.Set;
 /// - `x at time zone 'Europe/Berlin'` converts from UTC to local time if `x` comes from a row or from `now()`, and from
 ///   local time to UTC if `x` is a literal or already local.
 final class SqlCallRewriter {
+    static final String MISSING_BRACKETS = "`->>` reads a field of a literal or of the result of `||`, which is null"
+            + " unless that is JSON; if brackets are missing, write (x->>'a') || (x->>'b')";
+
     /// Functions that get the bytes of an id. Other functions for texts get its hex digits.
     private static final Set<String> TAKE_BYTES = Set.of(
             "hex", "to_hex", "base64", "to_base64", "decode", "md5", "md5_number", "sha1", "sha256", "hash",
@@ -50,8 +53,7 @@ final class SqlCallRewriter {
             arguments.forEach(comparisons::idToBytes);
         }
         if (name.equals("->>") && !arguments.isEmpty() && comparisons.typeOf(arguments.getFirst()) == Plain.TEXT) {
-            // One body that is no JSON would otherwise fail the query.
-            edits.replace(arguments.getFirst(), text -> SqlTreeEditor.cast(text, "JSON", true));
+            readAsJson(arguments.getFirst());
         }
         Optional<SqlExpressionType> passed = arguments.isEmpty() ? Optional.empty() : passOn(call, name, arguments);
         if (passed.isPresent()) {
@@ -59,6 +61,14 @@ final class SqlCallRewriter {
         }
         Optional<SqlExpressionType> ofTexts = withTexts(call, name, arguments);
         return ofTexts.isPresent() ? ofTexts.get() : withTimes(call, name, arguments);
+    }
+
+    /// One body that is no JSON would otherwise fail the query. That failure also showed missing brackets.
+    private void readAsJson(Node text) {
+        if (SqlTreeEditor.isCall(text, "||") || SqlTreeEditor.isText(text) && !literal(text).matches("(?s)[{\\[].*")) {
+            comparisons.warn(MISSING_BRACKETS);
+        }
+        edits.replace(text, old -> SqlTreeEditor.cast(old, "JSON", true));
     }
 
     /// For the functions that return their arguments or parts of them; empty for others.

@@ -169,7 +169,8 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
                 // The time in which the engine loads does not count.
                 long nanosLeft = deadline - clocks.monotonicNanos();
                 DuckDbEngine current = current();
-                run(current, sql, visible, clocks.monotonicNanos() + nanosLeft, sink, false);
+                long end = clocks.monotonicNanos() + nanosLeft;
+                run(current, read(current, sql, end), visible, end, sink, false);
                 return true;
             });
         } finally {
@@ -179,44 +180,46 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
     }
 
     /// @param hasFailed whether the statement runs again, only to find out why it has failed
-    private void run(DuckDbEngine current, String sql, VisibleTenants visible, long deadline, QueryResultSink sink,
-            boolean hasFailed)
+    private void run(DuckDbEngine current, CheckedSqlStatement statement, VisibleTenants visible, long deadline,
+            QueryResultSink sink, boolean hasFailed)
             throws QueryFailedException, IOException {
-        try {
-            CheckedSqlStatement statement = read(current, sql);
-            try (DuckDBConnection connection = current.connect()) {
-                // One transaction, in which `now()` is always the same.
-                connection.setAutoCommit(false);
-                Map<Signal, QueryTimeRange> needed = new EnumMap<>(Signal.class);
-                Map<Signal, QueryTimeRange> limited = statement.needed(connection);
-                statement.views()
-                        .forEach(signal -> needed.put(signal, limited.getOrDefault(signal, QueryTimeRange.ALL)));
-                try (QueryInputFiles snapshot = sourcesOf(statement, new QueryScope(needed, visible, deadline))) {
-                    try {
-                        for (Map.Entry<Signal, QueryTimeRange> view : needed.entrySet()) {
-                            Signal signal = view.getKey();
-                            List<String> queries = snapshot.queries(current.rows(signal), signal, view.getValue());
-                            SqlWithParameters.execute(connection, current.viewStatement(signal, queries));
-                        }
-                        if (needed.containsKey(Signal.METRICS) && statement.times().readsIncreases()) {
-                            SqlWithParameters.execute(connection, IncreasesView.STATEMENT);
-                        }
-                        if (hasFailed) {
-                            long nanosLeft = deadline - clocks.monotonicNanos();
-                            throw StreamingQueryExecutor.causeOfFailure(connection, statement, nanosLeft);
-                        }
-                        answer(connection, statement, snapshot, deadline, sink);
-                    } catch (SQLException e) {
-                        replaceIfLost(current, e);
-                        findDamage(snapshot, e);
-                        throw e;
+        try (DuckDBConnection connection = current.connect()) {
+            // One transaction, in which `now()` is always the same.
+            connection.setAutoCommit(false);
+            Map<Signal, QueryTimeRange> needed = new EnumMap<>(Signal.class);
+            Map<Signal, QueryTimeRange> limited = statement.needed(connection);
+            statement.views()
+                    .forEach(signal -> needed.put(signal, limited.getOrDefault(signal, QueryTimeRange.ALL)));
+            try (QueryInputFiles snapshot = sourcesOf(statement, new QueryScope(needed, visible, deadline))) {
+                try {
+                    for (Map.Entry<Signal, QueryTimeRange> view : needed.entrySet()) {
+                        Signal signal = view.getKey();
+                        List<String> queries = snapshot.queries(current.rows(signal), signal, view.getValue());
+                        SqlWithParameters.execute(connection,
+                                current.viewStatement(signal, queries, statement.hidden()));
                     }
+                    if (needed.containsKey(Signal.METRICS) && statement.times().readsIncreases()) {
+                        SqlWithParameters.execute(connection, IncreasesView.statement(statement.hidden()));
+                    }
+                    if (hasFailed) {
+                        long nanosLeft = deadline - clocks.monotonicNanos();
+                        throw StreamingQueryExecutor.causeOfFailure(connection, statement, nanosLeft);
+                    }
+                    answer(connection, statement, snapshot, deadline, sink);
+                } catch (SQLException e) {
+                    replaceIfLost(current, e);
+                    findDamage(snapshot, e);
+                    throw e;
                 }
             }
         } catch (SQLException e) {
             replaceIfLost(current, e);
+            if (statement.hidden().mayHaveCaused(e)) {
+                run(current, statement.withAllColumns(), visible, deadline, sink, hasFailed);
+                return;
+            }
             if (!hasFailed && StreamingQueryExecutor.hasLostItsCause(e) && clocks.monotonicNanos() <= deadline) {
-                run(current, sql, visible, deadline, sink, true);
+                run(current, statement, visible, deadline, sink, true);
             }
             throw failed(e, deadline);
         }
@@ -264,9 +267,12 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
         }
     }
 
-    private static CheckedSqlStatement read(DuckDbEngine engine, String sql) throws SQLException, QueryFailedException {
-        try (DuckDBConnection connection = engine.connect()) {
+    private CheckedSqlStatement read(DuckDbEngine current, String sql, long deadline) throws QueryFailedException {
+        try (DuckDBConnection connection = current.connect()) {
             return CheckedSqlStatement.read(connection, sql);
+        } catch (SQLException e) {
+            replaceIfLost(current, e);
+            throw failed(e, deadline);
         }
     }
 
@@ -280,6 +286,7 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
                 List<String> warnings = new ArrayList<>();
                 snapshot.warning().ifPresent(warnings::add);
                 query.comparisonWarning().ifPresent(warnings::add);
+                query.hidden().warning().ifPresent(warnings::add);
                 if (!warnings.isEmpty()) {
                     sink.warning(String.join("; and ", warnings));
                 }

@@ -61,7 +61,8 @@ class DuckDbEngineTest {
                         .filter(file -> file.toString().contains("signal=" + signal.label()))
                         .toList();
                 String view = engine.viewStatement(
-                        signal, engine.rows(signal).queries(StoredFiles.times(files), QueryTimeRange.ALL));
+                        signal, engine.rows(signal).queries(StoredFiles.times(files), QueryTimeRange.ALL),
+                        ColumnsHiddenByAliases.NONE);
                 SqlWithParameters.execute(connection, view.replace(" secure ", " "));
                 String time = signal == Signal.TRACES ? "start_time" : "time";
 

@@ -123,7 +123,8 @@ class ParquetViewSqlBuilderTest {
             CheckedSqlStatement statement = CheckedSqlStatement.read(connection, sql);
             QueryTimeRange needed = statement.needed(connection).getOrDefault(Signal.LOGS, QueryTimeRange.ALL);
             String view = engine.viewStatement(
-                    Signal.LOGS, engine.rows(Signal.LOGS).queries(StoredFiles.times(files), needed));
+                    Signal.LOGS, engine.rows(Signal.LOGS).queries(StoredFiles.times(files), needed),
+                    statement.hidden());
             // The plan of a secure view hides how the view reads its files, so this test makes it an ordinary view.
             SqlWithParameters.execute(connection, view.replace(" secure ", " "));
             try (Statement explain = connection.createStatement();

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests the warnings about comparisons that are left to the engine.
+/// Tests the warnings about comparisons that are left to the engine, and about aliases.
 class QueryWarningsTest {
     @TempDir
     static Path dir;
@@ -28,7 +29,7 @@ class QueryWarningsTest {
     private static RunningStorage storage;
 
     @BeforeAll
-    static void fiveRecordsAreStored() throws Exception {
+    static void anIncidentAndFiveRecordsAreStored() throws Exception {
         storage = RunningStorage.start(RunningStorage.eager(dir));
         List<LogRecord.Builder> records = new ArrayList<>();
         for (String ms : List.of("7", "64", "300", "2500", "64.5")) {
@@ -37,7 +38,8 @@ class QueryWarningsTest {
                     .setBody(text("usual"))
                     .addAttributes(entry("ms", ms)));
         }
-        StoredIncident.storeRecords(storage, 1, records);
+        StoredIncident.store(storage);
+        StoredIncident.storeRecords(storage, 100, records);
     }
 
     @AfterAll
@@ -72,6 +74,47 @@ class QueryWarningsTest {
     }
 
     @Test
+    void anArrowThatLacksItsBracketsComesWithAWarning() throws Exception {
+        for (String field : List.of("body->>'a' || '-' || body->>'b'", "to_json(body)->'a'->>'b' || 'x'")) {
+            assertThat(answer("select " + field + " from logs").warnings)
+                    .containsExactly(SqlCallRewriter.MISSING_BRACKETS);
+        }
+        assertThat(answer("select (body->>'a') || ('{}'->>'b'), to_json(body)->'a'->>'b' from logs").warnings)
+                .isEmpty();
+    }
+
+    /// Each query has one row in the meaning that it had before the view got the column.
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "select distinct 'x' as exception_type from traces where exception_type = 'x'",
+        "select left(name, 0) as Exception_Message, count(*) from traces group by exception_message",
+        "with t as (select *, 'x' as exception_type from traces) select 1 from t where exception_type = 'x' limit 1",
+        "with t(exception_type) as (select 'x') select distinct exception_type from traces, t",
+        "select distinct exception_type from traces, (values ('x')) v(exception_type)",
+        "select count(*) as sum_increase, sum_increase + 1 as more from increases having more > 0"
+    })
+    void anAliasHidesAColumnThatItsViewGotLater(String sql) throws Exception {
+        Answer answer = answer(sql);
+
+        assertThat(answer.rows).isEqualTo(1);
+        assertThat(answer.warnings).singleElement().asString().contains("hides the column");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "select distinct coalesce(exception_type, 'none') as exception_type from traces",
+        "select exception_type from traces union select attributes['x'] as exception_type from logs",
+        "select sum(sum_increase) as sum_increase from increases",
+        "select distinct 'x' as exception_type, 1 as sum_increase from logs"
+    })
+    void aQueryThatNeedsTheColumnHasItBesideItsAlias(String sql) throws Exception {
+        Answer answer = answer(sql);
+
+        assertThat(answer.rows).isEqualTo(1);
+        assertThat(answer.warnings).isEmpty();
+    }
+
+    @Test
     void numberGivesTheRightOrder() throws QueryFailedException {
         assertThat(storage.json("select max(n) as a, min(n) as b, median(n) as c, quantile_cont(n, 0.75) as d"
                 + " from (select number(attributes['ms']) as n from logs)"))
@@ -86,6 +129,7 @@ class QueryWarningsTest {
 
     private static final class Answer implements QueryResultSink {
         final List<String> warnings = new ArrayList<>();
+        int rows;
 
         @Override
         public void warning(String text) {
@@ -96,6 +140,8 @@ class QueryWarningsTest {
         public void columns(List<Column> columns) {}
 
         @Override
-        public void row(List<@Nullable Object> values) {}
+        public void row(List<@Nullable Object> values) {
+            rows++;
+        }
     }
 }

@@ -1,0 +1,54 @@
+package io.openwit.storage.sql;
+
+import io.openwit.base.model.Signal;
+import io.openwit.storage.sql.SqlTree.Node;
+import io.openwit.wire.condition.Operand;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/// The columns that a statement does not see, because it uses their names as aliases.
+///
+/// The engine prefers a column to an alias. So a column that a view got after its release would silently change the
+/// result of a query that was written for that release. Such a query runs without the column first, and gets it only
+/// if it cannot be bound otherwise.
+record ColumnsHiddenByAliases(List<String> ofTraces, List<String> ofIncreases) {
+    static final ColumnsHiddenByAliases NONE = new ColumnsHiddenByAliases(List.of(), List.of());
+
+    static ColumnsHiddenByAliases of(Node statement) {
+        boolean readsTraces = has(statement, table -> SqlTree.viewOf(table).equals(Optional.of(Signal.TRACES)));
+        return new ColumnsHiddenByAliases(
+                readsTraces ? aliasesAmong(Operand.Column.OF_EXCEPTION, statement) : List.of(),
+                has(statement, IncreasesView::isNamedBy)
+                        ? aliasesAmong(IncreasesView.LATER_COLUMNS, statement)
+                        : List.of());
+    }
+
+    private static List<String> aliasesAmong(List<String> columns, Node statement) {
+        return columns.stream()
+                .filter(column -> has(statement, node -> aliasesOf(node).map(SqlTree::folded).anyMatch(column::equals)))
+                .toList();
+    }
+
+    /// Those of an expression, of the columns of a table, or of the columns of a common table expression.
+    private static Stream<String> aliasesOf(Node node) {
+        return Stream.of(List.of(node.text("alias")), node.texts("column_name_alias"), node.texts("aliases"))
+                .flatMap(List::stream);
+    }
+
+    private static boolean has(Node statement, Predicate<Node> isWanted) {
+        return SqlTree.find(statement, _ -> true, isWanted).isPresent();
+    }
+
+    /// Whether the statement may have failed because it needs a hidden column.
+    boolean mayHaveCaused(SQLException failure) {
+        return !equals(NONE) && String.valueOf(failure.getMessage()).startsWith("Binder Error");
+    }
+
+    Optional<String> warning() {
+        return Stream.concat(ofTraces.stream(), ofIncreases.stream()).findFirst()
+                .map(name -> "the alias " + name + " hides the column of that name; rename it if you mean the column");
+    }
+}
