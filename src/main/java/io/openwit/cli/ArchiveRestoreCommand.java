@@ -1,5 +1,6 @@
 package io.openwit.cli;
 
+import com.google.common.io.Closer;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.ConfigException;
@@ -33,7 +34,6 @@ import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wal.BadSectorTolerantDisk;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -164,7 +164,8 @@ final class ArchiveRestoreCommand extends Subcommand {
             throws CommandException, ConfigException, IOException, InterruptedException {
         try (ObjectStore store = outputOptions.configuration.objects()) {
             ScannedArchive archive = archiveOptions.scanned(disk, store, outputOptions.configuration.archiveUrl());
-            try (Closeable _ = rowOptions.lock(disk, archive, request.output())) {
+            try (Closer locks = Closer.create()) {
+                rowOptions.lock(disk, archive, request.output(), locks);
                 return rowOptions.fetch(this, archive, request, report);
             }
         }

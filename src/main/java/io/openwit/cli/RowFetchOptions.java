@@ -1,5 +1,6 @@
 package io.openwit.cli;
 
+import com.google.common.io.Closer;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
@@ -17,7 +18,6 @@ import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wire.condition.Condition;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -64,15 +64,20 @@ final class RowFetchOptions {
     }
 
     /// Keeps a second command from sending the same rows, as far as it runs on this machine.
-    Closeable lock(Disk disk, ScannedArchive archive, OutputConfig output) throws IOException {
-        if (isDryRun || !leftOut) {
-            return () -> {};
+    ///
+    /// @param locks takes the locks
+    void lock(Disk disk, ScannedArchive archive, OutputConfig output, Closer locks) throws IOException {
+        Path ofBuckets = Path.of(System.getProperty("java.io.tmpdir"));
+        List<Path> folders = switch (archive) {
+            case ScannedArchive.OnDisk own when own.copy().isPresent() -> List.of(own.reader().directory(), ofBuckets);
+            case ScannedArchive.OnDisk own -> List.of(own.reader().directory());
+            case ScannedArchive.InBucket _ -> List.of(ofBuckets);
+        };
+        for (Path folder : leftOut && !isDryRun ? folders : List.<Path>of()) {
+            Path file = folder.resolve("restore-left-out-" + output.recordOwner().address() + ".lock");
+            locks.register(disk.lock(file).orElseThrow(
+                    () -> new IOException("another command is sending these rows, and has locked " + file)));
         }
-        Path folder = archive instanceof ScannedArchive.OnDisk own ? own.reader().directory()
-                : Path.of(System.getProperty("java.io.tmpdir"));
-        Path file = folder.resolve("restore-left-out-" + output.recordOwner().address() + ".lock");
-        return disk.lock(file).orElseThrow(
-                () -> new IOException("another command is sending these rows, and has locked " + file));
     }
 
     /// @return whether the backend has all rows that were asked for
@@ -91,11 +96,17 @@ final class RowFetchOptions {
         }
         Resend resend = report.begin(null);
         SecureRandom random = new SecureRandom();
-        try (RestoreNotes notes = new RestoreNotes(archive, output, new SystemClocks(), random, resend::damaged,
+        SystemClocks clocks = new SystemClocks();
+        try (RestoreNotes notes = new RestoreNotes(archive, output, clocks, random, resend::damaged,
                 leftOut ? Optional.empty() : Optional.of(command::warn))) {
             ArchivedRowFetcher fetcher = new ArchivedRowFetcher(archive, request, notes, target, random);
             ResendProgress counts = resend.run(fetcher);
             print(command, output, fetcher.result());
+            if (archive instanceof ScannedArchive.InBucket
+                    && asked.part().toArrivalNanos() > clocks.wallNanos() - RestoreNotes.UPLOAD.toNanos()) {
+                command.say("not sent: rows that a node has not uploaded yet, normally those of the last minute;"
+                        + " repeat the command later");
+            }
             if (trace != null && !fetcher.result().hasMatches()) {
                 command.tell("missing: the archive has no such row of this trace in that time");
                 return false;

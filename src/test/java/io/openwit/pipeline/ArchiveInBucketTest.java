@@ -194,6 +194,29 @@ class ArchiveInBucketTest {
         }
     }
 
+    @Test
+    void theBucketKnowsTheRowsThatWereFetchedFromTheDiskOfAStoppedNode() throws Exception {
+        try (FakeStorage backend = new FakeStorage(0)) {
+            String outputs = "[{name: vendor, flight: {endpoint: 'grpc://127.0.0.1:" + backend.port()
+                    + "'}, select: {min_severity: FATAL}}]";
+            settings.putAll(Map.of("outputs", outputs, "shutdown.timeout_ms", "120000", "shutdown.stall_ms", "60000"));
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                send(node, 4);
+                node.awaitDone("output:vendor", LIMIT);
+            }
+            assertThat(texts(backend)).isEmpty();
+            String[] options = {"--set", "outputs=" + outputs, "--set", "archive.url=" + url, "--output", "vendor",
+                "--left-out"};
+
+            Ended fromDisk = archive("restore", data, options);
+            Ended fromBucket = archive("restore", url, options);
+
+            assertThat(List.of(fromDisk, fromBucket)).allMatch(ended -> ended.code() == 0);
+            assertThat(texts(backend)).hasSize(4 * ROWS).doesNotHaveDuplicates();
+            assertThat(fromBucket.out()).contains("found 0 rows", "it has " + 4 * ROWS, "has not uploaded yet");
+        }
+    }
+
     private void send(RunningNode node, int count) throws Exception {
         for (int i = 0; i < count; i++, requests++) {
             byte[] body = Otlp.logs("shop", requests * ROWS, ROWS);
@@ -211,7 +234,8 @@ class ArchiveInBucketTest {
                 directory.resolve("restore.state").toString());
     }
 
-    private Ended archive(String command, ObjectUrl from, String... options) throws Exception {
+    /// @param from a URL or a path
+    private Ended archive(String command, Object from, String... options) throws Exception {
         List<String> words = new ArrayList<>(List.of("archive", command, from.toString()));
         s3.settings().forEach((key, value) -> words.addAll(List.of("--set", key + "=" + value)));
         words.addAll(List.of(options));

@@ -1,5 +1,6 @@
 package io.openwit.follower.output;
 
+import com.google.common.io.Closer;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
@@ -34,11 +35,11 @@ import java.util.stream.Stream;
 public final class RestoreNotes implements Closeable {
     private static final long FORCE_NANOS = 1_000_000_000L;
 
-    /// Notes reach a bucket within this time after their output has passed the batch.
-    private static final Duration UPLOAD = Duration.ofMinutes(2);
+    /// A batch reaches a bucket within this time, and so do notes after their output has passed the batch.
+    public static final Duration UPLOAD = Duration.ofMinutes(2);
 
     private final OutputConfig output;
-    private final SentRecordStore store;
+    private final List<SentRecordStore> stores;
     private final SentRecord record;
     private final Clocks clocks;
     private final Predicate<Archived> isInGap;
@@ -58,8 +59,7 @@ public final class RestoreNotes implements Closeable {
         this.output = output;
         this.clocks = clocks;
         forcedNanos = clocks.monotonicNanos();
-        List<SentRecordStore> stores = archive.sentRecord(output.recordOwner().asRestore(), random);
-        store = stores.getFirst();
+        stores = archive.sentRecord(output.recordOwner().asRestore(), random);
         record = new SentRecord(output.recordOwner(), stores, _ -> true, damages);
         switch (archive) {
             case ScannedArchive.OnDisk(Disk disk, ArchiveReader reader, _) -> {
@@ -122,8 +122,21 @@ public final class RestoreNotes implements Closeable {
 
     /// Notes that the output is done with a batch, which also shows that the record can be written.
     void passed(Archived batch) throws IOException {
-        store.write(List.of(new SentNote(SentNote.Kind.PASSED, batch.id(), batch.arrivalNanos(), new BitSet())));
-        store.force();
+        write(List.of(new SentNote(SentNote.Kind.PASSED, batch.id(), batch.arrivalNanos(), new BitSet())));
+        force();
+    }
+
+    /// A restore from a disk writes to the bucket too, because a node that is stopped uploads nothing.
+    private void write(List<SentNote> notes) throws IOException {
+        for (SentRecordStore store : stores) {
+            store.write(notes);
+        }
+    }
+
+    private void force() throws IOException {
+        for (SentRecordStore store : stores) {
+            store.force();
+        }
     }
 
     /// As [Resend.RowListener#answered].
@@ -139,10 +152,10 @@ public final class RestoreNotes implements Closeable {
             notes.add(new SentNote(SentNote.Kind.PASSED, batch.id(), batch.arrivalNanos(), new BitSet()));
         }
         try {
-            store.write(notes);
+            write(notes);
             if (clocks.monotonicNanos() - forcedNanos > FORCE_NANOS) {
                 forcedNanos = clocks.monotonicNanos();
-                store.force();
+                force();
             }
         } catch (IOException e) {
             failed(e);
@@ -170,8 +183,9 @@ public final class RestoreNotes implements Closeable {
 
     @Override
     public void close() throws IOException {
-        try (store) {
-            store.force();
+        try (Closer closer = Closer.create()) {
+            stores.forEach(closer::register);
+            force();
         } catch (IOException e) {
             failed(e);
         }

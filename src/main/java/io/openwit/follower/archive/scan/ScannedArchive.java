@@ -33,10 +33,10 @@ public sealed interface ScannedArchive {
     /// It may also give rows that are not selected.
     ArchivedRows.Source rows(ArchiveSelection selection, Consumer<String> damages) throws IOException;
 
-    /// The first store takes the notes of a restore. The caller closes it.
+    /// Each store takes the notes of a restore, which closes them.
     List<SentRecordStore> sentRecord(SentRecordOwner owner, RandomGenerator random);
 
-    /// @param copy `archive.url`, which has the notes of restores that have read the bucket
+    /// @param copy `archive.url`, whose notes also count
     record OnDisk(Disk disk, ArchiveReader reader, Optional<Copy> copy) implements ScannedArchive {
         public record Copy(ObjectStore store, ObjectUrl url) {}
 
