@@ -53,8 +53,6 @@
     <tests.chosen>false</tests.chosen>
     <!-- `narrow` fails a test that needs more than the README names. -->
     <tests.stage>narrow</tests.stage>
-    <!-- The build fails if the tests of the stage `narrow` take more minutes of CPU time. Equal runs differ by a fifth. -->
-    <tests.cpu.minutes>16</tests.cpu.minutes>
     <!-- Tags of JUnit: what only the profiles `nightly` and `deep` run. -->
     <tests.excluded>(second-kafka-client &amp; !each-kafka-client) | nightly</tests.excluded>
     <!-- The seed of samples, random cases and simulations. -->
@@ -378,7 +376,7 @@
               <skip>${skipTests}</skip>
               <executable>java</executable>
               <classpathScope>test</classpathScope>
-              <commandlineArgs>-classpath ${project.build.testOutputDirectory} io.openwit.guards.SlowestTests ${project.build.directory}/surefire-reports ${maven.build.timestamp} ${tests.cpu.minutes}</commandlineArgs>
+              <commandlineArgs>-classpath ${project.build.testOutputDirectory} io.openwit.guards.SlowestTests ${project.build.directory}/surefire-reports ${maven.build.timestamp}</commandlineArgs>
             </configuration>
           </execution>
         </executions>

@@ -16,8 +16,7 @@ import org.junit.platform.launcher.TestIdentifier;
 /// Writes the CPU time of each test class to a file, for [SlowestTests]. It is the time of this JVM, which runs one
 /// class at a time, and of the processes that have ended meanwhile.
 ///
-/// A line has the time of the class's end in milliseconds, its name, its CPU time in hundredths of a second, and
-/// whether it counts towards the budget.
+/// A line has the time of the class's end in milliseconds, its name, and its CPU time in hundredths of a second.
 public final class CpuTimes implements TestExecutionListener {
     static final String FILE = "target/test-cpu-times.txt";
 
@@ -34,8 +33,7 @@ public final class CpuTimes implements TestExecutionListener {
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
         topLevelClass(test).ifPresent(name -> {
-            String line = System.currentTimeMillis() + " " + name + " " + (ticks() - ticksAtStart.remove(name)) + " "
-                    + Effort.isNarrow() + "\n";
+            String line = System.currentTimeMillis() + " " + name + " " + (ticks() - ticksAtStart.remove(name)) + "\n";
             try {
                 Files.writeString(Path.of(FILE), line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             } catch (IOException e) {

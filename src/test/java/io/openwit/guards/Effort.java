@@ -32,7 +32,7 @@ public final class Effort {
         return IS_FULL;
     }
 
-    /// Whether this JVM runs the tests of a plain `mvn verify`, which have a budget and need nothing from the machine.
+    /// Whether this JVM runs the tests of a plain `mvn verify`, which need nothing from the machine.
     public static boolean isNarrow() {
         return "narrow".equals(System.getProperty("openwit.stage"));
     }

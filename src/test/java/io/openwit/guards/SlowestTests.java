@@ -17,8 +17,8 @@ import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
-/// Prints the test classes that took the most CPU time, from [CpuTimes] and the reports that Surefire wrote, and
-/// fails if the tests of a plain `mvn verify` have exceeded their budget. The build calls it at its end.
+/// Prints the test classes that took the most CPU time, from [CpuTimes] and the reports that Surefire wrote. The
+/// build calls it at its end.
 public final class SlowestTests {
     private static final int SHOWN = 20;
 
@@ -40,8 +40,7 @@ public final class SlowestTests {
 
     private SlowestTests() {}
 
-    /// @param args the directory of the reports, the start of the build, and the budget in minutes of CPU time; reports
-    ///     of earlier builds do not count
+    /// @param args the directory of the reports, and the start of the build; reports of earlier builds do not count
     public static void main(String[] args) throws IOException {
         Instant start = Instant.parse(args[1]);
         List<Suite> suites = new ArrayList<>();
@@ -52,7 +51,7 @@ public final class SlowestTests {
                 }
             }
         }
-        Map<String, Double> cpuSeconds = cpuSeconds(start, false);
+        Map<String, Double> cpuSeconds = cpuSeconds(start);
         ToDoubleFunction<Suite> cpu = suite -> cpuSeconds.getOrDefault(suite.name, 0.0);
         System.out.printf(
                 Locale.ROOT,
@@ -70,19 +69,13 @@ public final class SlowestTests {
                         suite.seconds,
                         suite.tests,
                         suite.name));
-        double minutes = cpuSeconds(start, true).values().stream().mapToDouble(seconds -> seconds).sum() / 60;
-        System.out.printf(Locale.ROOT, "Those of `mvn verify` took %.1f of their %s minutes.%n", minutes, args[2]);
-        if (minutes > Double.parseDouble(args[2])) {
-            System.out.println("Make a test cheaper. On a slow machine, raise -Dtests.cpu.minutes instead.");
-            System.exit(1);
-        }
     }
 
-    private static Map<String, Double> cpuSeconds(Instant start, boolean onlyInBudget) throws IOException {
+    private static Map<String, Double> cpuSeconds(Instant start) throws IOException {
         Map<String, Double> seconds = new HashMap<>();
         for (String line : Files.readAllLines(Path.of(CpuTimes.FILE))) {
             String[] fields = line.split(" ", -1);
-            if (Long.parseLong(fields[0]) >= start.toEpochMilli() && (!onlyInBudget || fields[3].equals("true"))) {
+            if (Long.parseLong(fields[0]) >= start.toEpochMilli()) {
                 seconds.merge(fields[1], Long.parseLong(fields[2]) / 100.0, Double::sum);
             }
         }

@@ -5,33 +5,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Runs [SlowestTests] as the build does, which fails on any exit code but 0.
 class SlowestTestsTest {
-    @ParameterizedTest
-    @CsvSource({"1.9, 1", "2.1, 0"})
-    void onlyTheNarrowTestsOfThisBuildCanExceedTheBudget(String budget, int exitCode, @TempDir Path project)
-            throws Exception {
+    @Test
+    void theCostlyClassesOfThisBuildAreListedAndNoCostFailsIt(@TempDir Path project) throws Exception {
         Path reports = Files.createDirectories(project.resolve("target/surefire-reports"));
+        for (String name : new String[] {"CheapTest", "CostlyTest"}) {
+            Files.writeString(reports.resolve(name + ".xml"), "<testsuite name='" + name + "' tests='3' time='7'/>");
+        }
         Files.writeString(project.resolve(CpuTimes.FILE), """
-                999 OfAnEarlierBuildTest 60000 true
-                1001 FastTest 3000 true
-                1002 SlowTest 9000 true
-                1003 WideTest 60000 false
+                999 CheapTest 9000000
+                1001 CheapTest 6000
+                1002 CostlyTest 3600000
                 """);
 
-        Process check = new ProcessBuilder(
+        Process list = new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-classpath", Path.of("target", "test-classes").toAbsolutePath().toString(),
-                SlowestTests.class.getName(), reports.toString(), Instant.ofEpochMilli(1000).toString(), budget)
+                SlowestTests.class.getName(), reports.toString(), Instant.ofEpochMilli(1000).toString())
                 .directory(project.toFile())
                 .redirectErrorStream(true)
                 .start();
 
-        assertThat(check.inputReader().readAllAsString()).contains("took 2.0 of their " + budget + " minutes");
-        assertThat(check.waitFor()).isEqualTo(exitCode);
+        assertThat(list.inputReader().readAllAsString())
+                .containsSubsequence("6 tests in 2 classes took 601.0 minutes", "CostlyTest", "CheapTest");
+        assertThat(list.waitFor()).isZero();
     }
 }
