@@ -6,18 +6,28 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Metrics;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Remembers requests whose rows may be stored although their clients did not get a success, and whose rows only their
 /// name identifies. The next request with the same content, including its times, is a retry. It takes over the name, so
-/// that the ingest node recognises the rows that it has. Thread-safe.
+/// that the ingest node recognises the rows that it has.
+///
+/// After a stall, an abandoned attempt may be read later than its retry. It then borrows the name of that retry.
+/// Synchronised on itself.
 final class ExpectedRetries {
     /// Most remembered requests; beyond it, the oldest one is forgotten. Each takes about 200 bytes.
     static final int MAX_REQUESTS = 1 << 16;
 
     /// How long a request is remembered: the default time for which a Collector retries.
     static final Duration KEPT = Duration.ofMinutes(5);
+
+    /// Most names that can be borrowed; beyond it, the oldest one is forgotten. Each takes about 150 bytes.
+    static final int MAX_LOANS = 1 << 13;
+
+    /// How long a name can be borrowed.
+    static final Duration LENT = Duration.ofSeconds(10);
 
     private final Clocks clocks;
     private final Metrics metrics;
@@ -30,9 +40,22 @@ final class ExpectedRetries {
     private final ListMultimap<RequestDedupName, Remembered> byContent =
             MultimapBuilder.hashKeys().linkedListValues().build();
 
+    /// The name of the latest request with each content, oldest first.
+    private final LinkedHashMap<RequestDedupName, Loan> loans = new LinkedHashMap<>();
+
     private volatile boolean empty = true;
 
     private record Remembered(RequestDedupName content, RequestDedupName name, long sinceNanos) {}
+
+    /// A name that abandoned attempts of its request may use too.
+    static final class Loan {
+        private final Remembered request;
+        private boolean isBorrowed;
+
+        private Loan(Remembered request) {
+            this.request = request;
+        }
+    }
 
     ExpectedRetries(Clocks clocks, Metrics metrics) {
         this.clocks = clocks;
@@ -62,6 +85,32 @@ final class ExpectedRetries {
         RequestDedupName name = equal.isEmpty() ? null : equal.removeFirst().name;
         report();
         return name;
+    }
+
+    /// Offers the name of a request to its abandoned attempts.
+    synchronized Loan lend(RequestDedupName content, RequestDedupName name) {
+        Loan loan = new Loan(new Remembered(content, name, clocks.monotonicNanos()));
+        loans.putLast(content, loan);
+        if (loans.size() > MAX_LOANS) {
+            loans.pollFirstEntry();
+        }
+        return loan;
+    }
+
+    /// The name of a recent request with this content; null if there is none.
+    synchronized @Nullable RequestDedupName borrow(RequestDedupName content) {
+        Loan loan = loans.get(content);
+        if (loan == null || clocks.monotonicNanos() - loan.request.sinceNanos > LENT.toNanos()) {
+            return null;
+        }
+        loan.isBorrowed = true;
+        return loan.request.name;
+    }
+
+    /// Ends the offer of a request that was refused, and returns whether another request has used the name.
+    synchronized boolean withdraw(Loan loan) {
+        loans.remove(loan.request.content, loan);
+        return loan.isBorrowed;
     }
 
     /// Removes old requests, and the oldest ones if there are more than `most`.

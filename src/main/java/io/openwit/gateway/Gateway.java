@@ -251,6 +251,11 @@ public final class Gateway implements AutoCloseable {
     /// all attempts to deliver the batches to their nodes. A request with a [kept][RequestBody#keep] body may then be
     /// submitted again, and counts as a client's retry.
     public PendingAnswer submit(ExportRequest request) {
+        return submit(request, false);
+    }
+
+    /// @param hasClientGone whether the answer is [PendingAnswer#undelivered] from the start
+    public PendingAnswer submit(ExportRequest request, boolean hasClientGone) {
         if (request.body().submitted()) {
             metrics.bytesReceived.labelValues(request.source()).inc(request.body().length());
             metrics.balances.account(request.caller().tenant()).arrived(request.body().length());
@@ -290,6 +295,9 @@ public final class Gateway implements AutoCloseable {
         long content = isRecord ? 0 : PoisonRequestTracker.contentOf(request.body());
         boolean again = !isRecord && poisonRequests.hasFailed(content);
         RequestDedupNamer namer = new RequestDedupNamer(ownName, expectedRetries);
+        if (hasClientGone) {
+            namer.answerLost();
+        }
         PendingRequest pending = new PendingRequest(again ? request.alone() : request, namer, again, onDecoded);
         if (!pickWorker(request).offer(pending)) {
             return refused(request, "overload", permits.throttled("the workers' queues are full"));

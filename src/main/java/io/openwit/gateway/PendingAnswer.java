@@ -27,6 +27,11 @@ public final class PendingAnswer {
         return request == null ? FirstRejectedRows.NONE : request.firstRejections();
     }
 
+    /// Whether a retry is recognised only after [#undelivered]. Known when the [#outcome] is.
+    public boolean needsLostAnswer() {
+        return request != null && request.identity().needsLostAnswer();
+    }
+
     /// Says that the client will not receive the answer, because its connection broke or its deadline passed. If the
     /// rows have times, the gateway treats the next request with the same content as a retry. May be called at any time
     /// and more than once.

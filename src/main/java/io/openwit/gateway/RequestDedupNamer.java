@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// | no times | new | recognised if it was refused after some rows were taken |
 ///
 /// [RequestSections] defines the sections. In the last two cases [ExpectedRetries] passes the name on to the next equal
-/// request, once. No name depends on the routes, so a retry is recognised by each node that still has the same
-/// resources.
+/// request, once. A request with coarse times whose client has left already shares the name of a recent equal request.
+/// No name depends on the routes, so a retry is recognised by each node that still has the same resources.
 ///
 /// Synchronised on itself: a worker names the rows, other threads report outcomes, and the source may report at any
 /// time that the client is gone.
@@ -47,8 +47,8 @@ final class RequestDedupNamer {
     private boolean isRemembered;
 
     /// @param content fingerprint of all rows
-    /// @param haveTimes whether any row has a time; then equal requests happened at the same moment
-    private record Named(RequestDedupName content, RequestDedupName name, boolean haveTimes) {}
+    /// @param loan null if no row has a time; with times, equal requests happened at the same moment
+    private record Named(RequestDedupName content, RequestDedupName name, ExpectedRetries.@Nullable Loan loan) {}
 
     /// @param newName unique; the names of its pieces, fewer than 2^20, are unique too
     RequestDedupNamer(RequestDedupName newName, ExpectedRetries expectedRetries) {
@@ -98,12 +98,26 @@ final class RequestDedupNamer {
     }
 
     private synchronized RequestDedupName inheritedOrNew(RequestDedupName content, boolean haveTimes) {
-        RequestDedupName inherited = expectedRetries.take(content);
-        RequestDedupName name = inherited == null ? newName : inherited;
-        named = new Named(content, name, haveTimes);
-        mayBeTaken = inherited != null;
-        rememberLostAnswer();
-        return name;
+        // One lock covers all steps, because another worker may be naming another attempt of the same request.
+        synchronized (expectedRetries) {
+            RequestDedupName inherited = expectedRetries.take(content);
+            RequestDedupName borrowed =
+                    inherited == null && haveTimes && isAnswerLost ? expectedRetries.borrow(content) : null;
+            if (borrowed != null) {
+                // This request is not remembered. If it is another client's event, its retry needs a new name.
+                return borrowed;
+            }
+            RequestDedupName name = inherited == null ? newName : inherited;
+            named = new Named(content, name, haveTimes ? expectedRetries.lend(content, name) : null);
+            mayBeTaken = inherited != null;
+            rememberLostAnswer();
+            return name;
+        }
+    }
+
+    /// Whether a retry is recognised only if the source reports a lost answer.
+    synchronized boolean needsLostAnswer() {
+        return named != null && named.loan != null;
     }
 
     /// Notes the outcome of reading the request, or of one of its parts.
@@ -118,8 +132,11 @@ final class RequestDedupNamer {
     /// Notes the answer, before the client gets it. The request is remembered if the client will retry and some rows
     /// may be stored already.
     synchronized void answered(Outcome answer) {
-        if (mayBeTaken && (answer instanceof Throttled || answer instanceof Unavailable)) {
-            remember();
+        if (named != null && (answer instanceof Throttled || answer instanceof Unavailable)) {
+            boolean isBorrowed = named.loan != null && expectedRetries.withdraw(named.loan);
+            if (mayBeTaken || isBorrowed) {
+                remember();
+            }
         }
     }
 
@@ -131,7 +148,7 @@ final class RequestDedupNamer {
 
     /// Without times, an equal request may come much later and be another event, so such a request is not remembered.
     private void rememberLostAnswer() {
-        if (isAnswerLost && named != null && named.haveTimes) {
+        if (isAnswerLost && needsLostAnswer()) {
             remember();
         }
     }

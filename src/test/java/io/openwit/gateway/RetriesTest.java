@@ -104,6 +104,61 @@ class RetriesTest {
         assertThat(name(send(LOGS, true))).as("the next event").isNotEqualTo(unheard);
     }
 
+    /// Sends a request whose client has left before the gateway gets it.
+    private List<Long> abandoned(byte[] request) throws Exception {
+        try (RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "http")) {
+            body.write(request, 0, request.length);
+            Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
+            PendingAnswer answer = at.gateway.submit(
+                    new ExportRequest(caller, Signal.LOGS, RequestEncoding.PROTOBUF, body, null, "http"), true);
+            at.clocks.advance(GatewayFixture.TIMEOUT);
+            at.run();
+            Offer offer = at.node().next();
+            offer.accept();
+            answer.outcome().join();
+            return name(offer.batch().header());
+        }
+    }
+
+    @Test
+    void anAbandonedAttemptThatIsReadAfterItsRetryHidesNoFurtherEvent() throws Exception {
+        List<Long> retry = name(send(LOGS, true));
+
+        assertThat(List.of(abandoned(LOGS), abandoned(LOGS))).containsOnly(retry);
+        assertThat(name(send(LOGS, true))).as("the next event").isNotEqualTo(retry);
+    }
+
+    @Test
+    void anAbandonedRequestIsAnEventIfItHasNoTimesOrComesLate() throws Exception {
+        byte[] withoutTimes = LogsRequest.withoutTimes(3);
+        assertThat(name(send(withoutTimes, true))).isNotEqualTo(abandoned(withoutTimes));
+
+        List<Long> answered = name(send(LOGS, true));
+        at.clocks.advance(ExpectedRetries.LENT);
+        assertThat(abandoned(LOGS)).isNotEqualTo(answered);
+    }
+
+    @Test
+    void aRefusedRetryKeepsTheNameUnderWhichItsAbandonedAttemptWasStored() throws Exception {
+        GatewayFixture.Call retry = at.send(LOGS);
+        at.clocks.advance(GatewayFixture.TIMEOUT);
+        at.run();
+        Offer waiting = at.node().next();
+        List<Long> stored = abandoned(LOGS);
+
+        waiting.answer(LATER);
+        assertThat(retry.outcome()).isInstanceOf(Throttled.class);
+
+        assertThat(name(send(LOGS, true))).isEqualTo(stored);
+    }
+
+    @Test
+    void anAbandonedAttemptDoesNotBorrowTheNameOfARefusedRequest() throws Exception {
+        send(LOGS, null, LATER, true);
+
+        assertThat(abandoned(LOGS)).isEqualTo(name(send(LOGS, true)));
+    }
+
     @Test
     void withoutTimesTheNextEqualRequestIsAnotherEvent() throws Exception {
         byte[] logs = LogsRequest.withoutTimes(3);

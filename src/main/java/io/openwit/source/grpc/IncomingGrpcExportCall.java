@@ -219,13 +219,11 @@ final class IncomingGrpcExportCall {
             String key = head.header(OtlpGrpcServer.IDEMPOTENCY_KEY);
             pending = source.gateway.submit(
                     new ExportRequest(caller, head.signal(), RequestEncoding.PROTOBUF, whole, key, SOURCE)
-                            .traced(trace));
+                            .traced(trace),
+                    isOver);
         } catch (RuntimeException | Error e) {
             finish(whole, null, e);
             return;
-        }
-        if (isOver) {
-            pending.undelivered();
         }
         pending.outcome().whenComplete((outcome, mistake) -> onLoop(whole, () -> finish(whole, outcome, mistake)));
     }

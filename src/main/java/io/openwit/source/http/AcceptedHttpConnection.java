@@ -7,6 +7,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.nio.AbstractNioChannel.NioUnsafe;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -114,6 +115,14 @@ final class AcceptedHttpConnection extends ChannelInboundHandlerAdapter {
     long touch() {
         activeNanos = loop.nowNanos();
         return activeNanos;
+    }
+
+    /// Reads what has arrived, without waiting for the next round of the loop. Netty stops at a read that does not fill
+    /// its buffer, so only a second read finds the end of the input behind the last bytes.
+    void readNow() {
+        for (int i = 0; i < 2 && channel.config().isAutoRead() && !channel.isInputShutdown(); i++) {
+            ((NioUnsafe) channel.unsafe()).read();
+        }
     }
 
     /// @param maxQuietNanos how long the connection may be idle at present

@@ -5,7 +5,9 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import org.jspecify.annotations.Nullable;
+import io.netty.channel.ChannelFuture;
+import java.util.ArrayList;
+import java.util.List;
 
 /// Finds out whether an HTTP/1 client has closed its connection, or only its sending side. Only the event loop of the
 /// connection uses it.
@@ -27,9 +29,9 @@ final class ClosedConnectionProbe {
     private final Runnable onClosed;
     private int sentBytes;
     private boolean hasEnded;
-
-    /// Writes the answer; null unless the answer is waiting.
-    private @Nullable Runnable answer;
+    private boolean isClosed;
+    private boolean hasVerdict;
+    private final List<Runnable> waiting = new ArrayList<>();
 
     private ClosedConnectionProbe(Channel channel, Runnable onClosed) {
         this.channel = channel;
@@ -49,24 +51,38 @@ final class ClosedConnectionProbe {
             return;
         }
         byte[] next = {(byte) Http1AnswerEncoder.START.charAt(sentBytes++)};
-        channel.writeAndFlush(Unpooled.wrappedBuffer(next)).addListener(write -> {
-            if (!write.isSuccess()) {
+        ChannelFuture write = channel.writeAndFlush(Unpooled.wrappedBuffer(next));
+        write.addListener(_ -> {
+            isClosed = !write.isSuccess();
+            if (isClosed) {
                 onClosed.run();
-            } else if (answer != null && sentBytes == LEAST_BYTES) {
-                answer.run();
             } else if (sentBytes < PAUSE_MILLIS.length) {
                 channel.eventLoop().schedule(this::sendByte, PAUSE_MILLIS[sentBytes], MILLISECONDS);
             }
         });
+        // A write that does not end at once has found the socket full. Other clients must not wait for this one.
+        if (!hasVerdict && (!write.isSuccess() || sentBytes == LEAST_BYTES)) {
+            hasVerdict = true;
+            waiting.forEach(Runnable::run);
+        }
+    }
+
+    /// Runs `next` as soon as a reset has arrived, or has had time to arrive.
+    void afterVerdict(Runnable next) {
+        if (hasVerdict) {
+            next.run();
+        } else {
+            waiting.add(next);
+        }
     }
 
     /// Runs `write` as soon as a reset has had time to arrive, or never if it has arrived.
     void answer(Runnable write) {
-        if (sentBytes >= LEAST_BYTES) {
-            write.run();
-        } else {
-            answer = write;
-        }
+        afterVerdict(() -> {
+            if (!isClosed) {
+                write.run();
+            }
+        });
     }
 
     /// Ends the probe, and returns the part of the answer that it has not sent.

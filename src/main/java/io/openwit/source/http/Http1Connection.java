@@ -308,6 +308,15 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Acce
             }
         }
 
+        @Override
+        void afterProbe(Runnable next) {
+            if (probe == null) {
+                next.run();
+            } else {
+                probe.afterVerdict(next);
+            }
+        }
+
         private void send(HttpAnswer answer) {
             // A client that has not got `100 Continue` may send its body or its next request.
             isLast |= answer.closes() || awaitsContinue || client.loop().exports().isClosing();

@@ -41,6 +41,23 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
     /// Ends an exchange whose client has not sent the rest of a refused body, or has not read the answer, in time.
     abstract void cut();
 
+    /// Runs `next` when a [ClosedConnectionProbe] has its verdict, or at once without one.
+    void afterProbe(Runnable next) {
+        next.run();
+    }
+
+    /// Finds out whether the client has left, and then runs `next`. Must not be called during a read.
+    final void checkClient(Runnable next) {
+        if (!isAnswered) {
+            client.readNow();
+            // Netty reports a closed channel only in a later task.
+            if (!client.channel().isActive()) {
+                clientGone();
+            }
+        }
+        afterProbe(next);
+    }
+
     final AcceptedHttpConnection client() {
         return client;
     }

@@ -87,6 +87,7 @@ final class HttpExportHandler {
                 new BodyReader(HttpSettings.maxPayloadBytes(config)),
                 new HttpDryRuns(gateway.dryRun(), rejections),
                 rejections,
+                new RepeatedBodies(),
                 virtualThreads,
                 this::leave);
     }

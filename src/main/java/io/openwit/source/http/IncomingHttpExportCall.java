@@ -7,6 +7,7 @@ import io.netty.buffer.ByteBuf;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Signal;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.PendingAnswer;
@@ -53,6 +54,9 @@ final class IncomingHttpExportCall {
     private boolean leavesWithAnswer;
     private @Nullable PendingAnswer pending;
 
+    /// Null unless [RepeatedBodies] lists the request.
+    private @Nullable Long checksum;
+
     /// What the requests of a source share.
     ///
     /// @param leave takes back what a request holds; called once for each, by any thread
@@ -61,6 +65,7 @@ final class IncomingHttpExportCall {
             BodyReader bodies,
             HttpDryRuns dryRuns,
             HttpRejections rejections,
+            RepeatedBodies repeats,
             Executor virtualThreads,
             Consumer<ExportRequest> leave) {}
 
@@ -136,6 +141,13 @@ final class IncomingHttpExportCall {
     private void submit() {
         canWait = throttleWait.isPositive() && request.body().keep();
         deadlineNanos = exchange.client().loop().nowNanos() + throttleWait.toNanos();
+        // Spans and requests with a key are recognised without a lost answer.
+        if (request.signal() != Signal.TRACES && request.idempotencyKey() == null && !hasClientGone) {
+            checksum = request.checksum();
+            if (source.repeats.holdBack(checksum, exchange, () -> backToLoop(this::attempt))) {
+                return;
+            }
+        }
         attempt();
     }
 
@@ -143,18 +155,18 @@ final class IncomingHttpExportCall {
     private void attempt() {
         PendingAnswer submitted;
         try {
-            submitted = source.gateway.submit(request);
+            submitted = source.gateway.submit(request, hasClientGone);
         } catch (RuntimeException | Error e) {
             finish(refusal(e));
             return;
         }
         pending = submitted;
-        if (hasClientGone) {
-            submitted.undelivered();
-        }
         submitted.outcome().whenComplete((outcome, mistake) -> backToLoop(() -> {
             if (canWait && outcome instanceof Throttled throttled) {
                 waitForRoom(throttled);
+            } else if (mistake == null && submitted.needsLostAnswer()) {
+                // A write to a connection that the client has closed succeeds, and would count as a delivery.
+                exchange.checkClient(() -> finish(answer(outcome)));
             } else {
                 finish(mistake == null ? answer(outcome) : refusal(mistake));
             }
@@ -219,6 +231,14 @@ final class IncomingHttpExportCall {
         } else if (pending != null) {
             pending.undelivered();
         }
+        unlist();
+    }
+
+    private void unlist() {
+        if (checksum != null) {
+            source.repeats.remove(checksum, exchange);
+            checksum = null;
+        }
     }
 
     /// The answer takes no memory any more.
@@ -241,6 +261,7 @@ final class IncomingHttpExportCall {
 
     private void finish(HttpAnswer answer) {
         isReceiving = false;
+        unlist();
         // The slot is free before the client can send its next request. A source that stops closes the connection on
         // this thread, and so after the answer.
         leavesWithAnswer = !hasClientGone && answer.body().length > MAX_FREE_ANSWER_BYTES;
