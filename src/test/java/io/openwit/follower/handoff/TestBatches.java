@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.ToLongFunction;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.ValueVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -32,6 +33,8 @@ import org.apache.arrow.vector.dictionary.DictionaryProvider;
 
 /// Sealed batches whose rows hold one text each, in a plain column for logs and spans and in a dictionary for metrics.
 public final class TestBatches {
+    private static final ToLongFunction<String> NEAR_ZERO = text -> 1_000 + text.length();
+
     private TestBatches() {}
 
     public static Batch logs(TenantId tenant, String... texts) {
@@ -55,17 +58,23 @@ public final class TestBatches {
         return of(signal, List.of(), tenant, texts);
     }
 
+    /// @param timeOf gives the time of the row with a text, in nanoseconds since 1970
+    public static Batch timed(Signal signal, TenantId tenant, ToLongFunction<String> timeOf, String... texts) {
+        return of(signal, List.of(), tenant, Optional.empty(), timeOf, texts);
+    }
+
     /// Log records of one service.
     public static Batch ofService(String service, String... texts) {
-        return of(Signal.LOGS, List.of(), TenantId.DEFAULT, Optional.of(service), texts);
+        return of(Signal.LOGS, List.of(), TenantId.DEFAULT, Optional.of(service), NEAR_ZERO, texts);
     }
 
     private static Batch of(Signal signal, List<SourceRange> sources, TenantId tenant, String... texts) {
-        return of(signal, sources, tenant, Optional.empty(), texts);
+        return of(signal, sources, tenant, Optional.empty(), NEAR_ZERO, texts);
     }
 
     private static Batch of(
-            Signal signal, List<SourceRange> sources, TenantId tenant, Optional<String> service, String... texts) {
+            Signal signal, List<SourceRange> sources, TenantId tenant, Optional<String> service,
+            ToLongFunction<String> timeOf, String... texts) {
         OpenBatchColumns columns = OpenBatchColumns.of(signal);
         columns.reset(tenant);
         columns.beginPart();
@@ -87,7 +96,7 @@ public final class TestBatches {
             } else {
                 ((Utf8Column) holder).append(bytes, 0, text.length());
             }
-            OneRow.end(columns, text.hashCode(), signal.code(), true, 1_000 + text.length(), 10, 0);
+            OneRow.end(columns, text.hashCode(), signal.code(), true, timeOf.applyAsLong(text), 10, 0);
         }
         columns.endPart();
         return columns.seal(new BatchSealer(), sources);

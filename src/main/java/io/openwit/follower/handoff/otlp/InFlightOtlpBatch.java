@@ -58,8 +58,11 @@ abstract class InFlightOtlpBatch {
         this.signal = signal;
     }
 
-    /// Whether the rows are so old that no younger ones may overtake them.
-    abstract boolean isOld();
+    /// No row is older than this. Nanoseconds since 1970; `Long.MIN_VALUE` if it is not known.
+    abstract long oldestNanos();
+
+    /// No row counts as younger than this. Nanoseconds since 1970; `Long.MAX_VALUE` if it is not known.
+    abstract long newestNanos();
 
     /// The sealed rows. They may be read several times, and are borrowed until another batch is asked.
     ///

@@ -1,6 +1,5 @@
 package io.openwit.follower.handoff.otlp;
 
-import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.BatchDelivery;
 import io.openwit.wal.Frame;
 
@@ -19,8 +18,12 @@ public final class OtlpDelivery extends BatchDelivery {
 
     record Done() implements State {}
 
-    /// When the batch arrived, or the time of its oldest log record if that is earlier. Nanoseconds since 1970.
+    /// The time of the oldest row, in nanoseconds since 1970. A time after the batch's arrival counts as the arrival,
+    /// so that a sender whose clock is ahead does not make the rows of the others look old.
     final long oldestNanos;
+
+    /// The same for the newest row.
+    final long newestNanos;
 
     State state = new Postponed();
 
@@ -29,7 +32,8 @@ public final class OtlpDelivery extends BatchDelivery {
 
     OtlpDelivery(Frame frame) {
         super(frame);
-        oldestNanos = signal == Signal.LOGS ? Math.min(arrivalNanos, frame.header().minTime()) : arrivalNanos;
+        oldestNanos = Math.min(arrivalNanos, frame.header().minTime());
+        newestNanos = Math.clamp(frame.header().maxTime(), oldestNanos, arrivalNanos);
     }
 
     @Override

@@ -42,9 +42,6 @@ public final class OtlpHandoff implements HandoffProtocol {
     /// While the dead letters have no room, one batch with rejected rows is sent again in this time.
     private static final long POSTPONED_NANOS = 1_000_000_000L;
 
-    /// A batch of this age is a part of an old backlog.
-    private static final long OLD_NANOS = 300_000_000_000L;
-
     private final HandoffDeliveryContext<OtlpDelivery> context;
     private final HandoffRecipient recipient;
     private final OutputProgressFile progress;
@@ -309,8 +306,13 @@ public final class OtlpHandoff implements HandoffProtocol {
         }
 
         @Override
-        boolean isOld() {
-            return delivery.oldestNanos < clocks.wallNanos() - OLD_NANOS;
+        long oldestNanos() {
+            return delivery.oldestNanos;
+        }
+
+        @Override
+        long newestNanos() {
+            return delivery.newestNanos;
         }
 
         @Override

@@ -68,7 +68,8 @@ final class OtlpRequestFiller implements AutoCloseable {
         List<Piece> pieces = new ArrayList<>();
         try {
             for (int i = 0; i < MAX_BATCHES && !queue.fresh.isEmpty(); i++) {
-                if (!appendUnsent(queue.fresh.getFirst(), maxBytes, pieces)) {
+                InFlightOtlpBatch next = queue.fresh.getFirst();
+                if (!queue.mayLeave(next) || !appendUnsent(next, maxBytes, pieces)) {
                     break;
                 }
                 queue.fresh.removeFirst();

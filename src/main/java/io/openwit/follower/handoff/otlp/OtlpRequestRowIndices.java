@@ -36,6 +36,11 @@ record OtlpRequestRowIndices(List<Piece> pieces, List<OtlpRequestRowIndices> rep
         return rows;
     }
 
+    /// The least [InFlightOtlpBatch#oldestNanos] of the batches.
+    long oldestNanos() {
+        return pieces.stream().mapToLong(piece -> piece.inFlightBatch.oldestNanos()).min().orElseThrow();
+    }
+
     /// The pieces of the batches that are still being sent.
     List<Piece> livePieces() {
         return pieces.stream().filter(piece -> !piece.inFlightBatch.isWithdrawn()).toList();

@@ -268,8 +268,13 @@ public final class OtlpResender implements Resender {
         }
 
         @Override
-        boolean isOld() {
-            return true;
+        long oldestNanos() {
+            return Long.MIN_VALUE;
+        }
+
+        @Override
+        long newestNanos() {
+            return Long.MAX_VALUE;
         }
 
         @Override

@@ -219,7 +219,7 @@ final class OtlpSender implements AutoCloseable {
         rows.pieces().forEach(piece -> piece.inFlightBatch().sending(piece.rows()));
         Consumer<BackendRequestOutcome> told = observer.began(queue.key.signal(), rows, bytes);
         Request request = new Request(queue, rows, bytes, isProbe, now, told);
-        queue.requestBegan(rows.pieces().stream().anyMatch(piece -> piece.inFlightBatch().isOld()));
+        queue.requestBegan(rows);
         inFlight.add(request);
         inFlightBytes += bytes;
         if (isProbe) {
@@ -283,7 +283,7 @@ final class OtlpSender implements AutoCloseable {
     }
 
     private void finish(Request request, BackendRequestOutcome reply, long now) {
-        request.queue.requestEnded();
+        request.queue.requestEnded(request.rows);
         inFlight.removeIf(each -> each == request);
         inFlightBytes -= request.bytes;
         probes -= request.isProbe ? 1 : 0;

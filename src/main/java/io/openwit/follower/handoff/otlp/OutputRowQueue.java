@@ -6,6 +6,7 @@ import io.openwit.base.stepper.Backoff;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.PriorityQueue;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -16,9 +17,14 @@ import org.jspecify.annotations.Nullable;
 /// Owned by the sender's thread.
 final class OutputRowQueue {
     /// Requests of logs or spans that may be in flight. Metrics get one, because backends reject a point that is older
-    /// than the last one of its series. Old rows get one too, because Loki rejects a line that is far behind the newest
-    /// one of its stream.
+    /// than the last one of its series.
     private static final int MAX_IN_FLIGHT = 4;
+
+    /// A log record does not leave while a request is in flight with a record that is older by more than this. It might
+    /// overtake that request, and Loki rejects a line that is far behind the newest one of its stream.
+    ///
+    /// Source: `validateEntries` in Loki's `pkg/ingester/stream.go`, which allows half of `max_chunk_age`.
+    private static final long MAX_OVERTAKING_NANOS = Duration.ofMinutes(5).toNanos();
 
     record Key(TenantId tenant, Signal signal) {}
 
@@ -38,11 +44,12 @@ final class OutputRowQueue {
     final ThrottledRequestRowLimit rowLimit = new ThrottledRequestRowLimit();
     final BackendMisconfigurationProbe setUpProbe = new BackendMisconfigurationProbe();
 
-    /// Null unless the [#rowLimit] has cut the last request out of a group. No other request is in flight beside it.
+    /// Null unless the [#rowLimit] has cut the last request out of a group.
     private @Nullable Cut cut;
 
-    private int inFlight;
-    private boolean hasOldRowsInFlight;
+    /// For each request in flight, the time of its oldest row.
+    private final PriorityQueue<Long> inFlight = new PriorityQueue<>();
+
     private int failures;
     private long failedAtNanos;
     private long retryAtNanos;
@@ -71,18 +78,30 @@ final class OutputRowQueue {
     }
 
     boolean isIdle() {
-        return inFlight == 0 && oldest() == null;
+        return inFlight.isEmpty() && oldest() == null;
     }
 
     /// When the next request may leave; `Long.MAX_VALUE` if no rows wait, or if an answer has to come first.
     long nanosUntilDue(long now) {
-        boolean isSerial = key.signal == Signal.METRICS || hasOldRowsInFlight || isFailing() || rowLimit.isLimiting();
-        int limit = isSerial ? 1 : MAX_IN_FLIGHT;
-        return inFlight >= limit || oldest() == null ? Long.MAX_VALUE : Math.max(0, retryAtNanos - now);
+        boolean triesLargerSize = cut != null && !rowLimit.isSteady();
+        int limit = key.signal == Signal.METRICS || isFailing() || triesLargerSize ? 1 : MAX_IN_FLIGHT;
+        if (inFlight.size() >= limit || oldest() == null) {
+            return Long.MAX_VALUE;
+        }
+        boolean mayLeave = retries.isEmpty()
+                ? mayLeave(fresh.getFirst())
+                : retries.getFirst().pieces().stream().allMatch(piece -> mayLeave(piece.inFlightBatch()));
+        return mayLeave ? Math.max(0, retryAtNanos - now) : Long.MAX_VALUE;
+    }
+
+    /// Whether rows of the batch may overtake the requests in flight; see [#MAX_OVERTAKING_NANOS].
+    boolean mayLeave(InFlightOtlpBatch batch) {
+        return key.signal != Signal.LOGS || inFlight.isEmpty()
+                || batch.newestNanos() <= inFlight.element() + MAX_OVERTAKING_NANOS;
     }
 
     boolean hasRequests() {
-        return inFlight > 0;
+        return !inFlight.isEmpty();
     }
 
     /// Cuts the oldest group of [#retries] to the rows that the [#rowLimit] allows. Called before each request.
@@ -96,21 +115,23 @@ final class OutputRowQueue {
         }
     }
 
-    /// Takes the rows of a failed request back. They join the rest of their group, so that requests can grow again.
+    /// Takes the rows of a failed request back. Those of the last request join the rest of their group, so that
+    /// requests can grow again.
     void putBack(OtlpRequestRowIndices rows) {
-        if (cut != null) {
+        if (cut != null && OtlpRequestRowIndices.OLDEST_FIRST.compare(rows, cut.whole) == 0) {
             retries.remove(cut.rest);
+            retries.add(cut.whole);
+        } else {
+            retries.add(rows);
         }
-        retries.add(cut == null ? rows : cut.whole);
     }
 
-    void requestBegan(boolean hasOldRows) {
-        hasOldRowsInFlight = hasOldRows || (hasOldRowsInFlight && inFlight > 0);
-        inFlight++;
+    void requestBegan(OtlpRequestRowIndices rows) {
+        inFlight.add(rows.oldestNanos());
     }
 
-    void requestEnded() {
-        inFlight--;
+    void requestEnded(OtlpRequestRowIndices rows) {
+        inFlight.remove(rows.oldestNanos());
     }
 
     /// Begins a pause, which is longer after each failure. Requests that were in flight together fail as one.

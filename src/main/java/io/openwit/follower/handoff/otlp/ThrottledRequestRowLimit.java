@@ -12,7 +12,7 @@ final class ThrottledRequestRowLimit {
     /// After this many throttled requests in a row, a size that the backend has taken earlier proves nothing.
     private static final int MAX_TRUSTING_THROTTLES = 8;
 
-    /// A lowered limit stays for this many taken requests. Each further one doubles it.
+    /// A lowered limit stays for this many taken requests. Each further one that reaches the limit doubles it.
     private static final int STEADY_REQUESTS = 16;
 
     private int maxRows = Integer.MAX_VALUE;
@@ -32,8 +32,9 @@ final class ThrottledRequestRowLimit {
         return maxRows;
     }
 
-    boolean isLimiting() {
-        return maxRows < Integer.MAX_VALUE;
+    /// Whether the limit stays as it is for now. Otherwise a request that reaches it may be too large.
+    boolean isSteady() {
+        return steadyRequests > 0;
     }
 
     void throttled(int rows) {
@@ -60,7 +61,7 @@ final class ThrottledRequestRowLimit {
             steadyRequests = 0;
         } else if (steadyRequests > 0) {
             steadyRequests--;
-        } else {
+        } else if (rows >= maxRows) {
             maxRows = (int) Math.min(2L * maxRows, Integer.MAX_VALUE);
         }
         doubtedRows = 0;

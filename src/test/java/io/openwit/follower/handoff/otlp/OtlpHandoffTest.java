@@ -189,14 +189,16 @@ class OtlpHandoffTest {
     }
 
     @Test
-    void oldBacklogHasOneRequestInFlightUntilItsLastRowsAreTaken() throws IOException {
+    void noYoungLogOvertakesAnOldBacklog() throws IOException {
         output.maxRequestBytes = 1_000;
-        output.start().append(Signal.TRACES, SHOP, rows("old", 100));
+        output.start().append(rows("old", 100));
         output.clocks.advanceMillis(301_000);
-        output.append(Signal.TRACES, SHOP, rows("young", 500));
+        long now = output.clocks.wallNanos();
+        output.wal.append(TestBatches.timed(Signal.LOGS, SHOP, _ -> now, marked(rows("young", 500))));
 
         for (output.pass(1); !output.taken.contains("old99"); output.pass(1)) {
-            assertThat(output.open).hasSize(1);
+            assertThat(output.open).filteredOn(call -> call.rows().getLast().startsWith("young"))
+                    .allSatisfy(call -> assertThat(output.open).containsExactly(call));
             output.reply(output.open.getFirst(), TAKEN);
         }
 
@@ -204,10 +206,11 @@ class OtlpHandoffTest {
     }
 
     @Test
-    void logsThatArriveLateHaveOneRequestInFlight() throws IOException {
+    void lateLogsThatSpanAnHourHaveOneRequestInFlight() throws IOException {
         output.maxRequestBytes = 1_000;
-        output.clocks.advanceMillis(3_600_000); // the rows of a test have times near 0
-        output.start().append(rows("late", 500));
+        output.clocks.advanceMillis(3_600_000);
+        output.start().wal.append(TestBatches.timed(Signal.LOGS, SHOP,
+                text -> 1 + Long.parseLong(text.replaceAll("\\D", "")) * 7_200_000_000L, marked(rows("late", 500))));
 
         output.pass(1);
 
