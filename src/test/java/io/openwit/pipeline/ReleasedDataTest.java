@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,9 +60,10 @@ class ReleasedDataTest {
     }
 
     /// The node had counted the 200 spans of 100 traces, and all of them waited for its output. Ten have an error.
-    @Test
-    void waitingTracesAreSentWholeAndCountersGoOn(@TempDir Path directory) throws Exception {
-        ReleasedData.unpack("3fee4ea-shaping", directory);
+    @ParameterizedTest
+    @ValueSource(strings = {"3fee4ea", "e53dbb3"})
+    void waitingTracesAreSentWholeAndCountersGoOn(String release, @TempDir Path directory) throws Exception {
+        ReleasedData.unpack(release + "-shaping", directory);
         try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {
             Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "release");
             settings.put("derive.spans", "{}");
@@ -85,6 +87,28 @@ class ReleasedDataTest {
                 await().atMost(Duration.ofSeconds(60)).ignoreExceptions().untilAsserted(() -> assertThat(
                         Sql.of(node).rows(CALLS).toString()).isEqualTo("[{\"calls\":201}]"));
             }
+        }
+    }
+
+    /// The node's output had sent the warnings among 400 logs: those whose `seq` is a multiple of 4. The node was
+    /// stopped, and the data lacks its Postgres.
+    @Test
+    void theSentRecordNamesTheRowsThatWereLeftOut(@TempDir Path directory) throws Exception {
+        ReleasedData.unpack("e53dbb3-sent", directory);
+        try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {
+            String outputs = "outputs=[{name: vendor, otlp.endpoint: '%s', select.min_severity: WARN}]"
+                    .formatted(backend.url());
+
+            Ended restore = Ended.openwit(directory, "archive", "restore", directory.resolve("data").toString(),
+                    "--set", outputs, "--output", "vendor", "--left-out");
+
+            assertThat(restore.code()).as(restore.toString()).isZero();
+            assertThat(backend.taken().stream().flatMap(request -> request.logs().stream())
+                    .flatMap(log -> log.getAttributesList().stream())
+                    .filter(attribute -> attribute.getKey().equals("seq"))
+                    .map(attribute -> attribute.getValue().getIntValue()))
+                    .containsExactlyInAnyOrderElementsOf(
+                            LongStream.range(0, ROWS).filter(seq -> seq % 4 != 0).boxed().toList());
         }
     }
 

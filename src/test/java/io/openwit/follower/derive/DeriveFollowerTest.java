@@ -781,6 +781,21 @@ class DeriveFollowerTest {
                 .containsEntry("start_time", keepsStart ? started : point.get("time")));
     }
 
+    /// Release 0.6.0 has written this file. Its WAL had taken a delta of 3 spans, and was full for the next one of 2.
+    @Test
+    void aDeltaThatAReleaseHasLeftInDoubtIsNotLost() throws Exception {
+        disk.createDirectories(FILE.getParent());
+        disk.replace(FILE,
+                ByteBuffer.wrap(Files.readAllBytes(Path.of("src/test/resources/golden/derived-series.v4.txt"))));
+        clocks.advanceMillis(3 * INTERVAL_MILLIS);
+        start("temporality: delta\ncounts: [{name: all, signal: traces}]");
+
+        nextPoints();
+
+        assertThat(points).extracting("temporality", "value_int", "start_time")
+                .containsExactly(tuple(1, 2L, 1_790_000_015_123_456_790L));
+    }
+
     @Test
     void twentyThousandSeriesFitIntoTheSmallestSegments() throws Exception {
         start("counts: [{name: all, signal: traces, by: [id]}]");
