@@ -47,9 +47,9 @@ import picocli.CommandLine.Option;
         name = "normalize",
         description = {
             "Shows what the gateway would store of a request. Nothing is written.",
-            "Reads OTLP in JSON, or log lines, from standard input. Prints the rows that would be stored as OTLP JSON,"
-                    + " and on standard error what the rules did, what was corrected or rejected, and which outputs"
-                    + " the rows would reach."
+            "Reads OTLP in JSON, or log lines in JSON or plain text, from standard input. Prints the rows that would be"
+                    + " stored as OTLP JSON, and on standard error what the rules did, what was corrected or rejected,"
+                    + " and which outputs the rows would reach."
         })
 final class NormalizeCommand extends Subcommand {
     /// The member with which an OTLP request begins.
@@ -58,6 +58,10 @@ final class NormalizeCommand extends Subcommand {
 
     /// The bytes in which [#FIRST_MEMBER] is looked for.
     private static final int START_BYTES = 1024;
+
+    /// Log lines are JSON if they are empty or begin with a brace, or if any line begins with an object.
+    private static final Pattern JSON_LINES = Pattern.compile(
+            "\\A[\\sGAP]*+(?:\\{|\\z)|(?md)^[ \\t\\rGAP]*+\\{\\s*+[\"}]".replace("GAP", "\\[\\],\\x00\\uFEFF"));
 
     @Option(names = "--config", paramLabel = "FILE", description = "The configuration with the rules.")
     private @Nullable Path file;
@@ -73,6 +77,11 @@ final class NormalizeCommand extends Subcommand {
             description = "logs, traces or metrics. By default what the request contains.")
     private @Nullable String signal;
 
+    @Option(names = "--text",
+            description = "Reads each line as text, as the HTTP port does for text/plain. This is the default if no"
+                    + " line is JSON.")
+    private boolean isText;
+
     @Override
     public Integer call() throws CommandException, ConfigException, IOException {
         Config config = CrossKeyChecks.read(Optional.ofNullable(file), ConfigOverrides.ofProcess(sets), System::getenv);
@@ -80,10 +89,9 @@ final class NormalizeCommand extends Subcommand {
         Optional<Signal> asked = checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel));
         int maxBytes = Math.toIntExact(GatewayConfigFactory.largestRequest(config));
         byte[] request = read(System.in, maxBytes, 0);
-        Optional<Signal> found = signalOf(request);
+        Optional<Signal> found = isText ? Optional.empty() : signalOf(request);
         Signal kind = asked.or(() -> found).orElse(Signal.LOGS);
-        RequestEncoding encoding =
-                kind == Signal.LOGS && found.isEmpty() ? RequestEncoding.NDJSON : RequestEncoding.JSON;
+        RequestEncoding encoding = kind == Signal.LOGS && found.isEmpty() ? ofLines(request) : RequestEncoding.JSON;
         DryRunOutputReport reached = new DryRunOutputReport(config.get(OutputSettings.OUTPUTS), owner);
         DryRun dryRun = new DryRun(
                 GatewayConfigFactory.of(config), new SystemClocks(), () -> false, RowRulesReader.book(config),
@@ -120,6 +128,11 @@ final class NormalizeCommand extends Subcommand {
         } catch (CorruptBodyException e) {
             throw CommandException.failed("the request is rejected: " + e.reason());
         }
+    }
+
+    private RequestEncoding ofLines(byte[] request) {
+        return !isText && JSON_LINES.matcher(new String(request, UTF_8)).find() ? RequestEncoding.NDJSON
+                : RequestEncoding.TEXT;
     }
 
     private static String shown(Signal signal, DryRun.Result result) throws CommandException {

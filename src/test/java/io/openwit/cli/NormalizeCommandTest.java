@@ -16,10 +16,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class NormalizeCommandTest {
     private static final String SPANS = """
@@ -88,6 +93,24 @@ class NormalizeCommandTest {
         assertThat(normalize(Arrays.copyOf(packed, packed.length - 1))).isOne();
         assertThat(normalize("PK\3\4")).isOne();
         assertThat(err.toString()).contains("not valid zstd", "the format zip");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            level=error msg=paid n=1\\nplain            |        | "paid"        | stored: 2 rows
+            [ERROR] failed     \\n\\n{main} {"a":1}      |        | "severityText | stored: 2 rows
+            plain\\n{"msg":"m"}                         |        | "m"           | rejected: 1 row
+            plain\\n [{\\n"msg":"m"}]                    |        | "m"           | rejected: 1 row
+            plain\\n{"msg":"m"}                         | --text | "plain"       | stored: 2 rows
+            {msg: m}                                   |        | {             | rejected: 1 row
+            []                                         |        | {             | stored: 0 rows
+            """)
+    void linesAreTextUnlessOneOfThemIsJson(String lines, @Nullable String option, String shown, String told) {
+        assertThat(normalize(lines.translateEscapes(), Stream.of("--set", "normalisation.parse=[{}]", option)
+                .filter(Objects::nonNull).toArray(String[]::new))).isZero();
+
+        assertThat(out.toString()).contains(shown);
+        assertThat(err.toString()).contains(told);
     }
 
     @Test
