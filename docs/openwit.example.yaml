@@ -225,9 +225,9 @@ validation:
 
 normalisation:
   # turns the fields in the body of a log into columns and attributes, such as [{where: "service_name = 'shop'", format:
-  # json}]; format is json, logfmt, text or auto, and a pattern with named groups can take its place; zone, such as
-  # Europe/Berlin, is that of times that name none; the first entry that matches applies; read again when the file
-  # changes
+  # json}]; format is json, logfmt, text, a list of these, or auto for all three, and a pattern with named groups can
+  # take its place; zone, such as Europe/Berlin, is that of times that name none; the first entry that matches applies;
+  # read again when the file changes
   parse: []
   # rows that are acknowledged and counted, but neither stored nor sent, such as [{name: debug, signal: logs, where:
   # "severity between 1 and 8"}]; read again when the file changes

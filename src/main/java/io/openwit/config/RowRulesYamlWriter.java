@@ -90,7 +90,7 @@ public final class RowRulesYamlWriter {
                 ? fields.entrySet().stream()
                         .map(field -> scalar(field.getKey().toString()) + ": " + inLine(field.getValue()))
                         .collect(joining(", ", "{", "}"))
-                : value(part.toString());
+                : part instanceof List<?> ? part.toString() : value(part.toString());
     }
 
     private void schema(TenantAttributeSchema entry) {

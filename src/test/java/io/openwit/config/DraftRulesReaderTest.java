@@ -46,6 +46,7 @@ class DraftRulesReaderTest {
                       drop: ["internal.*"]
                       hash: [%2$s, "*"]
                       nested: true
+                      parse: [{format: [json, text]}, {format: [text]}, {format: text}, {}]
                       redact: {find: [ip, card], patterns: {order: ' ORD-\\d{8}$'}, except: [%2$s]}
                       semantic_conventions: true
                       keys: snake_case

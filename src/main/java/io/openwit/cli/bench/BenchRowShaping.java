@@ -51,7 +51,8 @@ final class BenchRowShaping {
     }
 
     static RowRules parse() {
-        ParseRule rule = new ParseRule(1, ALL, RowShaping.Format.JSON, Optional.empty(), Optional.empty());
+        RowShaping.Formats json = RowShaping.Formats.of(RowShaping.Format.JSON);
+        ParseRule rule = new ParseRule(1, ALL, json, Optional.empty(), Optional.empty());
         return of(new RowShaping(List.of(rule), List.of(), List.of()));
     }
 

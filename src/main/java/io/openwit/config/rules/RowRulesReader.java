@@ -135,6 +135,7 @@ public final class RowRulesReader {
     static List<String> warnings(Config config) {
         List<String> warnings = new ArrayList<>(aboutNested(config));
         warnings.addAll(CostlyPatternCheck.warnings(config));
+        warnings.addAll(ChangedMeaningWarnings.of(config));
         if (!config.get(HASH).isEmpty() && config.get(HASH_KEY_FILE).isEmpty()) {
             warnings.add(config.about(HASH) + " has no key, so a list of likely values reverses its hashes: set "
                     + HASH_KEY_FILE.name());

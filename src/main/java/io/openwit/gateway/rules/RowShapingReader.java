@@ -17,6 +17,7 @@ import io.openwit.wire.redact.CustomRedactionPattern;
 import io.openwit.wire.rules.RowShaping;
 import io.openwit.wire.rules.RowShaping.DiscardRule;
 import io.openwit.wire.rules.RowShaping.Format;
+import io.openwit.wire.rules.RowShaping.Formats;
 import io.openwit.wire.rules.RowShaping.ParseRule;
 import io.openwit.wire.rules.RowShaping.Rows;
 import io.openwit.wire.rules.RowShaping.SetRule;
@@ -89,14 +90,28 @@ final class RowShapingReader {
         if (fields.containsKey("format") && fields.containsKey("pattern")) {
             form.wrong(line, "an entry of parse has either format or pattern");
         }
-        Format format = form.value(fields, "format", ConfigValueType.choice(Format.class)).orElse(Format.AUTO);
-        return new ParseRule(number, rows(Optional.of(Signal.LOGS)), format, form.made(fields, "pattern", written -> {
+        return new ParseRule(number, rows(Optional.of(Signal.LOGS)), format(), form.made(fields, "pattern", written -> {
             CustomRedactionPattern pattern = CustomRedactionPattern.of(written);
             if (pattern.pattern().namedGroups().isEmpty()) {
                 throw new IllegalArgumentException("it needs a group with a name, such as (?P<level>\\w+)");
             }
             return pattern;
         }), form.made(fields, "zone", RowShapingReader::zone));
+    }
+
+    /// An entry with a pattern gets a single format, so that its pattern is tried once.
+    private Formats format() {
+        ConfigValueType<Format> one = ConfigValueType.choice(Format.class);
+        Field field = fields.get("format");
+        if (field == null || !(field.value() instanceof YamlValue.Items)) {
+            return form.value(fields, "format", one).map(Formats::of)
+                    .orElse(fields.containsKey("pattern") ? Formats.of(Format.TEXT) : Formats.AUTO);
+        }
+        List<Format> listed = form.value(fields, "format", ConfigValueType.list(one)).orElse(List.of());
+        if (listed.isEmpty() || listed.contains(Format.AUTO)) {
+            form.wrong(field.line(), "a list of formats has one or more of json, logfmt and text");
+        }
+        return Formats.ofList(listed.stream().distinct().toList());
     }
 
     private static ZoneId zone(String written) {

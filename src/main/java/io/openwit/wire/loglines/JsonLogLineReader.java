@@ -10,7 +10,9 @@ import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.loglines.LogFieldNameCache.Key;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.loglines.LogFieldNames.Name;
+import io.openwit.wire.otlp.shaping.LogBodyParser;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
+import io.openwit.wire.rules.MarkedLine;
 import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.Set;
@@ -80,7 +82,9 @@ public final class JsonLogLineReader {
     ///
     /// @param filled the fields that take no member
     /// @param zone of the times that name none
-    void readAsBody(Set<Field> filled, ZoneId zone) {
+    /// @param quotesNumbers as [LogLineFieldCollector#quotesNumbers]
+    void readAsBody(Set<Field> filled, ZoneId zone, boolean quotesNumbers) {
+        fields.quotesNumbers = quotesNumbers;
         fields.times.zone(zone);
         isBody = true;
         fields.closed = filled;
@@ -171,6 +175,11 @@ public final class JsonLogLineReader {
     ///
     /// @param needsLevel whether a text counts only if it has a level. Any application may log JSON as its message
     public void unwrap(boolean needsLevel) throws MalformedRequestException {
+        unwrap(needsLevel, (_, _) -> null);
+    }
+
+    /// @param search finds what is to be replaced in a text before its members are read
+    void unwrap(boolean needsLevel, LogBodyParser.Search search) throws MalformedRequestException {
         if (merged != 0) {
             leftOut[WRAPPED] = merged;
             json.goTo(mergedAt);
@@ -184,6 +193,8 @@ public final class JsonLogLineReader {
         int body = Field.BODY.ordinal();
         leftOut[WRAPPED] = leftOut[body];
         leftOut[body] = 0;
+        MarkedLine marked = search.in(text, Slice.of(0, text.length));
+        text = marked == null ? text : MarkedJsonCopier.copy(marked);
         json.open(text, 0, text.length);
         readInner();
     }

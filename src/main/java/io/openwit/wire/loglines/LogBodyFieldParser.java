@@ -1,5 +1,6 @@
 package io.openwit.wire.loglines;
 
+import static com.google.common.base.Preconditions.checkState;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -18,8 +19,10 @@ import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.otlp.shaping.LogBodyParser;
 import io.openwit.wire.otlp.shaping.LogfmtLine;
 import io.openwit.wire.rules.LogSeverities;
+import io.openwit.wire.rules.MarkedLine;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping.Format;
+import io.openwit.wire.rules.RowShaping.Formats;
 import io.openwit.wire.rules.RowShaping.ParseRule;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -36,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads the body of a log record with the readers of log lines, and adds what they find to the record. A field of
 /// the body stays an attribute if the record has a value in its column. Reused; not thread-safe.
 public final class LogBodyFieldParser implements LogBodyParser {
-    private static final int MAX_BYTES = NdjsonTranscoder.MAX_GROWTH * NdjsonTranscoder.MAX_LINE_BYTES;
+    static final int MAX_BYTES = NdjsonTranscoder.MAX_GROWTH * NdjsonTranscoder.MAX_LINE_BYTES;
 
     /// The time, the level and the ids of a text are looked for in so many bytes of its first line.
     private static final int MAX_HEAD_BYTES = 4 << 10;
@@ -77,6 +80,12 @@ public final class LogBodyFieldParser implements LogBodyParser {
 
     private int missingZoneSeconds;
 
+    /// The slices of the last record and of its body, and the format that has read the body.
+    private long lastRecord;
+
+    private long lastBody;
+    private Format lastFormat = Format.TEXT;
+
     @Override
     public void open(RowRules rules, long nanos, LongPredicate times) {
         isAccepted = times;
@@ -94,6 +103,8 @@ public final class LogBodyFieldParser implements LogBodyParser {
         if (Slice.length(body) > NdjsonTranscoder.MAX_LINE_BYTES) {
             return false;
         }
+        lastRecord = sent;
+        lastBody = body;
         findFilled(protobuf, sent);
         useZone(rule.zone().orElse(ZoneOffset.UTC));
         boolean fits = read(rule, protobuf.bytes(), body);
@@ -109,6 +120,24 @@ public final class LogBodyFieldParser implements LogBodyParser {
             join(protobuf, sent);
         }
         return fits;
+    }
+
+    @Override
+    public boolean redact(ParseRule rule, ProtobufReader protobuf, Search search) throws MalformedRequestException {
+        MarkedLine marked = search.in(protobuf.bytes(), lastBody);
+        if (marked == null) {
+            return false;
+        }
+        byte[] before = Arrays.copyOf(found.array(), found.length());
+        long time = foundTime();
+        boolean fits = read(rule, marked.text(), Slice.of(0, marked.text().length), marked, search);
+        checkState(fits, "a line does not fit its format after its replacements");
+        // A pattern for long numbers must not move the row to another time.
+        if (time != LogTimeParser.NONE && foundTime() == LogTimeParser.NONE) {
+            found.putFixed64Field(LogTag.TIME_UNIX_NANO, time);
+        }
+        join(protobuf, lastRecord);
+        return !Arrays.equals(before, 0, before.length, found.array(), 0, found.length());
     }
 
     private void useZone(ZoneId next) {
@@ -146,17 +175,37 @@ public final class LogBodyFieldParser implements LogBodyParser {
     }
 
     private boolean read(ParseRule rule, byte[] bytes, long body) throws MalformedRequestException {
+        for (Format format : rule.format().readers()) {
+            lastFormat = format;
+            if (read(rule, bytes, body, null, (_, _) -> null)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Reads a body with the rule's pattern, or else in [#lastFormat].
+    ///
+    /// @param marked the same text; null if nothing is to be replaced
+    /// @param search for a line that the body wraps
+    private boolean read(ParseRule rule, byte[] bytes, long body, @Nullable MarkedLine marked, Search search)
+            throws MalformedRequestException {
         found.clear();
         resource = noResource;
         hasNewBody = false;
-        return rule.pattern().isPresent()
-                ? groups.match(rule.pattern().get().pattern(), bytes, body) && readGroups()
-                : rule.format().tries(Format.JSON) && readJson(bytes, body)
-                        || rule.format().tries(Format.LOGFMT) && readPairs(rule.format(), bytes, body)
-                        || rule.format().tries(Format.TEXT) && readText(bytes, body);
+        if (rule.pattern().isPresent()) {
+            return groups.match(rule.pattern().get().pattern(), bytes, body, marked) && readGroups(search);
+        }
+        if (lastFormat == Format.JSON) {
+            byte[] text = marked == null ? bytes : MarkedJsonCopier.copy(marked);
+            return readJson(text, marked == null ? body : Slice.of(0, text.length), search);
+        }
+        return lastFormat == Format.LOGFMT ? readPairs(rule.format(), bytes, body, marked) && readGroups(search)
+                : readText(bytes, body, marked);
     }
 
-    private boolean readPairs(Format format, byte[] bytes, long body) throws MalformedRequestException {
+    private boolean readPairs(Formats format, byte[] bytes, long body, @Nullable MarkedLine marked)
+            throws MalformedRequestException {
         LogfmtLine pairs = new LogfmtLine(bytes, Slice.at(body), Slice.end(body));
         if (!pairs.fits(format)) {
             return false;
@@ -164,8 +213,8 @@ public final class LogBodyFieldParser implements LogBodyParser {
         if (!pairs.isComplete()) {
             filled.add(Field.BODY);
         }
-        groups.take(pairs, bytes, body);
-        return readGroups();
+        groups.take(pairs, bytes, body, marked);
+        return true;
     }
 
     private void findFilled(ProtobufReader protobuf, long sent) throws MalformedRequestException {
@@ -210,8 +259,8 @@ public final class LogBodyFieldParser implements LogBodyParser {
         return at == end;
     }
 
-    private boolean readGroups() throws MalformedRequestException {
-        if (!readJson(groups.json().array(), Slice.of(0, groups.json().length()))) {
+    private boolean readGroups(Search search) throws MalformedRequestException {
+        if (!readJson(groups.json().array(), Slice.of(0, groups.json().length()), search)) {
             return false;
         }
         if (!hasNewBody && groups.hasSecrets()) {
@@ -222,12 +271,12 @@ public final class LogBodyFieldParser implements LogBodyParser {
         return true;
     }
 
-    private boolean readJson(byte[] bytes, long text) throws MalformedRequestException {
+    private boolean readJson(byte[] bytes, long text, Search search) throws MalformedRequestException {
         json.open(bytes, Slice.at(text), Slice.length(text));
         if (json.next() != '{') {
             return false;
         }
-        line.readAsBody(filled, zone);
+        line.readAsBody(filled, zone, lastFormat == Format.LOGFMT);
         try {
             line.read();
             json.expectEnd();
@@ -236,14 +285,14 @@ public final class LogBodyFieldParser implements LogBodyParser {
         } catch (MalformedRequestException _) {
             return false; // a text that only begins like an object
         }
-        line.unwrap(true);
+        line.unwrap(true, search);
         line.write(found);
         resource = line.resource();
         hasNewBody = line.hasMessage();
         return true;
     }
 
-    private boolean readText(byte[] bytes, long text) throws MalformedRequestException {
+    private boolean readText(byte[] bytes, long text, @Nullable MarkedLine marked) throws MalformedRequestException {
         if (prefixes == null) {
             prefixes = new LinePrefixParser(zone, Instant.EPOCH.plusNanos(arrivalNanos));
         }
@@ -259,13 +308,13 @@ public final class LogBodyFieldParser implements LogBodyParser {
             found.putVarintField(LogTag.SEVERITY_NUMBER, LogSeverities.ofName(head.level()));
             found.putField(LogTag.SEVERITY_TEXT, level, Slice.of(0, level.length));
         }
-        Optional<LineTraceFinder.Ids> ids =
-                filled.contains(Field.TRACE_ID) ? Optional.empty() : LineTraceFinder.find(first);
+        Optional<LineTraceFinder.Ids> ids = filled.contains(Field.TRACE_ID) ? Optional.empty()
+                : LineTraceFinder.find(marked == null ? first : marked.blanked(end));
         if (ids.isPresent()) {
             putId(LogTag.TRACE_ID, "trace_id", ids.get().trace());
             putId(LogTag.SPAN_ID, "span_id", filled.contains(Field.SPAN_ID) ? "" : ids.get().span());
         }
-        return head.nanos() != LogTimeParser.NONE || !head.level().isEmpty() || ids.isPresent();
+        return head.nanos() != LogTimeParser.NONE || !head.level().isEmpty() || ids.isPresent() || marked != null;
     }
 
     private void putId(int tag, String key, String digits) throws MalformedRequestException {

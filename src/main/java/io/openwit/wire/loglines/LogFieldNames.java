@@ -201,6 +201,8 @@ public final class LogFieldNames {
     static final Name SERILOG_LEVEL = Objects.requireNonNull(NAMES.get("@l"));
     static final Name PLAIN_TIME = Objects.requireNonNull(NAMES.get("time"));
     static final Name HOST_NAME = Objects.requireNonNull(NAMES.get("hostname"));
+    static final Name PLAIN_SERVICE = Objects.requireNonNull(NAMES.get("service"));
+    static final Name PLAIN_APP = Objects.requireNonNull(NAMES.get("app"));
     static final Name PLAIN_HOST = Objects.requireNonNull(NAMES.get("host"));
 
     private LogFieldNames() {}

@@ -21,6 +21,7 @@ import io.openwit.wire.rules.LogSeverities;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /// The fields that a log line has besides its attributes. Each field takes the value of the member with the lowest
 /// rank. Reused; not thread-safe.
@@ -36,6 +37,10 @@ final class LogLineFieldCollector {
     /// Longer texts are no levels.
     private static final int MAX_LEVEL_BYTES = 100;
 
+    /// A text without a letter, or a number with a unit of time or size. Heroku's router writes `service=12ms`.
+    private static final Pattern NO_NAME =
+            Pattern.compile("\\P{L}*+|[-+]?(?:[\\d.,]++ ?(?:[mnuµμ]?s(?:ecs?)?|min|[mh]|[kKMG]i?B))++");
+
     private static final int LEVEL_SLOT_BITS = 5;
 
     final LogResourceAttributeCollector origin = new LogResourceAttributeCollector();
@@ -44,6 +49,9 @@ final class LogLineFieldCollector {
 
     /// The fields that take no value.
     Set<Field> closed = EnumSet.noneOf(Field.class);
+
+    /// Whether the line has its numbers as strings too, as logfmt does. Otherwise a string of digits is a name.
+    boolean quotesNumbers;
 
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
@@ -122,6 +130,10 @@ final class LogLineFieldCollector {
         if (isOutranked || (onlyLevel ? !isLevel(name.field()) : closed.contains(name.field()))) {
             return false;
         }
+        boolean isGuess = name.equals(LogFieldNames.PLAIN_SERVICE) || name.equals(LogFieldNames.PLAIN_APP);
+        if (isGuess && isText(in, value) && !isName(in.array(), textOf(in, value))) {
+            return false;
+        }
         if (name.field().isOrigin()) {
             return isText(in, value) && origin.take(name, in.array(), textOf(in, value));
         }
@@ -152,6 +164,14 @@ final class LogLineFieldCollector {
         }
         texts.truncate(before);
         return false;
+    }
+
+    private boolean isName(byte[] bytes, long text) {
+        if (Slice.length(text) > 0 && Character.isLetter(bytes[Slice.at(text)])) {
+            return true;
+        }
+        String value = new String(bytes, Slice.at(text), Slice.length(text), UTF_8);
+        return !NO_NAME.matcher(value).matches() || !quotesNumbers && value.chars().allMatch(Character::isDigit);
     }
 
     private static boolean isLevel(Field field) {

@@ -4,22 +4,43 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.shaping.LogfmtLine;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
+import io.openwit.wire.rules.MarkedLine;
+import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.HexFormat;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// Writes the pairs of a [LogfmtLine] as a JSON line, in which each value is a string.
 final class LogfmtPairs {
     private LogfmtPairs() {}
 
-    static void writeJson(byte[] text, LogfmtLine line, ByteSink json) throws MalformedRequestException {
+    /// @param marked the same text; null if nothing is to be replaced
+    static void writeJson(byte[] text, LogfmtLine line, @Nullable MarkedLine marked, ByteSink scratch, ByteSink json)
+            throws MalformedRequestException {
         json.clear();
         for (LogfmtLine.Pair pair : line.pairs()) {
             json.put(json.length() == 0 ? '{' : ',');
-            putString(text, pair.key(), false, json);
-            json.put(':');
-            putString(text, pair.value(), pair.isQuoted(), json);
+            if (marked == null) {
+                putPair(text, pair, json);
+                continue;
+            }
+            scratch.clear();
+            Verdict named = marked.verdict(null, LabelFieldWriter.string(text, pair.key()));
+            Verdict verdict = marked.writeKey(pair.key(), named, true, scratch);
+            int value = scratch.length();
+            marked.write(pair.value(), true, verdict, scratch);
+            putPair(scratch.array(),
+                    new LogfmtLine.Pair(Slice.of(0, value), Slice.of(value, scratch.length() - value), pair.isQuoted()),
+                    json);
         }
         json.put('}');
+    }
+
+    private static void putPair(byte[] text, LogfmtLine.Pair pair, ByteSink json) throws MalformedRequestException {
+        putString(text, pair.key(), false, json);
+        json.put(':');
+        putString(text, pair.value(), pair.isQuoted(), json);
     }
 
     /// The reader of log lines takes control characters without an escape, but not the end of a line.

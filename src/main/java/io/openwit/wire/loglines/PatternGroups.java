@@ -1,5 +1,6 @@
 package io.openwit.wire.loglines;
 
+import static io.openwit.wire.rules.AttributeDropAndHashRules.KEPT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
@@ -14,6 +15,8 @@ import io.openwit.wire.otlp.shaping.SecretGroups;
 import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.redact.PatternInput;
 import io.openwit.wire.redact.SensitiveKind;
+import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
+import io.openwit.wire.rules.MarkedLine;
 import io.openwit.wire.rules.RowRules;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -37,6 +40,9 @@ final class PatternGroups {
 
     private @Nullable SecretGroups hidden;
 
+    /// The same text as [#matched]; null if nothing is to be replaced.
+    private @Nullable MarkedLine marked;
+
     private record Group(String name, int from, int end) {}
 
     PatternGroups(SecretLogMemberFinder secrets, int maxBytes) {
@@ -50,7 +56,9 @@ final class PatternGroups {
     }
 
     /// Searches a text, and writes [#json] if the pattern is found.
-    boolean match(Pattern pattern, byte[] bytes, long slice) throws MalformedRequestException {
+    boolean match(Pattern pattern, byte[] bytes, long slice, @Nullable MarkedLine marks)
+            throws MalformedRequestException {
+        marked = marks;
         matched = Arrays.copyOfRange(bytes, Slice.at(slice), Slice.end(slice));
         whole = Slice.of(0, matched.length);
         PatternInput input = new PatternInput(matched, 0, matched.length);
@@ -76,11 +84,12 @@ final class PatternGroups {
     /// Writes [#json] for the pairs of a text.
     ///
     /// @param bytes borrowed until the next call; `line` has been read from its `slice`
-    void take(LogfmtLine line, byte[] bytes, long slice) throws MalformedRequestException {
+    void take(LogfmtLine line, byte[] bytes, long slice, @Nullable MarkedLine marks) throws MalformedRequestException {
+        marked = marks;
         matched = bytes;
         whole = slice;
         hidden = secrets.in(line, bytes);
-        LogfmtPairs.writeJson(bytes, line, json);
+        LogfmtPairs.writeJson(bytes, line, marks, text, json);
     }
 
     /// Tries the first line on its own unless a match begins in it, because `$` does not match before a stack trace.
@@ -121,16 +130,17 @@ final class PatternGroups {
             LogfmtPairs.putString(name, Slice.of(0, name.length), false, json);
             json.put(':');
             text.clear();
+            Verdict verdict = marked == null ? KEPT : marked.verdict(null, group.name);
             if (earlierLines > 0 && isMessage(name)) {
-                others.write(0, earlierLines, text);
+                others.write(0, earlierLines, marked, verdict, text);
             }
             if (isSecret(group.name)) {
-                text.put(matched, group.from, group.end - group.from);
+                others.copy(group.from, group.end, true, marked, verdict, text);
             } else {
-                others.write(group.from, group.end, text);
+                others.write(group.from, group.end, marked, verdict, text);
             }
             if (laterLines < matched.length - 1 && isMessage(name)) {
-                others.write(laterLines, matched.length, text);
+                others.write(laterLines, matched.length, marked, verdict, text);
             }
             LogfmtPairs.putString(text.array(), Slice.of(0, text.length()), false, json);
         }
@@ -152,13 +162,14 @@ final class PatternGroups {
 
     ByteSink textWithoutSecrets() throws MalformedRequestException {
         text.clear();
-        requireNonNull(hidden).write(Slice.at(whole), Slice.end(whole), text);
+        requireNonNull(hidden).write(Slice.at(whole), Slice.end(whole), marked, KEPT, text);
         return text;
     }
 
     void release() {
         matched = new byte[0];
         hidden = null;
+        marked = null;
         json.trim();
         text.trim();
     }

@@ -22,9 +22,10 @@ import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.AttributeKeyRule;
 import io.openwit.wire.rules.AttributeKeyRules;
 import io.openwit.wire.rules.JsonMemberRedactor;
+import io.openwit.wire.rules.MarkedLine;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.rules.RowShaping.Format;
+import io.openwit.wire.rules.RowShaping.Formats;
 import io.openwit.wire.rules.RowShaping.ParseRule;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ final class RedactingRequestCopier {
     /// Those of `parse`, whatever their conditions.
     private List<CustomRedactionPattern> patterns = List.of();
 
-    private List<Format> formats = List.of();
+    private List<Formats> formats = List.of();
 
     private boolean redactsSecrets;
 
@@ -64,7 +65,7 @@ final class RedactingRequestCopier {
         row.rules(next);
         patterns = next.normalisation().shaping().parse().stream().flatMap(rule -> rule.pattern().stream()).toList();
         formats = next.normalisation().shaping().parse().stream().filter(rule -> rule.pattern().isEmpty())
-                .map(ParseRule::format).filter(format -> format.tries(Format.LOGFMT)).toList();
+                .map(ParseRule::format).toList();
         redactsSecrets = next.normalisation().redaction().find().contains(SensitiveKind.SECRET);
         row.hashedValues.hashes.keepHashes(keepsHashes);
     }
@@ -189,23 +190,29 @@ final class RedactingRequestCopier {
         long field = Slice.of(from, end - from);
         if (sent != 0 && patterns.size() + formats.size() > 0) {
             byte[] text = Arrays.copyOfRange(protobuf.bytes(), Slice.at(sent), Slice.end(sent));
-            ByteSink hidden = new ByteSink(ByteSink.MAX_BYTES);
             for (CustomRedactionPattern each : patterns) {
-                new SecretGroups(each.pattern(), text, this::isSecret).write(0, text.length, hidden);
-                text = Arrays.copyOf(hidden.array(), hidden.length());
-                hidden.clear();
+                text = without(new SecretGroups(each.pattern(), text, this::isSecret), text);
             }
             LogfmtLine pairs = new LogfmtLine(text, 0, text.length);
             if (formats.stream().anyMatch(pairs::fits)) {
-                new SecretGroups(pairs, text, row.rules.secrets()).write(0, text.length, hidden);
-                text = Arrays.copyOf(hidden.array(), hidden.length());
-                hidden.clear();
+                text = without(new SecretGroups(pairs, text, row.rules.secrets()), text);
             }
+            ByteSink hidden = new ByteSink(ByteSink.MAX_BYTES);
             KeyValueWriter.textValue(LogTag.BODY, text, Slice.of(0, text.length), hidden);
             field = protobuf.append(hidden.array(), hidden.length());
         }
         field(OtlpMessageSchemas.LOG_RECORD, Slice.at(field), Slice.end(field), row.rules.ofOthers(), out);
         protobuf.takeBack(Slice.at(field), Slice.end(field));
+    }
+
+    private byte[] without(SecretGroups secrets, byte[] text) throws MalformedRequestException {
+        if (secrets.isEmpty()) {
+            return text;
+        }
+        ByteSink rest = new ByteSink(ByteSink.MAX_BYTES);
+        MarkedLine line = MarkedLine.of(row.redactor, row.rules.secrets(), text, Slice.of(0, text.length));
+        secrets.write(0, text.length, line, AttributeDropAndHashRules.KEPT, rest);
+        return Arrays.copyOf(rest.array(), rest.length());
     }
 
     private boolean isSecret(String group) {

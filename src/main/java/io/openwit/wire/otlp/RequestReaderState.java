@@ -80,7 +80,7 @@ final class RequestReaderState {
     /// Whether the request is a dead letter that the rules for secrets have changed.
     boolean isRedacted;
 
-    /// Whether a pattern of `parse` has read a body, and so may have left out a part of it.
+    /// Whether `parse` may have left out a part of a body, with a pattern or by a replacement of `redact`.
     boolean hasLostText;
 
     /// The tenant whose retention applies.

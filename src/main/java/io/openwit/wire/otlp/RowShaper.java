@@ -13,6 +13,7 @@ import io.openwit.wire.otlp.shaping.AddedAttributes;
 import io.openwit.wire.otlp.shaping.LogBodyParser;
 import io.openwit.wire.otlp.shaping.SetRuleEntries;
 import io.openwit.wire.otlp.shaping.SetRuleValues;
+import io.openwit.wire.rules.MarkedLine;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping;
 import io.openwit.wire.rules.RowShaping.SetRule;
@@ -95,6 +96,14 @@ final class RowShaper {
 
     /// The last attributes that `parse` has found for a resource.
     private long lastParsedResource;
+
+    /// The current row as conditions see it, and as it is stored. They differ if `parse` has applied `redact`.
+    private Version asSent = new Version(0, 0);
+
+    private Version asStored = asSent;
+
+    /// The slices of a row, and of the fields that `parse` has found for its resource.
+    private record Version(long message, long resource) {}
 
     /// @param rules those of the signal
     RowShaper(RequestReaderState row, RowBlockCollector rows, Signal signal, RowShaping rules,
@@ -198,10 +207,15 @@ final class RowShaper {
     private long apply(long message) throws MalformedRequestException {
         makeRoom();
         sent.moveTo(message);
+        asStored = asSent;
         int parse = bodies == null ? -1 : parse(bodies);
         // The rows of such a dead letter have passed `discard`, whose conditions would now see hashes and masks.
         int discard = row.isRedacted || discards.length == 0 ? -1 : firstDiscard();
+        if (discard < 0 && bodies != null && sent.message != message && row.redactor.isOn()) {
+            redact(bodies, parse);
+        }
         long set = discard < 0 ? set() : 0;
+        show(asStored);
         if (outcomes.wantsNote(rowNumber)) {
             note(parse, sent.message != message, discard, set);
         }
@@ -228,7 +242,9 @@ final class RowShaper {
             }
             if (computing != 0 && (met >>> i & 1) != 0) {
                 outcomes.run(setLabels[i]);
+                show(asStored);
                 values.meet(i);
+                show(asSent);
                 outcomes.run(null);
             }
         }
@@ -288,9 +304,25 @@ final class RowShaper {
             }
             row.hasLostText |= rules.parse().get(rule).pattern().isPresent();
             sent.moveTo(noteAppended(parser.appendLogRecord(protobuf)));
-            useParsedResource(parser.resource().length() == 0 ? 0 : appendIfNew(parser.resource()));
+            useParsedResource(appendIfNew(parser.resource()));
         }
         return rule;
+    }
+
+    private void redact(LogBodyParser parser, int rule) throws MalformedRequestException {
+        if (parser.redact(rules.parse().get(rule), protobuf,
+                (bytes, line) -> MarkedLine.of(row.redactor, row.rules.secrets(), bytes, line))) {
+            row.hasLostText = true;
+            asSent = new Version(sent.message, sent.parsedResource);
+            asStored = new Version(noteAppended(parser.appendLogRecord(protobuf)), appendIfNew(parser.resource()));
+        }
+    }
+
+    private void show(Version version) {
+        if (!asStored.equals(asSent)) {
+            sent.moveTo(version.message);
+            useParsedResource(version.resource);
+        }
     }
 
     private void useParsedResource(long fields) {
@@ -316,6 +348,9 @@ final class RowShaper {
     }
 
     private long appendIfNew(ByteSink resource) throws MalformedRequestException {
+        if (resource.length() == 0) {
+            return 0;
+        }
         if (!Arrays.equals(protobuf.bytes(), Slice.at(lastParsedResource), Slice.end(lastParsedResource),
                 resource.array(), 0, resource.length())) {
             lastParsedResource = append(resource);

@@ -47,6 +47,12 @@ public final class SensitiveValueFinder {
     ///
     /// @param spared hashes that are not marked where they follow a quote
     public @Nullable SearchedText search(SearchedText original, FieldNameRedactionHint hint, Set<String> spared) {
+        return search(original, hint, spared, false);
+    }
+
+    /// @param losesEscapes whether the text is stored without its escapes, so that a match on an escape does not count
+    public @Nullable SearchedText search(
+            SearchedText original, FieldNameRedactionHint hint, Set<String> spared, boolean losesEscapes) {
         if (hint == FieldNameRedactionHint.EXCEPTED || original.length() == 0) {
             return null;
         }
@@ -59,8 +65,10 @@ public final class SensitiveValueFinder {
         for (int i = 0; i < patterns.size(); i++) {
             int kind = names.size() - patterns.size() + i;
             running.accept(labels.get(i));
-            patterns.get(i).mark(original, text, kind);
             boolean hasEscapes = text.length() != original.length();
+            if (!hasEscapes || !losesEscapes) {
+                patterns.get(i).mark(original, text, kind);
+            }
             if (hasEscapes) {
                 patterns.get(i).mark(text, text, kind);
             }

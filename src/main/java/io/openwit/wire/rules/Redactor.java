@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.redact.CustomRedactionPattern;
 import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.redact.JsonSyntaxMap;
 import io.openwit.wire.redact.SearchedText;
@@ -12,9 +15,11 @@ import io.openwit.wire.redact.SensitiveValueFinder;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Replaces the values that a [SensitiveValueFinder] marks, and counts them for one request. Not thread-safe.
@@ -114,6 +119,34 @@ public final class Redactor {
                         != null);
     }
 
+    /// As [SensitiveValueFinder#search].
+    @Nullable
+    SearchedText search(byte[] bytes, long slice, FieldNameRedactionHint hint, boolean losesEscapes) {
+        SearchedText text = new SearchedText(bytes, Slice.at(slice), Math.min(Slice.length(slice), MAX_TEXT_BYTES));
+        return finder == null ? null : finder.search(text, hint, Set.of(), losesEscapes);
+    }
+
+    /// Whether a text has letters, and the pattern of a kind has all its words.
+    boolean spellsOut(int kind, String text) {
+        CustomRedactionPattern own = rules.patterns().get(names.get(kind));
+        String written = own == null ? "" : own.pattern().pattern().toLowerCase(Locale.ROOT);
+        return text.chars().anyMatch(Character::isLetter)
+                && Stream.of(text.toLowerCase(Locale.ROOT).split("[-_.]")).allMatch(written::contains);
+    }
+
+    /// Appends the replacement for a value, and counts it.
+    void writeReplacement(int kind, byte[] bytes, long value, ByteSink out) throws MalformedRequestException {
+        byte[] replacement = replacement(kind, Arrays.copyOfRange(bytes, Slice.at(value), Slice.end(value)), "");
+        out.put(replacement, 0, replacement.length);
+        hits[kind]++;
+    }
+
+    /// Whether a text has a replacement.
+    public boolean isReplaced(byte[] bytes, long slice) {
+        String text = new String(bytes, Slice.at(slice), Slice.length(slice), US_ASCII);
+        return names.stream().anyMatch(name -> text.contains('<' + name + (rules.hashes() ? ':' : '>')));
+    }
+
     /// Returns the replacement for the text of a number or of bytes; null unless the value's key makes it a secret.
     public @Nullable Bytes ofScalar(byte[] bytes, long slice, FieldNameRedactionHint hint, int maxBytes) {
         boolean isSecret =
@@ -173,12 +206,15 @@ public final class Redactor {
             }
             byte[] replacement = masks[kind];
             if (rules.hashes() || json.isBare(at)) {
-                String quote = json.isBare(at) ? json.quote(at) : "";
-                String hash = rules.hashes() ? ':' + hashes.hex(text.copy(from, to)) : "";
-                replacement = (quote + '<' + names.get(kind) + hash + '>' + quote).getBytes(US_ASCII);
+                replacement = replacement(kind, text.copy(from, to), json.isBare(at) ? json.quote(at) : "");
             }
             edited.replace(offset + text.origin(from), offset + text.origin(to), replacement);
             hits[kind] += counts ? 1 : 0;
         }
+    }
+
+    private byte[] replacement(int kind, byte[] value, String quote) {
+        String hash = rules.hashes() ? ':' + hashes.hex(value) : "";
+        return (quote + '<' + names.get(kind) + hash + '>' + quote).getBytes(US_ASCII);
     }
 }

@@ -44,10 +44,22 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
         AUTO,
         JSON,
         LOGFMT,
-        TEXT;
+        TEXT
+    }
 
-        public boolean tries(Format reader) {
-            return this == AUTO || this == reader;
+    /// The `format` of an entry of `parse`.
+    ///
+    /// @param readers in the order in which they are tried; without [Format#AUTO]
+    /// @param written a name, or a list of names
+    public record Formats(List<Format> readers, Object written) {
+        public static final Formats AUTO = new Formats(List.of(Format.JSON, Format.LOGFMT, Format.TEXT), "auto");
+
+        public static Formats of(Format one) {
+            return one == Format.AUTO ? AUTO : new Formats(List.of(one), one.name().toLowerCase(Locale.ROOT));
+        }
+
+        public static Formats ofList(List<Format> readers) {
+            return new Formats(readers, readers.stream().map(reader -> of(reader).written).toList());
         }
     }
 
@@ -62,7 +74,7 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
             return rows().where().map(Condition::patterns).orElse(List.of());
         }
 
-        /// The fields of the entry in the configuration. Each value is a text, or a map of such values.
+        /// The fields of the entry in the configuration. Each value is a text, a list, or a map of such values.
         Map<String, Object> written();
     }
 
@@ -70,7 +82,7 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
     /// @param pattern with named groups; it takes the place of `format`
     /// @param zone of the times that name none; empty for UTC
     public record ParseRule(
-            int number, Rows rows, Format format, Optional<CustomRedactionPattern> pattern, Optional<ZoneId> zone)
+            int number, Rows rows, Formats format, Optional<CustomRedactionPattern> pattern, Optional<ZoneId> zone)
             implements
                 Rule {
         @Override
@@ -88,7 +100,7 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
             Map<String, Object> fields = rows.written();
             pattern.ifPresentOrElse(
                     own -> fields.put("pattern", own.pattern().pattern()),
-                    () -> fields.put("format", format.name().toLowerCase(Locale.ROOT)));
+                    () -> fields.put("format", format.written()));
             zone.ifPresent(own -> fields.put("zone", own.getId()));
             return fields;
         }

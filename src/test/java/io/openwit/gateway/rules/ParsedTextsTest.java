@@ -78,6 +78,97 @@ class ParsedTextsTest extends ShapingFixture {
                 .containsExactly(Map.of(), both, Map.of(), Map.of(), Map.of("n", "1"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "ERROR:root:", "[2026-09-21 10:00:00][ERROR]", "[2026-09-21T10:00:00][ERROR]", "[ERROR]", "ERROR]", "<11>",
+        "2026-09-21T10:00:00Z|ERROR|", "2026-09-21T10:00:00Z,ERROR,", "ERROR[0000]", "【错误】", "/pay?", "shop(7):"})
+    void aPrefixIsNoPartOfAKey(String prefix) throws Exception {
+        byte[] request = request("shop", log(prefix + "order=7 state=declined"));
+        use(Signal.LOGS, "parse: [{format: text}]");
+        Map<String, @Nullable Object> asText = stored(request).getFirst();
+
+        use(Signal.LOGS, "parse: [{}]");
+        assertThat(stored(request)).extracting("time", "severity", "attributes")
+                .containsExactly(tuple(asText.get("time"), asText.get("severity"), Map.of()));
+        use(Signal.LOGS, "parse: [{format: logfmt}]");
+        assertThat(stored(request)).extracting("attributes").containsExactly(Map.of("state", "declined"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "req.method", "sample#load_avg_1m", "@v", "_id", "2xx", "app.kubernetes.io/name", "user-agent", "tags[0]",
+        "items[0].id", "took(ms)", "cpu%", "größe", "नाम", "n=1 aws:region"})
+    void theKeysOfLoggersAreNames(String start) throws Exception {
+        use(Signal.LOGS, "parse: [{}]");
+
+        assertThat(stored(request("shop", log(start + "=v msg=m"))).getFirst().get("attributes").toString())
+                .contains(start.replace("n=1 ", "") + "=v");
+    }
+
+    /// The lines have the forms of slog, logrus, Heroku's router, Heroku's metrics and Grafana.
+    @ParameterizedTest
+    @CsvSource(delimiter = '|',
+            textBlock = """
+                    time=2026-09-21T10:00:00.000Z level=WARN source=/app/main.go:7 msg=m req.id=7 !BADKEY=x     | 13 | 3
+                    time="2026-09-21T10:00:00Z" level=warning msg="a b" fields.level=x func=main.main           | 13 | 2
+                    at=info method=GET path="/?a=1" host=a.example fwd="192.0.2.1" connect=1ms service=12ms     | 0  | 7
+                    source=web.1 sample#load_avg_1m=2.46 sample#memory_total=21.00MB                            | 0  | 3
+                    logger=context userId=0 uname= t=2026-09-21T10:00:00.1Z level=info msg="Request Completed"  | 9  | 3
+                    """)
+    void autoReadsEachPairOfTheUsualWriters(String line, int severity, int attributes) throws Exception {
+        use(Signal.LOGS, "parse: [{}]");
+
+        assertThat(stored(withoutService(line)))
+                .extracting(row -> row.get("severity"), row -> ((Map<?, ?>) row.get("attributes")).size(),
+                        row -> row.get("service_name"))
+                .containsExactly(tuple(severity, attributes, null));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            at=info path=/ service=12ms                  |
+            at=error code=H10 service= status=503        |
+            at=info service=0.25                         |
+            at=info service=1m30.5s                      |
+            at=info service="12 ms"                      |
+            at=info service=830µs                        |
+            db=3ms app=12ms                              |
+            {"service":"12ms"}                           |
+            at=info service=12                           |
+            {"service":"360"}                            | 360
+            service=12ms app=shop                        | shop
+            level=INFO service=3scale                    | 3scale
+            level=INFO service=s3                        | s3
+            level=INFO service=2fa                       | 2fa
+            level=INFO service=支付                       | 支付
+            level=INFO service.name=360                  | 360
+            """)
+    void aMeasurementIsNoService(String line, @Nullable String service) throws Exception {
+        use(Signal.LOGS, "parse: [{}]");
+
+        assertThat(stored(withoutService(line))).extracting("service_name").containsExactly(service);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            [json, text]         | level=error msg=m err=e  | level=error msg=m err=e | 17 | 0
+            [json, text]         | {"msg":"m","err":"e"}    | m                       | 0  | 1
+            [json, logfmt, text] | level=error msg=m err=e  | m                       | 17 | 1
+            [json, logfmt, text] | ERROR failed err=e       | ERROR failed err=e      | 17 | 0
+            [json, logfmt]       | ERROR failed err=e       | ERROR failed err=e      | 0  | 1
+            [logfmt, json]       | {"msg":"a b=c d"}        | a b=c d                 | 0  | 0
+            [text, logfmt]       | level=error msg=m err=e  | level=error msg=m err=e | 17 | 0
+            """)
+    void theFormatsOfAListAreTriedInTurn(String formats, String line, String body, int severity, int attributes)
+            throws Exception {
+        use(Signal.LOGS, "parse: [{format: " + formats + "}]");
+
+        assertThat(stored(request("shop", log(line))))
+                .extracting(row -> row.get("body"), row -> row.get("severity"),
+                        row -> ((Map<?, ?>) row.get("attributes")).size())
+                .containsExactly(tuple(body, severity, attributes));
+    }
+
     @Test
     void aListedKeyIsHiddenInTheBodyAndInADeadLetter() throws Exception {
         use(Signal.LOGS, "parse: [{}]\ndrop: [pin]\nhash: [user]",

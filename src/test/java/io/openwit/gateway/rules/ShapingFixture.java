@@ -70,6 +70,14 @@ abstract class ShapingFixture {
         return request.build().toByteArray();
     }
 
+    /// A request without a service, so that a line can give one.
+    static byte[] withoutService(String... bodies) {
+        ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
+        Stream.of(bodies).map(body -> log(body)).map(LogRecord.Builder::build)
+                .forEach(request.addResourceLogsBuilder().addScopeLogsBuilder()::addLogRecords);
+        return request.build().toByteArray();
+    }
+
     Outcome send(byte[] request) throws Exception {
         source.batches.clear();
         return source.export(ACME, Signal.LOGS, RequestEncoding.PROTOBUF, request);

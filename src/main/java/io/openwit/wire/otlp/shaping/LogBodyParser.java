@@ -3,9 +3,11 @@ package io.openwit.wire.otlp.shaping;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.rules.MarkedLine;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping.ParseRule;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// Reads the fields in the body of a log record, for the rule `parse`. Owned by one thread.
 public interface LogBodyParser {
@@ -21,11 +23,23 @@ public interface LogBodyParser {
     /// @return false if the body does not fit the rule
     boolean parse(ParseRule rule, ProtobufReader protobuf, long logRecord, long body) throws MalformedRequestException;
 
+    /// Reads the body of the last [#parse], which has fitted, again without what `redact` finds in it as a whole.
+    ///
+    /// @param search gives the [MarkedLine] of a text
+    /// @return whether that gives another record
+    boolean redact(ParseRule rule, ProtobufReader protobuf, Search search) throws MalformedRequestException;
+
+    /// As [MarkedLine#of].
+    interface Search {
+        @Nullable
+        MarkedLine in(byte[] bytes, long line);
+    }
+
     /// The offset of the zone in which the last body of [#parse] seems to be written, although it was read as UTC;
     /// otherwise 0. Only one body of a request is checked for each rule.
     int missingZoneSeconds();
 
-    /// Appends the LogRecord that the last [#parse] has made to the request, and returns its slice.
+    /// Appends the LogRecord that the last [#parse] or [#redact] has made to the request, and returns its slice.
     long appendLogRecord(ProtobufReader protobuf) throws MalformedRequestException;
 
     /// The fields of a Resource with the attributes that the last [#parse] has found for it.

@@ -1,15 +1,23 @@
 package io.openwit.wire.otlp.shaping;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.rules.RowShaping.Format;
+import io.openwit.wire.rules.RowShaping.Formats;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /// The pairs in a text such as `level=warn msg="slow \"query\""`. Immutable.
 ///
 /// Source: go-logfmt, `Decoder.ScanKeyval`.
 public final class LogfmtLine {
     private static final byte ESCAPE = 0x1b;
+
+    /// Such as `req.method`, `sample#load_avg_1m`, `tags[0]` and `took(ms)`.
+    private static final Pattern NAME = Pattern.compile(
+            "[\\p{L}\\p{N}_@$][\\p{L}\\p{M}\\p{N}_@$#%./-]*+(?:[\\[(][\\w.%/-]*+[\\])](?:\\.[\\w.-]++)?)*+");
 
     private final List<Pair> pairs = new ArrayList<>();
     private boolean hasOtherWords;
@@ -36,8 +44,11 @@ public final class LogfmtLine {
         }
         long key = Slice.of(from, sign - from);
         sign = afterColours(text, sign, end);
-        boolean isPair = Slice.length(key) > 0 && sign < end && text[sign] == '=';
-        int value = isPair ? sign + 1 : sign;
+        boolean hasSign = Slice.length(key) > 0 && sign < end && text[sign] == '=';
+        // A logger's prefix, as in `ERROR:root:order=7`, can stick only to the first key. Later keys may be any word.
+        boolean isPair = hasSign
+                && (!pairs.isEmpty() || NAME.matcher(new String(text, from, Slice.length(key), UTF_8)).matches());
+        int value = hasSign ? sign + 1 : sign;
         boolean isQuoted = value < end && text[value] == '"';
         int at = isQuoted ? value + 1 : value;
         while (at < end && (isQuoted ? text[at] != '"' : !isBlank(text[at]))) {
@@ -75,9 +86,10 @@ public final class LogfmtLine {
         return pairs;
     }
 
-    /// Whether an entry of `parse` reads the line. With `auto`, it must be told from prose.
-    public boolean fits(Format format) {
-        return format == Format.AUTO ? pairs.size() > 1 && !hasOtherWords : format == Format.LOGFMT && !pairs.isEmpty();
+    /// Whether an entry of `parse` reads the line. If another format follows, the line must be told from prose.
+    public boolean fits(Formats formats) {
+        return formats.readers().getLast() == Format.LOGFMT ? !pairs.isEmpty()
+                : formats.readers().contains(Format.LOGFMT) && pairs.size() > 1 && !hasOtherWords;
     }
 
     /// Whether the pairs are the whole text.

@@ -10,11 +10,13 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.redact.PatternInput;
 import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
+import io.openwit.wire.rules.MarkedLine;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// The places of a text that the secret groups of a pattern match, or the secret values of a [LogfmtLine]. Immutable.
 ///
@@ -84,16 +86,32 @@ public final class SecretGroups {
     }
 
     /// Appends a part of the text, without its secrets.
-    public void write(int from, int end, ByteSink out) throws MalformedRequestException {
+    ///
+    /// @param line the same text; null if `redact` finds nothing in it
+    /// @param verdict on the key under which the part is stored
+    public void write(int from, int end, @Nullable MarkedLine line, Verdict verdict, ByteSink out)
+            throws MalformedRequestException {
         int at = from;
         for (Place place : places) {
             if (place.from < end && place.end > at) {
                 byte[] mark = ("<" + place.name + ">").getBytes(UTF_8);
-                out.put(text, at, Math.max(0, place.from - at));
+                copy(at, Math.max(at, place.from), false, line, verdict, out);
                 out.put(mark, 0, mark.length);
                 at = Math.min(end, place.end);
             }
         }
-        out.put(text, at, end - at);
+        copy(at, end, at == from, line, verdict, out);
+    }
+
+    /// As [#write], but the secret groups stay.
+    ///
+    /// @param isWhole as for [MarkedLine#write]
+    public void copy(int from, int end, boolean isWhole, @Nullable MarkedLine line, Verdict verdict, ByteSink out)
+            throws MalformedRequestException {
+        if (line == null) {
+            out.put(text, from, end - from);
+        } else {
+            line.write(Slice.of(from, end - from), isWhole, verdict, out);
+        }
     }
 }
