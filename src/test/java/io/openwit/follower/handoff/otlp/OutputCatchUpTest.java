@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -151,6 +152,21 @@ class OutputCatchUpTest {
         }
 
         assertEachRowWasTakenOnce();
+    }
+
+    @Test
+    void theHalvesOfARequestThatSpansHoursLeaveInTurn() throws IOException {
+        rowsPerBatch = 2;
+        output.start();
+        append();
+        output.clocks.advanceMillis(Duration.ofHours(2).toMillis());
+        append();
+        output.pass(1);
+
+        reply(output.open.getFirst(), new BackendRequestOutcome.TooLarge("413"));
+        output.pass(1);
+
+        assertThat(output.open).extracting(Call::rows).containsExactly(List.of("r10000", "r10001"));
     }
 
     private void assertCatchesUp(
