@@ -47,6 +47,16 @@ class ManualTest {
                 .allSatisfy(line -> assertThat(line).doesNotContainPattern(PRIVATE_WORDS)));
     }
 
+    /// No alarm covers a root CA, so it must outlast many of its certificates.
+    @Test
+    void eachGuideMakesACaForTenYears() throws IOException {
+        for (Path page : pages(MANUAL_AND_REFERENCE)) {
+            String text = Files.readString(page).replace("\\\n", "");
+            assertThat(text.lines().filter(line -> line.contains("-keyout ca.key")))
+                    .allSatisfy(command -> assertThat(command).contains("-days 3650 "));
+        }
+    }
+
     private static List<Path> pages(String pattern) throws IOException {
         try (Stream<Path> files = Files.walk(Path.of("docs"))) {
             return files.filter(file -> file.toString().matches(pattern)).toList();
