@@ -74,7 +74,7 @@ function showStatus(flow) {
   );
 }
 
-function askForToken() {
+function askForToken(refusal) {
   const wasRefused = api.hasToken();
   api.forgetToken();
   visit?.end();
@@ -99,7 +99,7 @@ function askForToken() {
       h('h1', 'Sign in'),
       h('p', 'The token of ', h('code', 'admin.token_file'), " shows everything. A tenant's token shows its own rows."),
       form(signIn, field('Token', input), h('button.primary', 'Sign in')),
-      wasRefused && h('p.note.bad', {role: 'alert'}, 'The node does not know this token.'),
+      wasRefused && h('p.note.bad', {role: 'alert'}, refusal),
     ),
   );
   input.focus();
@@ -123,9 +123,9 @@ async function poll() {
 }
 
 function pollFailed(error) {
-  if (error.status === 401) {
+  if (error.status === 401 || (error.status === 403 && api.hasToken())) {
     patch(trouble);
-    askForToken();
+    askForToken(error.status === 401 ? 'The node does not know this token.' : error.message);
   } else {
     const cause = error.status ? error.message : 'The node does not answer';
     patch(trouble, `${cause}. The figures below are stale, and the console keeps asking.`);

@@ -79,6 +79,10 @@ public final class AdminAccessGuard {
                         ? "the token is unknown or has expired"
                         : "a token is needed: Authorization: Bearer TOKEN")
                         + aboutCertificate(certificateName(request))));
+        if (caller.isWriteOnly()) {
+            throw refused(request, HttpStatus.FORBIDDEN_403,
+                    "the token or certificate may only write: to read, use a token without write_only");
+        }
         if (caller.tenant().isPresent() && !access.admitsTenant(BrowserOriginGuard.isBrowser(request.getHeaders()))) {
             throw new AdminRouteException(HttpStatus.FORBIDDEN_403, "the token of a tenant cannot call "
                     + Request.getPathInContext(request) + ": use the one in admin.token_file"

@@ -51,6 +51,9 @@ final class TokenCommand extends CommandGroup {
         @Option(names = "--read-only", description = "The token can only read.")
         private boolean isReadOnly;
 
+        @Option(names = "--write-only", description = "The token can only send, such as one in a web page.")
+        private boolean isWriteOnly;
+
         @Option(names = "--file", paramLabel = "FILE",
                 description = "The tokens file, which is created if it does not exist.")
         private @Nullable Path file;
@@ -62,6 +65,9 @@ final class TokenCommand extends CommandGroup {
             allowed.addAll(checked(() -> signals.stream().map(signal -> Signal.ofLabel(signal.strip())).toList()));
             if (isReadOnly && !allowed.isEmpty()) {
                 throw CommandException.usage("--signals does not go with --read-only");
+            }
+            if (isReadOnly && isWriteOnly) {
+                throw CommandException.usage("--write-only does not go with --read-only");
             }
             if (allowed.isEmpty() && !isReadOnly) {
                 allowed.addAll(EnumSet.allOf(Signal.class));
@@ -100,11 +106,12 @@ final class TokenCommand extends CommandGroup {
         }
 
         /// @param signals none for a token that may only read
-        private static String entry(String id, String token, TenantId tenant, Set<Signal> signals) {
+        private String entry(String id, String token, TenantId tenant, Set<Signal> signals) {
             String rights = signals.isEmpty()
                     ? "read_only: true"
                     : signals.stream().map(Signal::label).collect(Collectors.joining(", ", "signals: [", "]"));
-            return "{id: " + id + ", sha256: " + Token.sha256Of(token) + ", tenant: " + tenant + ", " + rights + "}";
+            return "{id: " + id + ", sha256: " + Token.sha256Of(token) + ", tenant: " + tenant + ", " + rights
+                    + (isWriteOnly ? ", write_only: true}" : "}");
         }
     }
 }

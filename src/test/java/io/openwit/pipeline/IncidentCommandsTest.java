@@ -4,8 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.admin.AdminPath;
 import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.guards.Effort;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +54,7 @@ class IncidentCommandsTest {
     private static NodeInJvm node;
     private static String writer;
     private static String reader;
+    private static String sender;
     private static Instant second;
 
     @BeforeAll
@@ -57,6 +62,7 @@ class IncidentCommandsTest {
         String tokens = directory.resolve("tokens.yaml").toString();
         writer = openwit(0, "token", "create", "--tenant", "acme", "--file", tokens).out().strip();
         reader = openwit(0, "token", "create", "--tenant", "acme", "--file", tokens, "--read-only").out().strip();
+        sender = openwit(0, "token", "create", "--tenant", "edge", "--file", tokens, "--write-only").out().strip();
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.remove("storage_node.flight.bind_addr");
         config = Files.writeString(directory.resolve("openwit.yaml"), """
@@ -64,6 +70,7 @@ class IncidentCommandsTest {
                 security: {authentication: {enabled: true, tokens_file: '%s'}}
                 storage_node: {flight: {bind_addr: '127.0.0.1:%d'}}
                 """.formatted(directory.resolve("data"), tokens, KafkaBrokerProcess.freePort()));
+        settings.put("storage_node.tokens_file", tokens);
         node = NodeInJvm.startWithFile(directory, config, settings);
         second = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         assertThat(send("traces", SPANS, writer)).isEqualTo(200);
@@ -167,6 +174,51 @@ class IncidentCommandsTest {
     void aReadOnlyTokenSendsAndChangesNothing() throws Exception {
         assertThat(send("logs", LOGS, reader)).isEqualTo(403);
         assertThat(ask(1, "deadletter", "redrive").errors()).contains("may only read");
+    }
+
+    @Test
+    void aWriteOnlyTokenReadsNothing() throws Exception {
+        assertThat(send("logs", "{}", sender)).isEqualTo(200);
+
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            for (AdminPath path : AdminPath.values()) {
+                HttpRequest.Builder request = HttpRequest.newBuilder(node.url("admin", path.path()))
+                        .method(path.definition().method(), HttpRequest.BodyPublishers.noBody());
+                int withoutToken = http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+                HttpResponse<String> answer = http.send(
+                        request.header("Authorization", "Bearer " + sender).build(),
+                        HttpResponse.BodyHandlers.ofString());
+
+                if (path.path().startsWith("/api")) {
+                    assertThat(answer.statusCode()).as(path.path()).isEqualTo(403);
+                    assertThat(answer.body()).as(path.path()).contains("may only write");
+                } else {
+                    assertThat(answer.statusCode()).as(path.path()).isEqualTo(withoutToken);
+                }
+            }
+        }
+        for (String command : List.of("query select(1)", "tail", "trace " + TRACE, "deadletter ls")) {
+            String options = " --url " + node.url("admin", "") + " --token " + sender;
+            assertThat(openwit(1, (command + options).split(" ")).errors()).as(command).contains("may only write");
+        }
+    }
+
+    /// Storage answers the queries of other nodes on this port, for all tenants.
+    @Test
+    void aWriteOnlyTokenIsNoTokenOfANode() throws Exception {
+        node.awaitDone("archive", LIMIT);
+        Path token = Files.writeString(directory.resolve("sender.token"), sender);
+
+        Ended ended = openwit(1, "archive", "restore", directory.resolve("data").toString(), "--all", "--endpoint",
+                "grpc://" + node.server("flight"), "--token-file", token.toString());
+
+        assertThat(ended.out() + ended.errors()).contains("UNAUTHENTICATED", "only write");
+    }
+
+    @Test
+    void aTokenCannotBeBothReadOnlyAndWriteOnly() throws Exception {
+        assertThat(openwit(2, "token", "create", "--tenant", "acme", "--read-only", "--write-only").errors())
+                .contains("--write-only does not go with --read-only");
     }
 
     @Test

@@ -51,7 +51,9 @@ class TlsTest {
         authority = new Authority(directory, "root");
         acme = authority.sign("acme");
         Signed source = authority.sign("door");
-        Path tokens = Files.writeString(directory.resolve("tokens.yaml"), "tokens:\n" + token("acme") + token("other"));
+        Path tokens = Files.writeString(
+                directory.resolve("tokens.yaml"),
+                "tokens:\n" + token("acme") + token("other") + token("edge").replace("}", ", write_only: true}"));
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("security.authentication.enabled", "true");
         settings.put("security.authentication.tokens_file", tokens.toString());
@@ -144,6 +146,18 @@ class TlsTest {
 
         awaitLines("acme", "curl", 1, "");
         awaitLines("other", "curl", 1, "");
+    }
+
+    @Test
+    void aCertificateOnlyWritesIfAllTokensOfItsTenantDo() throws Exception {
+        Signed edge = authority.sign("edge");
+        List<String> certified = List.of(
+                "--cacert", authority.file().toString(), "--cert", edge.certificate().toString(),
+                "--key", edge.key().toString());
+
+        assertThat(curl("https://localhost:" + node.port("http") + "/v1/logs", certified)).isEqualTo("{} 200");
+        assertThat(get("https://localhost:" + node.port("admin") + "/api/flow", certified))
+                .contains("may only write").endsWith(" 403");
     }
 
     private static String curl(String url, List<String> options) throws Exception {

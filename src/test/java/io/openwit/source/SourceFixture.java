@@ -212,7 +212,8 @@ public final class SourceFixture implements AutoCloseable {
     }
 
     private static Optional<Token> token(String presented, Set<Signal> signals) {
-        return Optional.of(new Token(presented, Token.sha256Of(presented), new TenantId("acme"), signals, null));
+        return Optional.of(
+                new Token(presented, Token.sha256Of(presented), new TenantId("acme"), signals, null, false));
     }
 
     /// Submits a request as the HTTP source does, and waits for its outcome.

@@ -79,7 +79,7 @@ public final class SourceTokenChecker {
         Optional<Path> file = config.get(IngestLinkSettings.INGEST_TOKENS);
         if (file.isPresent()) {
             TokenLookup tokens = watch(IngestLinkSettings.INGEST_TOKENS, file.get());
-            return presented -> maySend(tokens, presented);
+            return presented -> isOfNode(tokens, presented);
         }
         boolean anybody = !config.get(AccessSettings.AUTHENTICATION)
                 && !TlsConfigCheck.takesCertificates(config, IngestLinkSettings.INGEST_TLS);
@@ -101,11 +101,12 @@ public final class SourceTokenChecker {
                 ? Optional.of(watch(StorageSettings.STORAGE_TOKENS, file.get()))
                 : Optional.empty();
         return Optional.of(presented -> own.filter(token -> same(token, presented)).isPresent()
-                || tokens.filter(known -> maySend(known, presented)).isPresent());
+                || tokens.filter(known -> isOfNode(known, presented)).isPresent());
     }
 
-    private static boolean maySend(TokenLookup tokens, String presented) {
-        return tokens.find(presented).filter(token -> !token.isReadOnly()).isPresent();
+    /// A node both writes and reads: it also runs queries on storage, and looks up rows and batches.
+    private static boolean isOfNode(TokenLookup tokens, String presented) {
+        return tokens.find(presented).filter(token -> !token.isReadOnly() && !token.isWriteOnly()).isPresent();
     }
 
     private static boolean same(String token, String presented) {
@@ -184,12 +185,13 @@ public final class SourceTokenChecker {
             }
             Optional<Token> found = clients.get().find(presented.text());
             if (found.isPresent() || !presented.isBasic()) {
-                return found.map(token -> new AdminCaller(Optional.of(token.tenant()), token.isReadOnly()));
+                return found.map(
+                        token -> new AdminCaller(Optional.of(token.tenant()), token.isReadOnly(), token.isWriteOnly()));
             }
         }
         return certificateName
                 .filter(name -> !clients.get().signalsOf(name).isEmpty())
-                .map(name -> new AdminCaller(Optional.of(new TenantId(name))));
+                .map(name -> new AdminCaller(Optional.of(new TenantId(name)), false, !clients.get().mayRead(name)));
     }
 
     private ReloadedTokensFile watch(ConfigKey<?> key, Path file) throws CommandException {

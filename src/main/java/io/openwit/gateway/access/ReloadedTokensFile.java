@@ -74,6 +74,12 @@ public final class ReloadedTokensFile implements TokenLookup {
         return signals;
     }
 
+    @Override
+    public boolean mayRead(String tenant) {
+        Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
+        return file.current().of(tenant).stream().anyMatch(token -> !token.expiredAt(now) && !token.isWriteOnly());
+    }
+
     /// The quotas that are in force.
     public Map<TenantId, Quota> quotas() {
         return file.current().quotas();

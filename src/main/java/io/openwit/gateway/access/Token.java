@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 /// @param tenant the tenant whose rows the token may write and read
 /// @param signals the signals that the token may send; none if it may only read
 /// @param expires the moment from which the token is refused; null for never
-public record Token(String id, String sha256, TenantId tenant, Set<Signal> signals, @Nullable Instant expires) {
+/// @param isWriteOnly whether the token may read nothing
+public record Token(
+        String id, String sha256, TenantId tenant, Set<Signal> signals, @Nullable Instant expires,
+        boolean isWriteOnly) {
     /// @throws IllegalArgumentException the id is empty, or the hash is invalid
     public Token {
         if (id.isEmpty()) {

@@ -21,4 +21,9 @@ public interface TokenLookup {
     default Set<Signal> signalsOf(String tenant) {
         return Set.of();
     }
+
+    /// Whether a valid token of a tenant may read. Only then may a certificate with the tenant's name read.
+    default boolean mayRead(String tenant) {
+        return false;
+    }
 }

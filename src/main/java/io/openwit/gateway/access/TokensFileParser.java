@@ -24,15 +24,15 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a tokens file. Its section `tokens` is a list of `{id, sha256, tenant, signals, read_only, expires}`. Its
-/// section `quotas` has the quotas of each tenant. A quota that is missing is unlimited.
+/// Reads a tokens file. Its section `tokens` is a list of `{id, sha256, tenant, signals, read_only, write_only,
+/// expires}`. Its section `quotas` has the quotas of each tenant. A quota that is missing is unlimited.
 ///
 /// A token without `signals` may send all signals, and one without `expires` is valid for ever. No message contains a
 /// hash.
 public final class TokensFileParser {
     private static final List<String> SECTIONS = List.of("tokens", "quotas");
     private static final List<String> TOKEN_FIELDS =
-            List.of("id", "sha256", "tenant", "signals", "read_only", "expires");
+            List.of("id", "sha256", "tenant", "signals", "read_only", "write_only", "expires");
     private static final List<String> QUOTA_FIELDS =
             List.of("bytes_per_second", "rows_per_second", "burst_seconds", "connections");
 
@@ -93,12 +93,15 @@ public final class TokensFileParser {
             return Optional.empty();
         }
         boolean isReadOnly = form.value(fields, "read_only", ConfigValueType.BOOLEAN).orElse(false);
+        boolean isWriteOnly = form.value(fields, "write_only", ConfigValueType.BOOLEAN).orElse(false);
         try {
+            checkArgument(!isReadOnly || !isWriteOnly, "write_only does not go with read_only");
             checkArgument(!signals.isEmpty(),
                     "no signal is allowed; for a token that only reads, write read_only: true");
             checkArgument(!isReadOnly || !fields.containsKey("signals"), "a token that only reads has no signals");
             TenantId owner = new TenantId(tenant.get());
-            return Optional.of(new Token(id.get(), sha256.get(), owner, isReadOnly ? Set.of() : signals, expires));
+            return Optional.of(
+                    new Token(id.get(), sha256.get(), owner, isReadOnly ? Set.of() : signals, expires, isWriteOnly));
         } catch (IllegalArgumentException e) {
             form.wrong(item.line(), "token " + id.get() + ": " + e.getMessage());
             return Optional.empty();

@@ -40,7 +40,7 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
     /// The name of this port in the audit file.
     private static final String PORT_NAME = "flight";
 
-    private static final String NO_TOKEN = "the token is missing or unknown";
+    private static final String NO_TOKEN = "the token is missing or unknown, or may only read or only write";
     private static final Status REVOKED =
             Status.UNAUTHENTICATED.withDescription("the token of this stream has expired or was removed");
 

@@ -69,6 +69,32 @@ class TokenLookupTest {
     }
 
     @Test
+    void aReloadMakesATokenAndTheCertificatesOfItsTenantWriteOnly() throws Exception {
+        ReloadedTokensFile tokens = open("web secret acme");
+        assertThat(tokens.mayRead("acme")).isTrue();
+
+        Files.writeString(file, "tokens: [{id: web, sha256: " + Token.sha256Of("secret")
+                + ", tenant: acme, signals: [logs], write_only: true}]");
+        for (int check = 0; check < 2; check++) {
+            clocks.advance(CHECK);
+            tokens.watcher().step();
+        }
+
+        assertThat(tokens.find("secret").orElseThrow().isWriteOnly()).isTrue();
+        assertThat(tokens.signalsOf("acme")).containsExactly(Signal.LOGS);
+        assertThat(tokens.mayRead("acme")).isFalse();
+    }
+
+    @Test
+    void aTokenCannotBeBothReadOnlyAndWriteOnly() {
+        String text = "tokens: [{id: a, sha256: " + Token.sha256Of("a")
+                + ", tenant: acme, read_only: true, write_only: true}]";
+
+        assertThatThrownBy(() -> TokensFileParser.parse(file, text))
+                .hasMessageContaining("token a: write_only does not go with read_only");
+    }
+
+    @Test
     void theHashIsSha256InHex() {
         // Source: FIPS 180-2, appendix B.1.
         assertThat(Token.sha256Of("abc"))
@@ -78,7 +104,7 @@ class TokenLookupTest {
     @Test
     void anExpiredTokenIsNotKnownAnyMore() {
         Instant expires = Instant.ofEpochSecond(0, FakeClocks.START_NANOS).plusSeconds(10);
-        Token token = new Token("t", Token.sha256Of("s"), ACME, Set.of(Signal.LOGS), expires);
+        Token token = new Token("t", Token.sha256Of("s"), ACME, Set.of(Signal.LOGS), expires, false);
 
         assertThat(token.expiredAt(expires.minusNanos(1))).isFalse();
         assertThat(token.expiredAt(expires)).isTrue();
