@@ -62,8 +62,8 @@ ingestion:
     brokers: ""
     # the consumer group
     group_id: openwit
-    # topics to read: {pattern, format, signal, tenant, from_header, on_error}; format is otlp_proto, otlp_json, ndjson
-    # or text; on_error is dead_letter or stop
+    # topics to read: {pattern, format, signal, tenant, service, from_header, on_error}; format is otlp_proto,
+    # otlp_json, ndjson or text; on_error is dead_letter or stop
     topics: []
     # librdkafka, java, or auto: librdkafka if its library is installed, otherwise java
     client: auto

@@ -111,6 +111,7 @@ final class RequestToColumnsReader {
         with.recordTime(TimeUnit.MILLISECONDS.toNanos(request.recordMillis()));
         with.recordIds(request.transcoder() instanceof Transcoder foreign ? foreign::hasId : null);
         with.tenant(request.caller().tenant());
+        with.defaultService(request.caller().service());
         with.checkTimes(!shared.clockSuspect().getAsBoolean());
         with.clockJump(shared.clocks().jumpNanos());
         with.read(signal, bytes, 0, length, shared.clocks().wallNanos(), inProgress, result);

@@ -1,5 +1,6 @@
 package io.openwit.pipeline;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -31,6 +32,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Reads topics into SQL across `kill -9`, with both Kafka clients. A restarted node, or another member of the group,
 /// may use the other client.
@@ -104,6 +107,36 @@ class KafkaTest {
                 await().atMost(LIMIT).untilAsserted(() -> assertThat(node.admin("/health/ready"))
                         .contains("kafka-records-lost", "topic " + TOPIC + " was deleted and created again"));
                 assertStoredOnce(Sql.of(node), 2, "of both topics");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void rowsTakeTheServiceOfTheirTopicEvenIfItIsCreatedLater(int client, @TempDir Path directory) throws Exception {
+        List<byte[]> line = List.of("connection lost".getBytes(UTF_8));
+        try (KafkaBroker broker = KafkaBroker.shared()) {
+            for (String topic : List.of("cart", "json.eu", "otlp.shop.logs")) {
+                broker.create(topic, 1);
+            }
+            broker.send("cart", 0, line);
+            broker.send("json.eu", 0, List.of("{\"msg\":\"a\"}\n{\"msg\":\"b\",\"service\":\"own\"}".getBytes(UTF_8)));
+            broker.send("otlp.shop.logs", 0, List.of(withoutExactTimes(0)));
+            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+            settings.putAll(kafka(broker, client));
+            settings.put("ingestion.kafka.properties.topic.metadata.refresh.interval.ms", "500");
+            settings.put("ingestion.kafka.topics", """
+                    [{pattern: "*json.*", format: ndjson, service: edge}, {pattern: "otlp.{service}.{signal}"}, \
+                    {pattern: "{service}", format: text}]""");
+
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                await().atMost(LIMIT).ignoreExceptions().until(() -> Sql.of(node).linesByService().size() == 4);
+                broker.create("pay", 1);
+                broker.send("pay", 0, line);
+
+                await().atMost(LIMIT).untilAsserted(() -> assertThat(Sql.of(node).linesByService())
+                        .isEqualTo(Map.of("cart", 1, "pay", 1, "edge", 1, "own", 1, "shop", ROWS)));
+                assertThat(node.admin("/api/sources/kafka")).doesNotContain("__consumer_offsets");
             }
         }
     }

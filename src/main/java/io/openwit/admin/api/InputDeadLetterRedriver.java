@@ -106,8 +106,10 @@ final class InputDeadLetterRedriver {
         if (encoding == null || tenant == null || signal == null) {
             throw new IllegalArgumentException("the dead letter has no tenant, signal or encoding");
         }
+        String service =
+                record == null ? null : ruleOf(record).map(rule -> rule.serviceOf(record.topic())).orElse(null);
         return body -> new ExportRequest(
-                new Caller(tenant, deadLetter.source(), Set.of(signal)),
+                new Caller(tenant, deadLetter.source(), Set.of(signal), service),
                 signal,
                 encodingOf(encoding, record),
                 body,

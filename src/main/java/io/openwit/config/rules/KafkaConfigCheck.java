@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 /// Reads and checks the section `ingestion.kafka` of the configuration.
 public final class KafkaConfigCheck {
     private static final Set<String> FIELDS =
-            Set.of("pattern", "format", "signal", "tenant", "from_header", "on_error");
+            Set.of("pattern", "format", "signal", "tenant", "service", "from_header", "on_error");
 
     /// Properties that are set elsewhere, with the advice to give.
     private static final Map<String, String> ELSEWHERE = Map.of(
@@ -74,6 +74,7 @@ public final class KafkaConfigCheck {
                     format(fields.getOrDefault("format", KafkaPayloadFormat.OTLP_PROTO.label())),
                     signal == null ? null : Signal.ofLabel(signal),
                     tenant == null ? null : new TenantId(tenant),
+                    fields.get("service"),
                     readsHeaders(fields.getOrDefault("from_header", "false")),
                     stops(fields.getOrDefault("on_error", "dead_letter"))));
         }

@@ -25,8 +25,8 @@ public final class KafkaSettings {
             "ingestion.kafka.group_id", TEXT, "openwit", "the consumer group");
     public static final ConfigKey<List<Map<String, String>>> KAFKA_TOPICS = SECTION.key(
             "ingestion.kafka.topics", TABLE, List.of(),
-            "topics to read: {pattern, format, signal, tenant, from_header, on_error}; format is otlp_proto,"
-                    + " otlp_json, ndjson or text; on_error is dead_letter or stop");
+            "topics to read: {pattern, format, signal, tenant, service, from_header, on_error}; format is"
+                    + " otlp_proto, otlp_json, ndjson or text; on_error is dead_letter or stop");
     public static final ConfigKey<KafkaClientOpener> KAFKA_CLIENT = SECTION.key(
             "ingestion.kafka.client", choice(KafkaClientOpener.class), KafkaClientOpener.AUTO,
             "librdkafka, java, or auto: librdkafka if its library is installed, otherwise java");

@@ -17,11 +17,22 @@ import org.jspecify.annotations.Nullable;
 
 /// Tells which topics are read, what their records hold, and to which tenant they belong.
 ///
-/// A pattern is a topic's name with the placeholders `{signal}` and `{tenant}`, as in `otlp_{signal}_{tenant}`. If the
-/// name does not tell the signal or the tenant, the rule does, or the record's headers `signal` and `tenant`.
+/// A pattern is a topic's name with `*` and the placeholders `{signal}`, `{tenant}` and `{service}`, as in
+/// `otlp_{signal}_{tenant}`. If the name does not tell the signal or the tenant, the rule does, or the record's headers
+/// `signal` and `tenant`. If a name can be divided in several ways, `*` takes as much and a placeholder as little as it
+/// can, from left to right.
 public final class TopicMapping {
     private static final String SIGNAL = "{signal}";
     private static final String TENANT = "{tenant}";
+    private static final String SERVICE = "{service}";
+
+    /// Two parts of a pattern between which nothing tells where the first one ends.
+    private static final Pattern UNDIVIDED = Pattern.compile("(\\*|\\{tenant}|\\{service}){2}");
+
+    private static final String CHARACTER = "[A-Za-z0-9._-]";
+
+    /// Internal topics such as `__consumer_offsets` begin with an underscore, which no `*` or `{service}` matches.
+    private static final String FIRST_CHARACTER = "[A-Za-z0-9.-]";
 
     /// Another name of traces. The Collector writes them to the topic `otlp_spans` by default.
     private static final String SPANS = "spans";
@@ -33,14 +44,23 @@ public final class TopicMapping {
     private final KafkaPayloadFormat format;
     private final @Nullable Signal signal;
     private final @Nullable TenantId tenant;
+    private final @Nullable String service;
     private final boolean fromHeader;
     private final boolean stopsOnError;
 
     /// The signal and the tenant of a record.
     public record Stream(Signal signal, TenantId tenant) {}
 
+    /// A rule without a fixed service.
+    public TopicMapping(
+            String pattern, KafkaPayloadFormat format, @Nullable Signal signal, @Nullable TenantId tenant,
+            boolean fromHeader, boolean stopsOnError) {
+        this(pattern, format, signal, tenant, null, fromHeader, stopsOnError);
+    }
+
     /// @param signal null if the topic's name or a header tells it
     /// @param tenant null if the topic's name or a header tells it; `default` if neither does
+    /// @param service for rows without one; null if the topic's name tells it, or nothing does
     /// @param fromHeader whether to read the record's headers
     /// @param stopsOnError whether a rejected record stops its partition instead of becoming a dead letter
     /// @throws IllegalArgumentException the rule leaves a record's signal open, or the pattern cannot be a topic's name
@@ -49,6 +69,7 @@ public final class TopicMapping {
             KafkaPayloadFormat format,
             @Nullable Signal signal,
             @Nullable TenantId tenant,
+            @Nullable String service,
             boolean fromHeader,
             boolean stopsOnError) {
         if (format.isLogLines() && (signal != null && signal != Signal.LOGS || pattern.contains(SIGNAL))) {
@@ -58,32 +79,52 @@ public final class TopicMapping {
             throw new IllegalArgumentException("pattern \"" + pattern + "\" names no signal: add {signal} to it, or set"
                     + " signal to logs, traces or metrics, or set from_header to true");
         }
-        String rest = pattern.replace(SIGNAL, "").replace(TENANT, "");
-        if (pattern.isEmpty() || !rest.matches("[A-Za-z0-9._-]*")) {
+        String rest = pattern;
+        for (String placeholder : List.of(SIGNAL, TENANT, SERVICE)) {
+            rest = rest.replaceFirst(Pattern.quote(placeholder), "*");
+        }
+        if (!rest.matches("[A-Za-z0-9._*-]+")) {
             throw new IllegalArgumentException("pattern \"" + pattern + "\" cannot be a topic's name: use letters,"
-                    + " digits, '.', '_' and '-', and {signal} and {tenant} at most once each");
+                    + " digits, '.', '_', '-' and '*', and {signal}, {tenant} and {service} at most once each");
+        }
+        if (UNDIVIDED.matcher(pattern).find()) {
+            throw new IllegalArgumentException("pattern \"" + pattern + "\" needs a character such as '.' between"
+                    + " each two of '*', {tenant} and {service}");
+        }
+        if (service != null && service.isBlank()) {
+            throw new IllegalArgumentException("pattern \"" + pattern + "\": service is empty");
         }
         this.pattern = pattern;
         this.format = format;
         this.signal = format.isLogLines() ? Signal.LOGS : signal;
         this.tenant = tenant;
+        this.service = service;
         this.fromHeader = fromHeader;
         this.stopsOnError = stopsOnError;
-        regex = Pattern.compile(regex("(?<signal>" + SIGNALS + ")", "(?<tenant>[A-Za-z0-9_-]{1,64})"));
+        regex = Pattern.compile(
+                regex("(?<signal>" + SIGNALS + ")", "(?<tenant>[A-Za-z0-9_-]{1,64}?)", "(?<service>%s%s*?)"));
     }
 
-    private String regex(String signals, String tenants) {
-        return pattern.replace(".", "\\.").replace(SIGNAL, signals).replace(TENANT, tenants);
+    /// @param services a format for the first character of a service and for its others
+    private String regex(String signals, String tenants, String services) {
+        boolean beginsOpen = pattern.startsWith("*");
+        String optional = pattern.startsWith("*_") ? "" : "?";
+        String start = beginsOpen ? "(" + FIRST_CHARACTER + CHARACTER + "*)" + optional : "";
+        String first = pattern.startsWith(SERVICE) ? FIRST_CHARACTER : CHARACTER;
+        return start + pattern.substring(beginsOpen ? 1 : 0).replace(".", "\\.").replace("*", CHARACTER + "*")
+                .replace(SIGNAL, signals)
+                .replace(TENANT, tenants)
+                .replace(SERVICE, services.formatted(first, CHARACTER));
     }
 
     /// The topics as a POSIX extended regular expression, for the client's subscription. Its groups have no names.
     String subscription() {
-        return regex("(" + SIGNALS + ")", "[A-Za-z0-9_-]+");
+        return regex("(" + SIGNALS + ")", "[A-Za-z0-9_-]+", "%s%s*");
     }
 
-    /// The name of the only topic that matches; empty if the pattern has placeholders.
+    /// The name of the only topic that matches; empty if the pattern has placeholders or `*`.
     Optional<String> topic() {
-        return pattern.contains("{") ? Optional.empty() : Optional.of(pattern);
+        return pattern.contains("{") || pattern.contains("*") ? Optional.empty() : Optional.of(pattern);
     }
 
     public boolean matches(String topic) {
@@ -122,6 +163,15 @@ public final class TopicMapping {
                 itsTenant.map(TenantId::new).orElse(TenantId.DEFAULT));
     }
 
+    /// The service of a matching topic's rows that name none; null if they stay without one.
+    public @Nullable String serviceOf(String topic) {
+        if (service != null || !pattern.contains(SERVICE)) {
+            return service;
+        }
+        Matcher name = regex.matcher(topic);
+        return name.matches() ? name.group("service") : null;
+    }
+
     /// As [#streamOf], but empty if the record does not tell its signal or tenant.
     Optional<Stream> findStream(String topic, List<KafkaRecord.Header> headers) {
         try {
@@ -137,7 +187,7 @@ public final class TopicMapping {
     /// @param timeMillis as in [KafkaRecord#timeMillis]
     public ExportRequest request(Stream stream, RequestBody body, SourceRange place, long timeMillis, boolean apart) {
         return new ExportRequest(
-                new Caller(stream.tenant(), KafkaSource.SOURCE, Set.of(stream.signal())),
+                new Caller(stream.tenant(), KafkaSource.SOURCE, Set.of(stream.signal()), serviceOf(place.topic())),
                 stream.signal(),
                 format.encoding(),
                 body,

@@ -1,17 +1,22 @@
 package io.openwit.wire.otlp;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.OpenBatchProvider;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.KeyValueWriter;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpMessageSchemas;
 import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
 import io.openwit.wire.encoding.OtlpTags.EntryTag;
 import io.openwit.wire.encoding.OtlpTags.RequestTag;
+import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
@@ -55,12 +60,17 @@ public final class OtlpReader {
 
     private static final byte URL = EntryTag.SCHEMA_URL;
 
+    private static final byte[] SERVICE_NAME = "service.name".getBytes(UTF_8);
+
     private final RequestReaderState row;
     private final ProtobufReader protobuf;
     private final RowBlockCollector rows;
     private final OtlpLogRecordReader logs;
     private final OtlpSpanReader spans;
     private final OtlpMetricReader points;
+
+    /// The content of [UndecodedRow#defaultResource].
+    private final ByteSink defaultResource = new ByteSink(ByteSink.MAX_BYTES);
 
     private RowRules rules = RowRules.NONE;
     private @Nullable LogBodyParser bodies;
@@ -130,6 +140,16 @@ public final class OtlpReader {
     /// @param nanos since 1970; 0, the default, leaves them without a time
     public void recordTime(long nanos) {
         logs.recordNanos = nanos;
+    }
+
+    /// Sets the service of rows that name none, not even after `parse`. It is no part of their fingerprints.
+    public void defaultService(@Nullable String name) throws MalformedRequestException {
+        defaultResource.clear();
+        if (name != null) {
+            byte[] text = name.getBytes(UTF_8);
+            KeyValueWriter.text(ResourceTag.ATTRIBUTES, SERVICE_NAME, Slice.of(0, SERVICE_NAME.length), text,
+                    Slice.of(0, text.length), defaultResource);
+        }
     }
 
     /// Sets which log records have an id, by the position of their end; null if none has.
@@ -236,6 +256,9 @@ public final class OtlpReader {
         protobuf.open(body, end, length);
         rows.open(reader, target, result, offset, length);
         try {
+            row.sent.defaultResource = defaultResource.length() == 0
+                    ? 0
+                    : protobuf.append(defaultResource.array(), defaultResource.length());
             RowShaper shaper = shaperOf(signal);
             rows.shapeWith(shaper, rules);
             long request = Slice.of(offset, length);

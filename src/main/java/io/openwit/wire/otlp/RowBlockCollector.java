@@ -8,6 +8,7 @@ import io.openwit.wire.columnar.RowBlockMetadata;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
@@ -92,6 +93,9 @@ final class RowBlockCollector {
     /// Null unless rules parse, discard or set something in this request.
     private @Nullable RowShaper shaper;
 
+    /// What each resource gets without a [#shaper].
+    private AddedAttributes defaults = AddedAttributes.NONE;
+
     private Signal signal = Signal.LOGS;
     private @Nullable OtlpRowReader reader;
     private @Nullable OpenBatchProvider target;
@@ -151,6 +155,10 @@ final class RowBlockCollector {
         if (next != null) {
             next.open(rules, result().rules());
         }
+        long service = row.sent.defaultResource;
+        defaults = service == 0
+                ? AddedAttributes.NONE
+                : new AddedAttributes(new long[] {row.protobuf.first(ResourceTag.ATTRIBUTES, service)}, 0, 0);
     }
 
     /// Clears the block after it has been stored, or before a new request.
@@ -190,7 +198,7 @@ final class RowBlockCollector {
         endScope();
         resourceAndScope.readResource(
                 signal, row.sent.resource, row.sent.resourceUrl,
-                shaper == null ? AddedAttributes.NONE : shaper.ofResource());
+                shaper == null ? defaults : shaper.ofResource());
         resourceStored = false;
         scopeStored = false;
         scopeRead = false;

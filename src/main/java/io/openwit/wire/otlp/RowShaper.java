@@ -97,6 +97,9 @@ final class RowShaper {
     /// The last attributes that `parse` has found for a resource.
     private long lastParsedResource;
 
+    /// The content of the next [UndecodedRow#parsedResource].
+    private final ByteSink resource = new ByteSink(ByteSink.MAX_BYTES);
+
     /// The current row as conditions see it, and as it is stored. They differ if `parse` has applied `redact`.
     private Version asSent = new Version(0, 0);
 
@@ -170,7 +173,7 @@ final class RowShaper {
         ofResources.open();
         forgetAppended();
         // The first resource is read with these attributes, so that it is usually read only once.
-        ofResources.of(unconditional & ~computing, 0);
+        ofResources.of(unconditional & ~computing, sent.parsedResource);
         ofRows.of(unconditional & ~computing, 0);
     }
 
@@ -325,7 +328,9 @@ final class RowShaper {
         }
     }
 
-    private void useParsedResource(long fields) {
+    /// @param parsed 0 if `parse` has found nothing for the resource
+    private void useParsedResource(long parsed) {
+        long fields = parsed == 0 ? sent.defaultResource : parsed;
         sent.resources += fields == sent.parsedResource ? 0 : 1;
         sent.parsedResource = fields;
     }
@@ -347,10 +352,13 @@ final class RowShaper {
         ofResources.forgetAppended();
     }
 
-    private long appendIfNew(ByteSink resource) throws MalformedRequestException {
-        if (resource.length() == 0) {
+    private long appendIfNew(ByteSink parsed) throws MalformedRequestException {
+        if (parsed.length() == 0) {
             return 0;
         }
+        resource.trim();
+        resource.put(parsed.array(), 0, parsed.length());
+        resource.put(protobuf.bytes(), Slice.at(sent.defaultResource), Slice.length(sent.defaultResource));
         if (!Arrays.equals(protobuf.bytes(), Slice.at(lastParsedResource), Slice.end(lastParsedResource),
                 resource.array(), 0, resource.length())) {
             lastParsedResource = append(resource);

@@ -79,7 +79,7 @@ final class StoredKeyNames {
     static StoredKeyNames of(
             AttributeKeySorter keys, byte[] protobuf, boolean repeats, long added, BitSet tooLong, int maxEntries,
             AttributeKeyRules rules, Equality values) {
-        return rules.isPlain()
+        return rules.isPlain() && added == 0
                 ? ofPlain(keys, protobuf, repeats, tooLong, maxEntries)
                 : ofRuled(keys, protobuf, added, tooLong, maxEntries, rules, values);
     }

@@ -31,8 +31,11 @@ final class UndecodedRow {
     long resource;
     long resourceUrl;
 
-    /// The fields of a Resource that `parse` has found in the row.
+    /// The fields of a Resource that `parse` has found in the row, followed by [#defaultResource].
     long parsedResource;
+
+    /// The field of a Resource with the service of rows that name none; 0 if the request has no such default.
+    long defaultResource;
 
     long scope;
     long scopeUrl;

@@ -34,6 +34,8 @@ class InputDeadLetterRedriverTest {
     private final SourceFixture source = new SourceFixture();
     private KafkaPayloadFormat format = KafkaPayloadFormat.NDJSON;
 
+    private String pattern = "lines";
+
     /// The rejected rows of the letter; 0 for a whole record.
     private int rows;
 
@@ -62,6 +64,20 @@ class InputDeadLetterRedriverTest {
     @Test
     void aRedactedRecordGetsItsTenantFromTheRuleOfItsTopic() throws Exception {
         assertThat(row(send(MILLIS, "ndjson_redacted"))).containsEntry("tenant", "acme").containsEntry("body", "m");
+    }
+
+    @Test
+    void aRecordAndItsRejectedRowsGetTheServiceOfTheirTopic() throws Exception {
+        Batch before = send(MILLIS, null);
+        pattern = "{service}";
+        Batch after = send(MILLIS, null);
+
+        assertThat(row(before).get("service_name")).isNull();
+        assertThat(row(after)).containsEntry("service_name", "lines");
+        assertThat(after.header().partHigh(0)).isEqualTo(before.header().partHigh(0));
+        assertThat(after.header().fingerprintHigh(0)).isEqualTo(before.header().fingerprintHigh(0));
+        rows = 1;
+        assertThat(row(send(MILLIS, "ndjson"))).containsEntry("service_name", "lines");
     }
 
     @Test
@@ -111,7 +127,7 @@ class InputDeadLetterRedriverTest {
         TenantId acme = new TenantId("acme");
         InputDeadLetterRedriver redrive =
                 new InputDeadLetterRedriver(
-                        List.of(new TopicMapping("lines", format, Signal.LOGS, acme, false, false)));
+                        List.of(new TopicMapping(pattern, format, Signal.LOGS, acme, false, false)));
         redrive.through(source.gateway);
         redrive.send("1", new InputDeadLetter(Instant.EPOCH, "kafka", rows > 0 ? acme : null,
                 rows > 0 ? Signal.LOGS : null, "", rows, place, recordMillis, payload)).join();

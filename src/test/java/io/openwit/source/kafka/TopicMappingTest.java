@@ -10,6 +10,8 @@ import io.openwit.source.kafka.KafkaRecord.Header;
 import io.openwit.source.kafka.TopicMapping.Stream;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TopicMappingTest {
     private static TopicMapping rule(String pattern) {
@@ -41,6 +43,66 @@ class TopicMappingTest {
                 .isEqualTo(new Stream(Signal.TRACES, new TenantId("acme")));
         assertThat(rule.matches("otlp_span")).isFalse();
         assertThat(rule.matches("otlp_profiles")).isFalse();
+    }
+
+    private static TopicMapping text(String pattern) {
+        return new TopicMapping(pattern, KafkaPayloadFormat.TEXT, null, null, false, false);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            {service},          cart,            default, cart
+            {service},          a,               default, a
+            logs.{service},     logs.cart.v1,    default, cart.v1
+            logs.{service}.*,   logs.cart.eu.v1, default, cart
+            *.{service},        logs.eu.cart,    default, cart
+            *_{service},        eu_cart,         default, cart
+            {service}-logs,     cart-api-logs,   default, cart-api
+            {tenant}-{service}, acme-cart-api,   acme,    cart-api
+            {tenant}-*,         acme-app-logs,   acme,
+            {tenant}-logs,      acme-eu-logs,    acme-eu,
+            {tenant},           _acme,           _acme,
+            *,                  cart,            default,
+            *logs*,             logs,            default,
+            _*,                 _audit,          default,
+            """)
+    void aPatternMatchesManyTopics(String pattern, String topic, String tenant, String service) {
+        TopicMapping rule = text(pattern);
+
+        assertThat(topic).matches(rule.subscription());
+        assertThat(rule.topic()).isEmpty();
+        assertThat(rule.streamOf(topic, List.of()).tenant().value()).isEqualTo(tenant);
+        assertThat(rule.serviceOf(topic)).isEqualTo(service);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            *,              __consumer_offsets
+            {service},      __transaction_state
+            *_{service},    __consumer_offsets
+            *s,             _schemas
+            logs.*,         logs-cart
+            logs.{service}, logs.
+            """)
+    void aPatternLeavesOutInternalAndOtherTopics(String pattern, String topic) {
+        assertThat(text(pattern).matches(topic)).isFalse();
+        assertThat(topic).doesNotMatch(text(pattern).subscription());
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            '',                  cannot be a topic's name
+            ^logs.*,             cannot be a topic's name
+            logs-?,              cannot be a topic's name
+            {servce},            cannot be a topic's name
+            {service}.{service}, at most once each
+            {tenant}.{tenant},   at most once each
+            logs.**,             needs a character
+            {service}*,          needs a character
+            {tenant}{service},   needs a character
+            """)
+    void aBadPatternIsExplained(String pattern, String explanation) {
+        assertThatThrownBy(() -> text(pattern)).hasMessageContainingAll('"' + pattern + '"', explanation);
     }
 
     @Test

@@ -1,0 +1,123 @@
+package io.openwit.gateway.rules;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.Signal;
+import io.openwit.config.rules.KafkaConfigCheck;
+import io.openwit.gateway.limits.RequestBody;
+import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.TopicMapping;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// The service that an entry of `ingestion.kafka.topics` gives to rows without one.
+class TopicServiceTest extends ShapingFixture {
+    private static final String TEXT = "{pattern: '{service}', format: text}";
+
+    /// Reads one record of the topic `cart`.
+    private List<Map<String, @Nullable Object>> read(String entry, byte[] value) throws Exception {
+        TopicMapping rule = KafkaConfigCheck.topics(config("ingestion.kafka.topics: [" + entry + "]")).getFirst();
+        source.batches.clear();
+        try (RequestBody body = source.gateway.newBody(ACME, "kafka")) {
+            body.write(value, 0, value.length);
+            SourceRange place = new SourceRange("cart", 0, 7, 7);
+            source.gateway.submit(rule.request(rule.streamOf("cart", List.of()), body, place, 0, false))
+                    .outcome().join();
+        }
+        return rows();
+    }
+
+    private List<Map<String, @Nullable Object>> read(String entry, String value) throws Exception {
+        return read(entry, value.getBytes(UTF_8));
+    }
+
+    @Test
+    void theServiceOfTheRecordComesFirstThenThatOfTheEntryThenThatOfTheName() throws Exception {
+        String lines = "{\"msg\":\"a\"}\n{\"msg\":\"b\",\"service\":\"own\"}\n{\"msg\":\"c\"}";
+
+        assertThat(read("{pattern: '{service}', format: ndjson}", lines)).extracting("service_name")
+                .containsExactly("cart", "own", "cart");
+        assertThat(read("{pattern: '{service}', format: ndjson, service: 购物车}", lines)).extracting("service_name")
+                .containsExactly("购物车", "own", "购物车");
+        assertThat(read("{pattern: '*', format: ndjson}", lines)).extracting("service_name")
+                .containsExactly(null, "own", null);
+        assertThat(read("{pattern: '{service}', format: ndjson}", lines)).extracting("resource")
+                .contains(Map.of("service.name", "own"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void eachSignalGetsTheServiceAndIsStillRecognised(Signal signal) throws Exception {
+        byte[] value = SourceFixture.request(signal, 1);
+        read("{pattern: cart, signal: " + signal.label() + "}", value);
+        BatchHeader before = source.batches.getFirst().header();
+
+        assertThat(read("{pattern: cart, service: shop, signal: " + signal.label() + "}", value).getFirst())
+                .containsEntry("service_name", "shop").containsEntry("resource", Map.of("service.name", "shop"));
+        BatchHeader after = source.batches.getFirst().header();
+        assertThat(after.fingerprintHigh(0)).isEqualTo(before.fingerprintHigh(0));
+        assertThat(after.partHigh(0)).isEqualTo(before.partHigh(0));
+    }
+
+    @Test
+    void aRecordWithItsOwnServiceGivesTheSameRowAndIsStillRecognised() throws Exception {
+        byte[] value = request("own", log("a", "k", "v"));
+        List<Map<String, @Nullable Object>> rows = read("{pattern: cart, signal: logs}", value);
+        BatchHeader before = source.batches.getFirst().header();
+
+        assertThat(read("{pattern: cart, signal: logs, service: shop}", value)).isEqualTo(rows);
+        assertThat(source.batches.getFirst().header().fingerprintHigh(0)).isEqualTo(before.fingerprintHigh(0));
+    }
+
+    @Test
+    void otlpInJsonGetsTheService() throws Exception {
+        String value = "{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[{\"body\":{\"stringValue\":\"a\"}}]}]}]}";
+
+        assertThat(read("{pattern: '{service}', signal: logs, format: otlp_json}", value)).extracting("service_name")
+                .containsExactly("cart");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            set: [{resource: {env: prod}}]                                             | cart cart cart
+            set: [{resource: {service.name: other}}]                                   | cart cart cart
+            set: [{resource: {service.name: other}, overwrite: true}]                  | other other other
+            set: [{resource: {env: {sql: service_name}}, signal: logs}]                | cart cart cart
+            discard: [{name: d, signal: logs, where: "body = 'a'"}]                    | cart cart
+            parse: [{}]                                                                | cart own cart
+            parse: [{}];redact.find: [email]                                           | cart own cart
+            parse: [{where: "service_name = 'cart'"}]                                  | cart own cart
+            parse: [{}];discard: [{name: d, signal: logs, where: "service_name = 'cart'"}] | own
+            """)
+    void rulesSeeTheService(String rules, String services) throws Exception {
+        use(Signal.LOGS, rules.replace(';', '\n'));
+        String lines = "a\n{\"msg\":\"b\",\"service\":\"own\"}\n"
+                + "{\"msg\":\"by ann@example.com\",\"resource\":{\"host.name\":\"h\"}}";
+
+        assertThat(read(TEXT, lines)).extracting("service_name").containsExactly((Object[]) services.split(" "));
+    }
+
+    @Test
+    void aLongRecordKeepsTheServiceAndTheNextRequestHasNone() throws Exception {
+        use(Signal.LOGS, "parse: [{}]");
+
+        assertThat(read(TEXT, "level=info msg=m n=1\n".repeat(20_000))).extracting("service_name")
+                .hasSize(20_000).containsOnly("cart");
+        assertThat(stored(SourceFixture.request(Signal.LOGS, 1)).getFirst().get("service_name")).isNull();
+    }
+
+    @Test
+    void anEmptyServiceIsAMistake() {
+        assertThatThrownBy(() -> read("{pattern: cart, format: text, service: ''}", "a"))
+                .hasMessageContaining("service is empty");
+    }
+}
