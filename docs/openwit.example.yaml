@@ -579,8 +579,9 @@ metastore:
     max_bytes: ""
 
 memory:
-  # GiB of memory that the process may take; the heap and the limits that are not set are chosen to fit; by default the
-  # limit of the container, or else 1, or 2 with storage inside, and more if many outputs need it
+  # GiB of memory that the process may take; the heap, the number of processors in use and the limits that are not set
+  # are chosen to fit; by default the limit of the container, or else 1, or 2 with storage inside, and more if many
+  # outputs need it
   max_memory_gb: ""
 
 security:

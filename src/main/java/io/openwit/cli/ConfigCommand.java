@@ -2,9 +2,11 @@ package io.openwit.cli;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
+import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.rules.CrossKeyChecks;
+import io.openwit.config.rules.MemoryPlan;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -30,11 +32,12 @@ final class ConfigCommand extends CommandGroup {
         private Path file;
 
         @Override
-        public Integer call() {
+        public Integer call() throws CommandException {
             try {
                 Config config =
                         CrossKeyChecks.read(Optional.of(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
                 CrossKeyChecks.warnings(config, Instant.now()).forEach(this::tell);
+                MemoryPlan.ofStart(config);
                 long written = config.settings().stream()
                         .filter(setting -> !setting.origin().equals(Config.DEFAULT))
                         .count();

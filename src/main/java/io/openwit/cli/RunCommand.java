@@ -96,11 +96,11 @@ public final class RunCommand extends Subcommand {
         JvmFlagChecker.check();
         if (printHeap) {
             MemoryPlan plan = plan();
-            say(plan.heapFlag() + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
+            say(String.join(" ", jvmFlags(plan)) + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
             return ExitCode.DONE;
         }
         if (HeapSizeRestart.isProvisional()) {
-            restartIfThePlanNeedsAnotherHeap();
+            restartIfThePlanNeedsOtherFlags();
         }
         prepareNativeCode();
         SighupHandler.listen(ReloadRequests::add);
@@ -160,16 +160,19 @@ public final class RunCommand extends Subcommand {
     }
 
     /// @throws ConfigException the configuration has a mistake, or is incomplete without a file that is a pipe
-    private MemoryPlan plan() throws ConfigException {
+    private MemoryPlan plan() throws CommandException, ConfigException {
         // A pipe can be read only once, and the node has to read it.
-        return MemoryPlan.of(
-                read(Optional.ofNullable(file).filter(Files::isRegularFile)), ContainerMemoryLimit.limitBytes());
+        return MemoryPlan.ofStart(read(Optional.ofNullable(file).filter(Files::isRegularFile)));
     }
 
-    private void restartIfThePlanNeedsAnotherHeap() throws CommandException, InterruptedException {
+    private static List<String> jvmFlags(MemoryPlan plan) {
+        return plan.jvmFlags(Runtime.getRuntime().availableProcessors());
+    }
+
+    private void restartIfThePlanNeedsOtherFlags() throws CommandException, InterruptedException {
         try {
             MemoryPlan plan = plan();
-            HeapSizeRestart.ensure(plan.heapFlag(), plan.hasRoomForAotCache());
+            HeapSizeRestart.ensure(jvmFlags(plan), plan.hasRoomForAotCache());
         } catch (ConfigException e) {
             LOG.log(Level.FINE, "the heap stays as it is, and the start reports any mistake", e);
         }

@@ -13,6 +13,9 @@ final class ColumnsPool {
     /// Most memory of unused columns in the pools of all workers. Columns returned beyond it are dropped.
     private static final long MAX_IDLE_BYTES = 64L << 20;
 
+    /// With many workers, each pool still has room for a full batch. It is part of [GatewayConfig#WORKER_BYTES].
+    private static final long LEAST_IDLE_BYTES_OF_WORKER = 16L << 20;
+
     private final long maxIdleBytes;
 
     /// The unused columns of each [Signal], by its ordinal.
@@ -25,7 +28,7 @@ final class ColumnsPool {
 
     /// @param workers number of workers; each has its own pool
     ColumnsPool(int workers) {
-        maxIdleBytes = MAX_IDLE_BYTES / workers;
+        maxIdleBytes = Math.max(LEAST_IDLE_BYTES_OF_WORKER, MAX_IDLE_BYTES / workers);
         for (Signal signal : Signal.values()) {
             idle.add(signal.ordinal(), new ArrayDeque<>());
         }

@@ -42,7 +42,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -88,7 +87,6 @@ public final class Gateway implements AutoCloseable {
     private final SeenAttributeTypes schemas = new SeenAttributeTypes();
     private final DryRun dryRun;
     private final List<GatewayWorker> workers = new ArrayList<>();
-    private final AtomicInteger nextWorker = new AtomicInteger();
     private volatile boolean closed;
 
     /// @param tokens null if authentication is switched off
@@ -126,7 +124,8 @@ public final class Gateway implements AutoCloseable {
         pool = new BufferPool(config.maxRequestBytes(), bufferBytes / POOL_SHARE);
         shared = new GatewayDependencies(
                 config, routes, key, clocks, clockSuspect, rules, rejects, telemetry, permits, pool,
-                new BatchOriginGenerator(incarnation), schemas, new RuleWatch(rules, clocks, telemetry));
+                new BatchOriginGenerator(incarnation), schemas, new RuleWatch(rules, clocks, telemetry),
+                HeavyRequestTurn.turnsOf(config.limits().workers()));
         IngestNodeDelivery delivery = new IngestNodeDelivery(shared, jitter, virtualThreads);
         for (int i = 0; i < config.limits().workers(); i++) {
             workers.add(new GatewayWorker(shared, delivery));
@@ -140,6 +139,11 @@ public final class Gateway implements AutoCloseable {
     /// The workers. The caller steps each with its own thread as long as there are requests.
     public List<Stepper> workers() {
         return List.copyOf(workers);
+    }
+
+    /// How many processors the gateway may keep busy. A source has as many event loops and decompressors.
+    public int processors() {
+        return workers.size();
     }
 
     /// Whether this gateway has given the name to a batch since it started.
@@ -355,18 +359,21 @@ public final class Gateway implements AutoCloseable {
     }
 
     /// Chooses the same worker for the small requests of a tenant and signal, so that they share batches. For large
-    /// requests, and if that worker has a backlog, chooses workers in turn, but takes the next one if it has less to
-    /// do.
+    /// requests, and if that worker has a backlog, chooses the first of the workers that have the least to do. So a
+    /// light load fills the pools of only a few workers.
     private GatewayWorker pickWorker(ExportRequest request) {
         int stream = request.caller().tenant().hashCode() + request.signal().ordinal();
         GatewayWorker usual = workers.get(Math.floorMod(stream, workers.size()));
         if (request.body().length() < LARGE_BYTES && usual.waitingBytes() < BACKLOG_BYTES) {
             return usual;
         }
-        int turn = Math.floorMod(nextWorker.getAndIncrement(), workers.size());
-        GatewayWorker first = workers.get(turn);
-        GatewayWorker second = workers.get((turn + 1) % workers.size());
-        return second.waitingBytes() < first.waitingBytes() ? second : first;
+        GatewayWorker freest = workers.getFirst();
+        for (GatewayWorker worker : workers) {
+            if (worker.waitingBytes() < freest.waitingBytes()) {
+                freest = worker;
+            }
+        }
+        return freest;
     }
 
     private PendingAnswer refused(ExportRequest request, String reason, Outcome outcome) {

@@ -13,6 +13,10 @@ import java.time.Duration;
 /// @param maxRequestBytes most bytes of one request at any source, after decompression
 /// @param reader limits for one row; `maxPartBytes` is replaced by the bytes of a batch, or by what fits in a message
 public record GatewayConfig(ConfigValues keys, int maxRequestBytes, RowContentLimits reader, Limits limits) {
+    /// The heap that a worker needs beside the buffer for requests: the columns of one request that is not
+    /// [heavy][HeavyRequestTurn], unused columns, and the memory in which it seals a batch.
+    public static final long WORKER_BYTES = 48L << 20;
+
     /// The limits that have no key.
     ///
     /// @param workers number of threads that read requests into columns
@@ -21,8 +25,9 @@ public record GatewayConfig(ConfigValues keys, int maxRequestBytes, RowContentLi
     /// @param sendAttempts how often the delivery of a batch may fail before its requests are *Unavailable*
     /// @param sendBackoff average pause before the second attempt; it doubles with each further attempt
     public record Limits(int workers, int maxOpenBatches, long maxOpenBytes, int sendAttempts, Duration sendBackoff) {
+        /// Even the smallest open batch takes memory, so the workers share a total of 2,048.
         public static Limits of(int workers) {
-            return new Limits(workers, 1024, 64L << 20, 3, Duration.ofMillis(200));
+            return new Limits(workers, 2048 / Math.max(2, workers), 64L << 20, 3, Duration.ofMillis(200));
         }
     }
 

@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 
-/// Reads requests into the columns of its open batches. There is one worker for each core, and each has its own thread.
+/// Reads requests into the columns of its open batches. There is one worker for each processor that the memory plan
+/// allows, and each has its own thread.
 ///
 /// While that thread sleeps and no batch is open, the thread that offers a small request reads it itself. To wake a
 /// second thread with cold caches would cost more than the rows.

@@ -11,6 +11,7 @@ import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.OpenBatch.Key;
+import io.openwit.gateway.limits.BufferPool;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.BatchSealer.Codec;
 import java.time.Duration;
@@ -50,13 +51,14 @@ final class OpenBatches {
     private final BatchOriginGenerator origins;
     private final Telemetry telemetry;
     private final Metrics metrics;
-    private final BatchSealer sealer;
+    private final BufferPool buffers;
     private final ColumnsPool pool;
     private final BatchLinger linger;
 
     /// The open batches; the least recently used one is first.
     private final LinkedHashMap<Key, OpenBatch> open = new LinkedHashMap<>();
 
+    private BatchSealer sealer;
     private long openBytes;
 
     /// The earliest timeout of an open batch, or an earlier moment. Undefined if no batch is open.
@@ -75,7 +77,8 @@ final class OpenBatches {
         origins = shared.origins();
         pool = new ColumnsPool(limits.workers());
         linger = new BatchLinger(batchTimeout);
-        sealer = new BatchSealer(Codec.LZ4_FRAME, shared.buffers()::room);
+        buffers = shared.buffers();
+        sealer = newSealer();
         clocks = shared.clocks();
         telemetry = shared.telemetry();
         metrics = telemetry.metrics();
@@ -218,8 +221,14 @@ final class OpenBatches {
         }
     }
 
+    /// Returns the memory that earlier batches have left behind.
     void clearPool() {
         pool.clear();
+        sealer = newSealer();
+    }
+
+    private BatchSealer newSealer() {
+        return new BatchSealer(Codec.LZ4_FRAME, buffers::room);
     }
 
     /// Seals a batch and sends it.

@@ -67,6 +67,7 @@ final class RequestDecoder {
     private final ArrowMemoryPermits arrowMemory;
     private final EqualRowNumbering ordinals = new EqualRowNumbering();
     private final OpenBatches open;
+    private final HeavyRequestTurn heavyTurn;
 
     RequestDecoder(GatewayDependencies shared, OpenBatches open) {
         this.shared = shared;
@@ -74,7 +75,8 @@ final class RequestDecoder {
         GatewayConfig config = shared.config();
         bufferBytes = config.keys().get(GatewaySettings.BUFFER_BYTES);
         metrics = shared.telemetry().metrics();
-        reader = new RequestToColumnsReader(shared, result);
+        heavyTurn = new HeavyRequestTurn(shared.heavyTurns(), shared.telemetry().loopTimes());
+        reader = new RequestToColumnsReader(shared, result, heavyTurn::take);
         shared.ruleWatch().watch(result.rules());
         rejectedRows = new RejectedRowCopier(config.reader());
         transcodingMemory = new TranscodingBuffers(shared.permits(), shared.buffers());
@@ -112,6 +114,8 @@ final class RequestDecoder {
                                 + " source=" + request.source() + " bytes=" + request.body().length(),
                         e);
             }
+        } finally {
+            heavyTurn.end();
         }
         if (!pending.keepsBody()) {
             request.body().releaseArray();

@@ -26,6 +26,7 @@ final class RequestToColumnsReader {
     private final RowContentLimits limits;
     private final GatewayDependencies shared;
     private final RequestRowOutcomes result;
+    private final Runnable whenHeavy;
     private final LogBodyFieldParser bodies = new LogBodyFieldParser();
     private OtlpReader usual;
 
@@ -36,7 +37,9 @@ final class RequestToColumnsReader {
     private SeenAttributeKeys seen = SeenAttributeKeys.NONE;
 
     /// @param result receives the counts of each request
-    RequestToColumnsReader(GatewayDependencies shared, RequestRowOutcomes result) {
+    /// @param whenHeavy as in [OtlpReader#whenHeavy]
+    RequestToColumnsReader(GatewayDependencies shared, RequestRowOutcomes result, Runnable whenHeavy) {
+        this.whenHeavy = whenHeavy;
         this.shared = shared;
         limits = shared.config().reader();
         this.result = result;
@@ -105,6 +108,7 @@ final class RequestToColumnsReader {
             throws MalformedRequestException {
         ExportRequest request = inProgress.pending().request();
         last = with;
+        with.whenHeavy(whenHeavy);
         with.parseBodiesWith(bodies);
         with.rules(rules, seen);
         with.keepHashes(request.encoding().isRedacted());

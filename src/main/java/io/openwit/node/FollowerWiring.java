@@ -16,6 +16,7 @@ import io.openwit.cluster.StartEpochFinder;
 import io.openwit.config.rules.ConfiguredOutputs;
 import io.openwit.config.rules.DeriveConfigFactory;
 import io.openwit.config.rules.LakeConfigCheck;
+import io.openwit.config.rules.MemoryPlan;
 import io.openwit.config.rules.ResendConnectionOptions;
 import io.openwit.config.rules.StorageEndpointConfigReader;
 import io.openwit.follower.FollowerLifecycle;
@@ -148,7 +149,7 @@ final class FollowerWiring {
         List<FollowerService> all = new ArrayList<>();
         copy.ifPresent(all::add);
         storage.ifPresent(all::add);
-        DeriveConfigFactory ofDerive = new DeriveConfigFactory(Runtime.getRuntime().maxMemory());
+        DeriveConfigFactory ofDerive = new DeriveConfigFactory(MemoryPlan.heapOfProcess());
         DeriveService derive =
                 new DeriveService(wiring, disk, node, config.wal().segmentBytes(), ofDerive.wanted(wiring.config()));
         outputs.alsoRun(() -> derive.follow(ofDerive.wanted(present.get())));

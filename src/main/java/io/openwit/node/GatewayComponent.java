@@ -10,6 +10,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.InitialMetricSeries;
 import io.openwit.config.rules.GatewayConfigFactory;
+import io.openwit.config.rules.MemoryPlan;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.RejectedRowSink;
 import io.openwit.gateway.RuleWatch;
@@ -50,6 +51,7 @@ final class GatewayComponent {
     /// @param nodes the caller closes them, after this component
     GatewayComponent(
             Wiring wiring,
+            MemoryPlan memory,
             Optional<TokenLookup> tokens,
             Supplier<Map<TenantId, Quota>> quotas,
             RowRuleSupplier rules,
@@ -59,7 +61,7 @@ final class GatewayComponent {
         working = wiring.threads();
         accessCheck = wiring.threads();
         gateway = new Gateway(
-                GatewayConfigFactory.of(wiring.config()),
+                GatewayConfigFactory.of(wiring.config(), memory.processors()),
                 tokens.orElse(null),
                 quotas,
                 nodes.routes(),

@@ -303,7 +303,7 @@ final class Startup {
             throws CommandException {
         // Steps run in reverse order, so the connections close after the gateway, and also if its start fails.
         shutdownSteps.add("gateway", nodes.closing()::run);
-        GatewayComponent gateway = new GatewayComponent(wiring, clients, quotas, reloaded, rejected, nodes);
+        GatewayComponent gateway = new GatewayComponent(wiring, memory, clients, quotas, reloaded, rejected, nodes);
         shutdownSteps.add("gateway", gateway::stop);
         rejected.redriveThrough(gateway.gateway());
         admin.show(gateway);

@@ -24,7 +24,7 @@ public final class BodyReader {
     private final int maxBytes;
 
     /// Limits the memory that has no permits: large blocks, and bodies up to [#MAX_UNCOVERED_BYTES].
-    private final Semaphore turns = new Semaphore(Runtime.getRuntime().availableProcessors());
+    private final Semaphore turns;
 
     /// How a body is compressed.
     ///
@@ -40,8 +40,10 @@ public final class BodyReader {
     }
 
     /// @param maxBytes of a body, both as it arrives and after decompression
-    public BodyReader(int maxBytes) {
+    /// @param processors most bodies in [#rewrite] at a time
+    public BodyReader(int maxBytes, int processors) {
         this.maxBytes = maxBytes;
+        turns = new Semaphore(processors);
     }
 
     public int maxBytes() {
@@ -121,7 +123,7 @@ public final class BodyReader {
     public static void unpackValue(RequestBody body) throws BodyRejectedException {
         try {
             if (isPacked(body)) {
-                new BodyReader(body.maxBytes()).unpack(body);
+                new BodyReader(body.maxBytes(), 1).unpack(body);
             }
         } catch (LargeBodyException _) {
             throw new BodyRejectedException(new Rejected(
@@ -131,7 +133,7 @@ public final class BodyReader {
         }
     }
 
-    /// Lets `content` write a body again. Blocks while as many bodies as there are cores are being written.
+    /// Lets `content` write a body again. Blocks while as many bodies as there are processors are being written.
     public void rewrite(RequestBody body, RequestBody.Rewriter content) throws IOException, BodyRejectedException {
         turns.acquireUninterruptibly();
         try {

@@ -9,6 +9,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import io.openwit.cli.Main;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ import java.util.jar.Manifest;
 
 /// The script and the class path of this build in the layout of a package, so that a [Container] needs no
 /// `mvn package`. The container mounts [#CLASSES] at `lib/classes`.
-final class BuiltPackage {
+public final class BuiltPackage {
     static final Path CLASSES = Path.of(Main.class.getProtectionDomain().getCodeSource().getLocation().getPath());
 
     private static final Path HOME = Path.of("target", "container-package").toAbsolutePath();
@@ -39,6 +40,23 @@ final class BuiltPackage {
             isMade = true;
         }
         return HOME;
+    }
+
+    /// Lays the package out in a new directory, for use outside a container.
+    ///
+    /// @return the script
+    public static Path scriptIn(Path directory) throws IOException {
+        Path lib = Files.createDirectories(directory.resolve("lib"));
+        try (DirectoryStream<Path> jars = Files.newDirectoryStream(home().resolve("lib"), "*.jar")) {
+            for (Path jar : jars) {
+                Files.createSymbolicLink(lib.resolve(jar.getFileName()), jar);
+            }
+        }
+        // The JVM looks for the class path beside the real file.
+        Files.copy(HOME.resolve("lib/openwit.jar"), lib.resolve("openwit.jar"), REPLACE_EXISTING);
+        Files.createSymbolicLink(lib.resolve("classes"), CLASSES);
+        Path bin = Files.createDirectory(directory.resolve("bin"));
+        return Files.copy(HOME.resolve("bin/openwit"), bin.resolve("openwit"), COPY_ATTRIBUTES);
     }
 
     /// Replaces files by renaming, because the containers of another test process may be running them.

@@ -54,6 +54,9 @@ public final class GatewayFixture implements AutoCloseable {
     /// Runs when a request is decoded.
     volatile Runnable whileReading = () -> {};
 
+    /// Runs when a batch has been sealed.
+    volatile Runnable whileSealing = () -> {};
+
     /// The rules for all tenants.
     volatile RowRules rules = RowRules.NONE;
 
@@ -65,6 +68,7 @@ public final class GatewayFixture implements AutoCloseable {
 
     /// The settings that a test can change.
     public static final class Limits {
+        int workers = 1;
         int batchRows = 1000;
         int batchBytes = 1 << 20;
         int maxOpenBatches = 100;
@@ -83,7 +87,7 @@ public final class GatewayFixture implements AutoCloseable {
                     GatewayKeys.of(batchRows, batchBytes, TIMEOUT, maxBufferBytes, maxBufferRequests),
                     maxRequestBytes,
                     rows,
-                    new GatewayConfig.Limits(1, maxOpenBatches, maxOpenBytes, sendAttempts, Duration.ofMillis(1)));
+                    new GatewayConfig.Limits(workers, maxOpenBatches, maxOpenBytes, sendAttempts, Duration.ofMillis(1)));
         }
     }
 
@@ -113,6 +117,7 @@ public final class GatewayFixture implements AutoCloseable {
                 RejectedRowSink.COUNTED,
                 telemetry,
                 task -> {
+                    whileSealing.run();
                     sealed.incrementAndGet();
                     threads.execute(task);
                 },
@@ -143,11 +148,15 @@ public final class GatewayFixture implements AutoCloseable {
     }
 
     private Call submit(byte[] request, Callable<Outcome> export) {
-        long before = worker.waitingBytes();
+        long before = waitingBytes();
         Call call = new Call(threads.submit(export));
         await().pollInterval(Duration.ofMillis(1))
-                .until(() -> worker.waitingBytes() == before + request.length || call.answer.isDone());
+                .until(() -> waitingBytes() == before + request.length || call.answer.isDone());
         return call;
+    }
+
+    private long waitingBytes() {
+        return gateway.workers().stream().mapToLong(each -> ((GatewayWorker) each).waitingBytes()).sum();
     }
 
     /// Passes a request to the gateway in the same way as an OTLP server.

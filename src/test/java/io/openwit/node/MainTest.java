@@ -30,6 +30,9 @@ import picocli.CommandLine;
 
 @Tag(Effort.SLOW)
 class MainTest {
+    /// A large machine gets the second flag.
+    private static final String HEAP_OF_896_MIB = "-Xmx896m( -XX:ActiveProcessorCount=\\d+)?\n";
+
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
 
@@ -141,7 +144,7 @@ class MainTest {
     void forwardCountsForTheHeapAndIsCheckedBeforeAStart() {
         assertThat(openwit("run", "--print-heap", "--set", "memory.max_memory_gb=2", "--forward", "http://b.example"))
                 .isZero();
-        assertThat(out.toString()).as("no share for storage").isEqualTo("-Xmx896m\n");
+        assertThat(out.toString()).as("no share for storage").matches(HEAP_OF_896_MIB);
 
         assertThat(openwit("run", "--print-heap", "--forward", "http://localhost:4318")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("--forward: otlp.endpoint is this node's own port 4318");
@@ -153,7 +156,7 @@ class MainTest {
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
 
         assertThat(openwit("run", "--print-heap", "--set", "memory.max_memory_gb=4")).isZero();
-        assertThat(out.toString()).isEqualTo("-Xmx896m\n");
+        assertThat(out.toString()).matches(HEAP_OF_896_MIB);
         // Opening the pipe would wait for ever, because no process writes to it.
         assertTimeoutPreemptively(Duration.ofMinutes(1),
                 () -> assertThat(openwit("run", "--print-heap", "--config", pipe.toString())).isZero());

@@ -64,8 +64,19 @@ class ScriptTest {
     }
 
     @Test
+    void thePlanKnowsTheSizesOfTheUserAndHasTheLastWordOnProcessors() throws Exception {
+        environment.put("OPENWIT_JAVA_OPTS", "-XX:ActiveProcessorCount=64 -Xms800m -Xmx1g");
+        environment.put("PLAN", "-XX:ActiveProcessorCount=4 -Dopenwit.aot=no-room");
+
+        List<String> jvms = jvms("run");
+
+        assertThat(jvms.getFirst()).contains("-XX:ActiveProcessorCount=64 -Xmx1g", "--print-heap");
+        assertThat(jvms.getLast()).contains("-Xmx1g -XX:ActiveProcessorCount=4 -jar");
+    }
+
+    @Test
     void aNodeLimitsTheArenasOfTheCLibraryUnlessTheUserDoes() throws Exception {
-        assertThat(jvms("run").getLast()).containsPattern(" arenas=[1-9]");
+        assertThat(jvms("run").getLast()).containsPattern(" arenas=[1-4] ");
 
         environment.put("MALLOC_ARENA_MAX", "977");
         assertThat(jvms("run").getLast()).contains(" arenas=977 ");

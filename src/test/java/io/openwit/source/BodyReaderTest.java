@@ -113,7 +113,7 @@ class BodyReaderTest {
         try (RequestBody body = newBody()) {
             body.write(bomb, 0, bomb.length);
 
-            assertThat(new BodyReader(limits.maxRequestBytes).decompressQuickly(GZIP, body)).isFalse();
+            assertThat(new BodyReader(limits.maxRequestBytes, 1).decompressQuickly(GZIP, body)).isFalse();
             assertThat(Arrays.copyOf(body.array(), body.length())).isEqualTo(bomb);
         }
     }
@@ -143,7 +143,7 @@ class BodyReaderTest {
     }
 
     private static void read(Arrival arrival, byte[] packed, RequestBody body) throws Exception {
-        BodyReader reader = new BodyReader(MAX_BYTES);
+        BodyReader reader = new BodyReader(MAX_BYTES, 1);
         body.expect(arrival == Arrival.CHUNKED ? 0 : packed.length);
         int step = arrival == Arrival.COMPLETE ? packed.length : CHUNK_BYTES;
         for (int from = 0; from < packed.length; from += step) {

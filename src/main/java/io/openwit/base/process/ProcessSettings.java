@@ -19,9 +19,9 @@ public final class ProcessSettings {
 
     public static final ConfigKey<Optional<Integer>> MEMORY_GB = MEMORY.key(
             "memory.max_memory_gb", optional(integer(1, 1024)), Optional.empty(),
-            "GiB of memory that the process may take; the heap and the limits that are not set are chosen to fit; by"
-                    + " default the limit of the container, or else 1, or 2 with storage inside, and more if many"
-                    + " outputs need it");
+            "GiB of memory that the process may take; the heap, the number of processors in use and the limits that"
+                    + " are not set are chosen to fit; by default the limit of the container, or else 1, or 2 with"
+                    + " storage inside, and more if many outputs need it");
 
     public static final ConfigKeySection OPERATION = new ConfigKeySection();
 

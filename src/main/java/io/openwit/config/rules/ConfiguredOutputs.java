@@ -38,7 +38,7 @@ public record ConfiguredOutputs(Config config, Clocks clocks, Telemetry telemetr
 
     @Override
     public void checkHeap() throws CommandException {
-        long heap = Runtime.getRuntime().maxMemory();
+        long heap = MemoryPlan.heapOfProcess();
         if (!MemoryPlan.holdsOutputs(config, heap)) {
             throw CommandException.usage("they need " + (OutputMemoryEstimate.heapBytes(config) >> 20)
                     + "MiB, too much for the heap of " + (heap >> 20) + "MiB: restart the node to get a larger heap");

@@ -14,12 +14,17 @@ import io.openwit.source.http.HttpSettings;
 public final class GatewayConfigFactory {
     private GatewayConfigFactory() {}
 
+    /// For a dry run, which has one worker.
     public static GatewayConfig of(Config config) {
+        return of(config, 1);
+    }
+
+    public static GatewayConfig of(Config config, int workers) {
         return new GatewayConfig(
                 config,
                 Math.toIntExact(largestRequest(config)),
                 RowRuleSettings.limits(config).withRetention(retention(config)),
-                GatewayConfig.Limits.of(Runtime.getRuntime().availableProcessors()));
+                GatewayConfig.Limits.of(workers));
     }
 
     /// Rows that storage would drop for their age are rejected at the port, where the client learns about it. A node

@@ -1,5 +1,6 @@
 package io.openwit.config.rules;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.ProcessRole;
@@ -8,6 +9,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.derive.DeriveSettings;
+import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.GatewaySettings;
 import io.openwit.source.SourceSettings;
 import io.openwit.source.grpc.GrpcSettings;
@@ -16,7 +18,9 @@ import io.openwit.storage.config.StorageSettings;
 import io.openwit.wal.ingest.DedupWindow;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.IngestSettings;
+import java.lang.management.ManagementFactory;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -30,13 +34,27 @@ import java.util.stream.Collectors;
 /// @param dedupRows capacity of the dedup window for rows
 /// @param dedupRequests capacity of the dedup window for requests
 /// @param sqlBytes memory for SQL
+/// @param maxProcessors most processors for which the node has threads and pools, on any machine
 public record MemoryPlan(
-        long ceilingBytes, Map<String, Long> parts, int dedupRows, int dedupRequests, long sqlBytes) {
+        long ceilingBytes, Map<String, Long> parts, int dedupRows, int dedupRequests, long sqlBytes,
+        int maxProcessors) {
     private static final long MIB = 1L << 20;
     private static final long GIB = 1L << 30;
 
     /// Code, classes, stacks and the tables of the garbage collector, measured at full load.
     private static final long JVM_BYTES = 150 * MIB;
+
+    /// [#JVM_BYTES] covers the threads of this many processors.
+    private static final int PROCESSORS_OF_JVM = 4;
+
+    /// What a further processor takes outside the heap: threads of the collector and of the compiler, event loops with
+    /// their buffers, and a decompressor.
+    private static final long PROCESSOR_BYTES = 16 * MIB;
+
+    /// The smallest heap covers the gateway's workers for this many processors.
+    private static final int PROCESSORS_OF_HEAP = 2;
+
+    private static final int MAX_PROCESSORS = 64;
 
     /// What a JVM with the AOT cache takes more: it reads all classes of the cache, and not only those that it uses.
     private static final long AOT_BYTES = 50 * MIB;
@@ -128,14 +146,28 @@ public record MemoryPlan(
         if (role.hasIngest() && tail >= IngestConfig.TAIL_STEP_BYTES) {
             parts.put(TAIL, tail - tail % IngestConfig.TAIL_STEP_BYTES);
         }
-        return new MemoryPlan(ceiling, parts, rows, requests, sql);
+        // More processors only add speed as well. With a raised heap, the operator has taken over the sum.
+        long spareHeap = heapBytes - leastHeapBytes(config, followerBytes(config));
+        long byHeap = PROCESSORS_OF_HEAP + spareHeap / GatewayConfig.WORKER_BYTES;
+        long byRest = PROCESSORS_OF_JVM + Math.max(0, ceiling - sum(parts)) / PROCESSOR_BYTES;
+        int processors = Math.clamp(raised > 0 ? byHeap : Math.min(byHeap, byRest), PROCESSORS_OF_HEAP, MAX_PROCESSORS);
+        parts.put("jvm", JVM_BYTES + Math.max(0, processors - PROCESSORS_OF_JVM) * PROCESSOR_BYTES);
+        return new MemoryPlan(ceiling, parts, rows, requests, sql, processors);
+    }
+
+    /// The plan of a node that the script `openwit` starts in the environment of this process.
+    ///
+    /// @throws CommandException as in [#ofProcess], if the operator has chosen the heap
+    public static MemoryPlan ofStart(Config config) throws CommandException {
+        boolean isHeapChosen = System.getenv().getOrDefault("OPENWIT_JAVA_OPTS", "").contains("-Xmx");
+        return isHeapChosen ? ofProcess(config) : of(config, ContainerMemoryLimit.limitBytes());
     }
 
     /// The plan for this process.
     ///
     /// @throws CommandException the heap is too small for the requests and the outputs that the configuration allows
     public static MemoryPlan ofProcess(Config config) throws CommandException {
-        long heap = Runtime.getRuntime().maxMemory();
+        long heap = heapOfProcess();
         long requests = config.get(GatewaySettings.BUFFER_BYTES);
         if (config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway() && requests > heap / 2) {
             throw CommandException.usage("processing.buffer.max_size_bytes is " + requests
@@ -151,14 +183,23 @@ public record MemoryPlan(
         return of(config, ContainerMemoryLimit.limitBytes(), heap);
     }
 
+    /// The value of `-Xmx`. With some collectors, [Runtime#maxMemory] is less.
+    public static long heapOfProcess() {
+        return Long.parseLong(ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+                .getVMOption("MaxHeapSize").getValue());
+    }
+
     /// Whether a heap has room for the outputs beside the requests.
     static boolean holdsOutputs(Config config, long heapBytes) {
         return OutputMemoryEstimate.heapBytes(config) == 0 || heapBesideOutputs(config, heapBytes) >= 0;
     }
 
-    /// What is left for derived series. They, the requests and the outputs may take three quarters of the heap.
+    /// What is left for derived series. They, the requests and the outputs may take three quarters of the heap, or else
+    /// as much as a planned heap of that size has for them.
     static long heapBesideOutputs(Config config, long heapBytes) {
-        return heapBytes / 4 * 3 - requestBytes(config) - OutputMemoryEstimate.heapBytes(config);
+        // The flag for the heap is rounded down to whole MiB.
+        long asPlanned = heapBytes + MIB - leastHeapBytes(config, 0);
+        return Math.max(heapBytes / 4 * 3 - requestBytes(config), asPlanned) - OutputMemoryEstimate.heapBytes(config);
     }
 
     /// The smallest heap for this many bytes of unanswered requests.
@@ -183,8 +224,11 @@ public record MemoryPlan(
     }
 
     private static long plannedHeapBytes(Config config, OptionalLong container) {
-        return heapBytes(config, sharedBytes(config, container),
-                OutputMemoryEstimate.heapBytes(config) + copyBytes(config) + DeriveSettings.read(config).heapBytes());
+        return heapBytes(config, sharedBytes(config, container), followerBytes(config));
+    }
+
+    private static long followerBytes(Config config) {
+        return OutputMemoryEstimate.heapBytes(config) + copyBytes(config) + DeriveSettings.read(config).heapBytes();
     }
 
     private static long copyBytes(Config config) {
@@ -227,9 +271,18 @@ public record MemoryPlan(
         return parts.getOrDefault(TAIL, 0L);
     }
 
-    /// The JVM flag for the heap: `-Xmx448m`.
-    public String heapFlag() {
-        return "-Xmx" + heapBytes() / MIB + "m";
+    /// How many processors the node uses on this machine.
+    public int processors() {
+        return Math.min(maxProcessors, Runtime.getRuntime().availableProcessors());
+    }
+
+    /// The flags that make a JVM follow the plan: `-Xmx448m`, and on a large machine the number of processors. The
+    /// collector, the compiler and the libraries size their threads and pools by that number.
+    public List<String> jvmFlags(int availableProcessors) {
+        String heap = "-Xmx" + heapBytes() / MIB + "m";
+        return availableProcessors > maxProcessors
+                ? List.of(heap, "-XX:ActiveProcessorCount=" + maxProcessors)
+                : List.of(heap);
     }
 
     /// Without room, the node starts without the AOT cache.
@@ -245,12 +298,13 @@ public record MemoryPlan(
         return sumBytes() <= ceilingBytes;
     }
 
-    /// `sum=1010MiB ceiling=1024MiB heap=448MiB …`.
+    /// `sum=1010MiB ceiling=1024MiB heap=448MiB … max_processors=4`.
     @Override
     public String toString() {
         return "sum=" + (sumBytes() + MIB - 1) / MIB + "MiB ceiling=" + ceilingBytes / MIB + "MiB "
                 + parts.entrySet().stream()
                         .map(part -> part.getKey() + "=" + part.getValue() / MIB + "MiB")
-                        .collect(Collectors.joining(" "));
+                        .collect(Collectors.joining(" "))
+                + " max_processors=" + maxProcessors;
     }
 }

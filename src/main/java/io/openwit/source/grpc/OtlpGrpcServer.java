@@ -74,7 +74,7 @@ public final class OtlpGrpcServer implements OtlpSource {
     private static final int MAX_CLOSE_SECONDS = 5;
 
     private final HostPort address;
-    private final GrpcLoops loops = new GrpcLoops();
+    private final GrpcLoops loops;
     private final Server server;
     private final ArrowApiService arrowApi;
     private final GrpcHealthService health;
@@ -95,7 +95,7 @@ public final class OtlpGrpcServer implements OtlpSource {
         int maxMessageBytes = Math.toIntExact(config.get(GrpcSettings.GRPC_MAX_MESSAGE));
         IncomingGrpcExportCall.Source exports = new IncomingGrpcExportCall.Source(
                 gateway,
-                new BodyReader(maxMessageBytes),
+                new BodyReader(maxMessageBytes, gateway.processors()),
                 new SourceRejectionCounter(SOURCE, telemetry.metrics()),
                 virtualThreads,
                 patienceNanos);
@@ -122,6 +122,7 @@ public final class OtlpGrpcServer implements OtlpSource {
                 .maxConnectionAge(MAX_AGE_SECONDS, SECONDS)
                 .maxConnectionAgeGrace(MAX_AGE_GRACE_SECONDS, SECONDS)
                 .decompressorRegistry(GrpcCompressions.decompressors(maxMessageBytes));
+        loops = new GrpcLoops(gateway.processors());
         loops.serve(builder);
         arrowApi =
                 new ArrowApiService(gateway, new SourceRejectionCounter(ArrowApiService.SOURCE, telemetry.metrics()));
@@ -199,7 +200,7 @@ public final class OtlpGrpcServer implements OtlpSource {
     ///
     /// Design note: gRPC's own loops are two for each core, and each of them would wake for its few answers of a batch.
     private static final class GrpcLoops implements AutoCloseable {
-        /// Up to this number there is one event loop for each core, because the loops also decrypt and decompress.
+        /// Up to this number there is one event loop for each worker, because the loops also decrypt and decompress.
         private static final int MAX_LOOPS = 16;
 
         /// The loops take tasks for this long after the last one, because a call learns of its end on another thread.
@@ -211,8 +212,11 @@ public final class OtlpGrpcServer implements OtlpSource {
         /// wait.
         private final MultiThreadIoEventLoopGroup acceptor = loops(1, "otlp-grpc-accept");
 
-        private final MultiThreadIoEventLoopGroup group =
-                loops(Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()), "otlp-grpc");
+        private final MultiThreadIoEventLoopGroup group;
+
+        GrpcLoops(int processors) {
+            group = loops(Math.min(MAX_LOOPS, processors), "otlp-grpc");
+        }
 
         private static MultiThreadIoEventLoopGroup loops(int count, String name) {
             return new MultiThreadIoEventLoopGroup(

@@ -84,7 +84,7 @@ final class HttpExportHandler {
         shares = gateway.newShares();
         source = new IncomingHttpExportCall.Source(
                 gateway,
-                new BodyReader(HttpSettings.maxPayloadBytes(config)),
+                new BodyReader(HttpSettings.maxPayloadBytes(config), gateway.processors()),
                 new HttpDryRuns(gateway.dryRun(), rejections),
                 rejections,
                 new RepeatedBodies(),

@@ -43,12 +43,13 @@ public final class OtlpHttpServer implements OtlpSource {
     private static final int MAX_CONNECTIONS = 4096;
     private static final int MAX_CLOSE_SECONDS = 5;
 
-    /// Up to this number there is one event loop for each core, because the loops also decrypt and decompress.
+    /// Up to this number there is one event loop for each worker, because the loops also decrypt and decompress.
     private static final int MAX_LOOPS = 16;
 
     private final Config config;
     private final Optional<ServerTls> tls;
     private final Duration idleTimeout;
+    private final int loopCount;
     private final Telemetry telemetry;
     private final Clocks clocks;
     private final Executor virtualThreads;
@@ -79,6 +80,7 @@ public final class OtlpHttpServer implements OtlpSource {
             Duration idleTimeout) {
         this.tls = tls;
         this.idleTimeout = idleTimeout;
+        loopCount = Math.min(MAX_LOOPS, gateway.processors());
         this.config = config;
         this.telemetry = telemetry;
         this.clocks = clocks;
@@ -92,7 +94,7 @@ public final class OtlpHttpServer implements OtlpSource {
         String host = config.get(HttpSettings.HTTP_BIND);
         int port = config.get(HttpSettings.HTTP_PORT);
         MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(
-                Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()),
+                loopCount,
                 new DefaultThreadFactory("otlp-http", true),
                 NioIoHandler.newFactory());
         loops = group;

@@ -15,13 +15,29 @@ public final class RowBlockArrayLimits {
     private static final int KEPT_LISTS = 1 << 12;
     private static final int KEPT_TEXT_BYTES = 1 << 20;
 
+    /// A request whose rows weigh more is heavy. That is about twice a Collector's batch of 8,192 logs of 500 bytes.
+    private static final long USUAL_REQUEST_WEIGHT = 12 << 20;
+
     private boolean large;
+    private Runnable whenHeavy = () -> {};
+
+    /// Sets what runs when the rows of a request weigh much, or make the arrays large.
+    public void whenHeavy(Runnable action) {
+        whenHeavy = action;
+    }
+
+    /// Notes the weight of the rows that a request has so far.
+    public void ofRequest(long weight) {
+        if (weight > USUAL_REQUEST_WEIGHT) {
+            whenHeavy.run();
+        }
+    }
 
     /// The next capacity of a full array of values.
     ///
     /// @throws LargeRequestException the array has reached its limit
     public int ofValues(int capacity) throws LargeRequestException {
-        large |= capacity >= KEPT_VALUES;
+        noteSize(capacity >= KEPT_VALUES);
         return next(capacity, MAX_VALUES);
     }
 
@@ -29,7 +45,7 @@ public final class RowBlockArrayLimits {
     ///
     /// @throws LargeRequestException the array has reached its limit
     public int ofLists(int capacity) throws LargeRequestException {
-        large |= capacity >= KEPT_LISTS;
+        noteSize(capacity >= KEPT_LISTS);
         return next(capacity, MAX_LISTS);
     }
 
@@ -43,7 +59,14 @@ public final class RowBlockArrayLimits {
 
     /// Notes how many bytes of text a reader holds: the JSON of the nested values in a block.
     public void ofText(int bytes) {
-        large |= bytes > KEPT_TEXT_BYTES;
+        noteSize(bytes > KEPT_TEXT_BYTES);
+    }
+
+    private void noteSize(boolean isLarge) {
+        if (isLarge) {
+            large = true;
+            whenHeavy.run();
+        }
     }
 
     /// Whether the reader holds so much memory that its owner should replace it.

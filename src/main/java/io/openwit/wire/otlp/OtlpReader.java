@@ -112,6 +112,11 @@ public final class OtlpReader {
         return row.arrayLimits.isLarge();
     }
 
+    /// Sets what runs before a request takes much more memory than a usual one. It may run many times, and may block.
+    public void whenHeavy(Runnable action) {
+        row.arrayLimits.whenHeavy(action);
+    }
+
     /// Sets whether times are checked by their distance from the arrival. The default is true.
     public void checkTimes(boolean judged) {
         row.checksTimes = judged;

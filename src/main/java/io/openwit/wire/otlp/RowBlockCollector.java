@@ -404,6 +404,7 @@ final class RowBlockCollector {
     /// Counts bytes that stay in memory until the request has been read.
     private void charge(long bytes) throws LargeRequestException {
         requestWeight += bytes;
+        row.arrayLimits.ofRequest(requestWeight);
         if (requestWeight > maxRequestWeight) {
             throw new LargeRequestException("the rows of the request take more than " + maxRequestWeight
                     + " bytes of memory: send fewer rows in a request");

@@ -19,6 +19,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 class HeapSizeRestartTest {
+    private static final List<String> USUAL = List.of("-Xmx448m");
+
     @Test
     void theProcessGoesOnWithThePlannedHeapAndTheSameArgumentsAndFiles() throws Exception {
         Process process = start(Planner.class, "a b", "");
@@ -55,16 +57,24 @@ class HeapSizeRestartTest {
     @Test
     void aProcessThatHasThePlannedHeapStartsOnce() {
         assertThat(
-                HeapSizeRestart.asPlanned(List.of("java", "-Xmx448m", HeapSizeRestart.MARK, "run"), "-Xmx448m", false))
+                HeapSizeRestart.asPlanned(List.of("java", "-Xmx448m", HeapSizeRestart.MARK, "run"), USUAL, false))
                 .isEmpty();
+    }
+
+    @Test
+    void aProcessWithTooManyProcessorsStartsAgainWithFewer() {
+        List<String> flags = List.of("-Xmx448m", "-XX:ActiveProcessorCount=4");
+
+        assertThat(HeapSizeRestart.asPlanned(List.of("java", "-Xmx448m", HeapSizeRestart.MARK, "run"), flags, true))
+                .contains(List.of("java", "-Xmx448m", "-XX:ActiveProcessorCount=4", "run"));
     }
 
     @Test
     void theAotCacheStaysOnlyIfThePlanHasRoomForIt() {
         List<String> command = List.of("java", "-Xmx448m", HeapSizeRestart.MARK, "-XX:AOTCache=a", "run");
 
-        assertThat(HeapSizeRestart.asPlanned(command, "-Xmx448m", true)).isEmpty();
-        assertThat(HeapSizeRestart.asPlanned(command, "-Xmx448m", false)).contains(List.of("java", "-Xmx448m", "run"));
+        assertThat(HeapSizeRestart.asPlanned(command, USUAL, true)).isEmpty();
+        assertThat(HeapSizeRestart.asPlanned(command, USUAL, false)).contains(List.of("java", "-Xmx448m", "run"));
     }
 
     static final class Planner {
@@ -74,7 +84,7 @@ class HeapSizeRestartTest {
             if (HeapSizeRestart.isProvisional()) {
                 // The search opens all jars.
                 var _ = ClassLoader.getSystemResource("missing");
-                HeapSizeRestart.ensure("-Xmx96m", true);
+                HeapSizeRestart.ensure(List.of("-Xmx96m"), true);
             }
             System.out.println(ProcessHandle.current().pid() + " "
                     + ManagementFactory.getRuntimeMXBean().getInputArguments() + " " + List.of(arguments));
@@ -119,7 +129,7 @@ class HeapSizeRestartTest {
             }));
             System.out.println("started");
             if (caught.await(1, TimeUnit.MINUTES)) {
-                HeapSizeRestart.ensure("-Xmx96m", true);
+                HeapSizeRestart.ensure(List.of("-Xmx96m"), true);
             }
         }
     }

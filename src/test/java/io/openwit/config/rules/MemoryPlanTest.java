@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
+import io.openwit.follower.derive.DeriveSettings;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -143,7 +145,8 @@ class MemoryPlanTest {
     void threeOutputsFitTheDefaultPlanAsItIs(boolean hasStorage) throws ConfigException {
         MemoryPlan without = plan(hasStorage ? List.of() : List.of("handoff.flight.endpoint=grpc://storage:9401"));
 
-        assertThat(plan(List.of("handoff.enabled=" + hasStorage, outputs(3, "")))).isEqualTo(without);
+        assertThat(plan(List.of("handoff.enabled=" + hasStorage, outputs(3, ""))))
+                .usingRecursiveComparison().ignoringFields("maxProcessors").isEqualTo(without);
     }
 
     @ParameterizedTest
@@ -178,6 +181,48 @@ class MemoryPlanTest {
         assertThatThrownBy(() -> read(List.of("memory.max_memory_gb=1", outputs(20, ""))))
                 .hasMessageContainingAll("do not fit", "the outputs need 512MiB of the heap");
         assertThat(MemoryPlan.of(read(List.of(outputs(20, ""))), OptionalLong.of(1024 * MIB)).fits()).isFalse();
+    }
+
+    @Test
+    void moreMemoryBuysMoreProcessors() throws ConfigException {
+        List<String> forwarding = List.of("handoff.enabled=false", outputs(1, ""));
+
+        assertThat(plan(List.of()).maxProcessors()).isEqualTo(4);
+        assertThat(plan(List.of("memory.max_memory_gb=1")).maxProcessors()).isEqualTo(2);
+        assertThat(plan(List.of("memory.max_memory_gb=8")).maxProcessors()).isEqualTo(32);
+        assertThat(plan(List.of("memory.max_memory_gb=64")).maxProcessors()).isEqualTo(64);
+        assertThat(plan(forwarding).maxProcessors()).isEqualTo(3);
+        assertThat(MemoryPlan.of(read(forwarding), OptionalLong.of(3072 * MIB)).maxProcessors()).isEqualTo(22);
+        assertThat(MemoryPlan.of(read(forwarding), OptionalLong.empty(), 1144 * MIB).maxProcessors()).isEqualTo(18);
+        assertThat(plan(List.of("memory.max_memory_gb=8")).parts()).containsEntry("jvm", (150 + 28 * 16) * MIB);
+    }
+
+    @Test
+    void onlyAMachineWithMoreProcessorsThanPlannedGetsAFlagForThem() throws ConfigException {
+        assertThat(plan(List.of()).jvmFlags(4)).containsExactly("-Xmx448m");
+        assertThat(plan(List.of()).jvmFlags(64)).containsExactly("-Xmx448m", "-XX:ActiveProcessorCount=4");
+    }
+
+    /// The start and a reload check the heap that the JVM got from the plan's flag.
+    @ParameterizedTest
+    @ValueSource(strings = {"", "select.drop_traces.spans: kind = 2", "select.keep_traces.spans: kind = 2"})
+    void eachPlannedHeapHoldsItsOutputsAndSeries(String selection) throws ConfigException {
+        for (int count : new int[] {1, 4, 5, 6, 20, 40}) {
+            for (List<String> role : List.of(List.<String>of(), List.of("handoff.enabled=false"), INGEST)) {
+                List<String> sets = new ArrayList<>(role);
+                sets.add("derive.spans={}");
+                sets.add("derive.max_series=" + count * 1001);
+                sets.add(IntStream.range(0, count)
+                        .mapToObj(i -> "{name: o" + i + ", otlp.endpoint: 'http://backend.example', " + selection + "}")
+                        .collect(Collectors.joining(", ", "outputs=[", "]")));
+                Config config = read(sets);
+                long heap = plan(sets).heapBytes() / MIB * MIB;
+
+                assertThat(MemoryPlan.heapBesideOutputs(config, heap)).as("%s", sets)
+                        .isGreaterThanOrEqualTo(DeriveSettings.read(config).heapBytes());
+                assertThat(MemoryPlan.holdsOutputs(config, heap / 8)).as("%s", sets).isFalse();
+            }
+        }
     }
 
     private static String outputs(int count, String key) {
