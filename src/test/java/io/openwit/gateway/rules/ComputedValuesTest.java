@@ -12,6 +12,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.source.SourceFixture;
 import io.openwit.wire.rules.RowContentLimits;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -49,6 +51,17 @@ class ComputedValuesTest extends ShapingFixture {
         for (int row = 0; row < names.length; row++) {
             assertThat(source.batches.getFirst().header().fingerprintLow(row)).isEqualTo(asSent.fingerprintLow(row));
         }
+    }
+
+    @Test
+    void theExampleOfTheManualReplacesWholeIds() throws Exception {
+        String example = Files.readAllLines(Path.of("docs/rules.md")).stream()
+                .filter(line -> line.contains("regexp_replace(name")).findFirst().orElseThrow();
+        use(Signal.TRACES, "set:\n    - signal: traces\n" + example);
+
+        assertThat(spans("GET /orders/3f2b8c1e-77aa-4c10-9d55-0a1b2c3d4e5f", "/a/AF2B8C1E77AA4C10/b", "/a/7/b/12",
+                "/a/2026/12", "/auth/2fa", "/v2/2-step/feed")).extracting("name").containsExactly(
+                        "GET /orders/{id}", "/a/{id}/b", "/a/{id}/b/{id}", "/a/{id}", "/auth/2fa", "/v2/2-step/feed");
     }
 
     @Test
