@@ -8,9 +8,19 @@
 create macro number(x) as invoke(
     lambda openwit_double: case when not isnan(openwit_double) then openwit_double end, try_cast(x as double));
 
--- As in LogPattern.
-create macro log_pattern(x) as left(regexp_replace(
-    regexp_extract(left(x, 1024), '^[^\r\n]*'), '(=)[^ \t,"=]+|[^ \t,"=]*[0-9/@][^ \t,"=]*', '\1*', 'g'), 200);
+-- As in LogPattern. In a pattern, # stands for the letters of the scripts without blanks.
+create macro openwit_unspaced(pattern) as replace(pattern, '#',
+    '\x{e00}-\x{e3e}\x{e40}-\x{109f}\x{1780}-\x{17da}\x{17dc}-\x{17ff}\x{3040}-\x{312f}'
+        || '\x{31f0}-\x{31ff}\x{3400}-\x{a4cf}\x{f900}-\x{faff}\x{ff66}-\x{ff9f}\x{20000}-\x{3ffff}');
+
+-- In the second pattern, ~ stands for a character of a word.
+create macro log_pattern(x) as invoke(
+    lambda openwit_line: left(case when not regexp_matches(openwit_line, openwit_unspaced('[#]'))
+        then regexp_replace(openwit_line, '(=)[^ \t,"=]+|[^ \t,"=]*[0-9/@][^ \t,"=]*', '\1*', 'g')
+        else regexp_replace(openwit_line,
+            openwit_unspaced(replace('(=)(?:[#]+|/[#]*|~)(?:/[#]*|~)*|~*(?:/[#]*|[0-9@])(?:/[#]*|~)*',
+                '~', '[^ \t,"=/#\x{3000}-\x{303f}\x{ff00}-\x{ff65}]')), '\1*', 'g') end, 200),
+    regexp_extract(left(x, 1024), '^[^\r\n]*'));
 
 -- For equality. A text that is no number becomes NaN, which differs from all numbers.
 create macro openwit_number_or_nan(x) as invoke(

@@ -7,6 +7,7 @@ import static io.openwit.gateway.rules.RowRuleSettings.SET;
 
 import io.openwit.base.keys.Config;
 import io.openwit.follower.derive.DeriveSettings;
+import io.openwit.follower.handoff.select.RowCap;
 import io.openwit.follower.output.OutputConfigEntry;
 import io.openwit.follower.output.OutputEntryKeys;
 import io.openwit.wire.condition.Condition;
@@ -14,10 +15,17 @@ import io.openwit.wire.redact.CustomRedactionPattern;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Warns of the patterns with which a long text holds up the rows behind it.
+/// Warns of the patterns with which a long text holds up the rows behind it, and of replacements that name a group as
+/// other languages do.
 final class CostlyPatternCheck {
+    /// `$1`, `$name`, `${1}`, `${name}`, `$<name>` or `$&`.
+    private static final Pattern DOLLAR =
+            Pattern.compile("\\$(?:(?<number>\\d)|(?<name>\\w+)|\\{\\w+}|<\\w+>|&)");
+
     private final List<String> warnings = new ArrayList<>();
 
     private CostlyPatternCheck() {}
@@ -37,6 +45,10 @@ final class CostlyPatternCheck {
                     Stream.of(OutputEntryKeys.KEEP_SPANS, OutputEntryKeys.KEEP_LOGS, OutputEntryKeys.DROP_SPANS,
                             OutputEntryKeys.DROP_LOGS))
                     .forEach(key -> check.condition(entry.about(key), entry.get(key)));
+            for (RowCap cap : entry.get(OutputEntryKeys.CAP)) {
+                check.condition(entry.about(OutputEntryKeys.CAP), cap.where());
+                cap.by().forEach(key -> check.patterns(entry.about(OutputEntryKeys.CAP), key.patterns()));
+            }
         }
         return check.warnings;
     }
@@ -47,8 +59,21 @@ final class CostlyPatternCheck {
 
     private void patterns(String place, List<CustomRedactionPattern> patterns) {
         patterns.stream().filter(CustomRedactionPattern::isCostly).forEach(costly -> warnings.add(
-                place + " has the costly pattern " + costly.pattern().pattern().replaceAll("\\p{Cntrl}", " ")
+                place + " has the costly pattern " + costly.written().replaceAll("\\p{Cntrl}", " ")
                         + ": a long text can take seconds, while other rows wait; write * or + in place of a high"
                         + " count in {}"));
+        for (CustomRedactionPattern pattern : patterns) {
+            DOLLAR.matcher(pattern.replacement()).results().filter(dollar -> seemsToNameGroup(dollar, pattern))
+                    .findFirst().ifPresent(dollar -> warnings.add(place + " has " + dollar.group()
+                            + " in the replacement of regexp_replace, where it is plain text: write \\1 for the first"
+                            + " group, or \\\\1 between the double quotes of YAML"));
+        }
+    }
+
+    /// A price such as `$5` names no group of a pattern that has fewer.
+    private static boolean seemsToNameGroup(MatchResult dollar, CustomRedactionPattern own) {
+        return dollar.group("number") != null
+                ? Integer.parseInt(dollar.group("number")) <= Math.max(1, own.pattern().groupCount())
+                : dollar.group("name") == null || own.pattern().namedGroups().containsKey(dollar.group("name"));
     }
 }

@@ -95,7 +95,7 @@ final class ConditionParser {
         Expression call;
         if (function.equals("regexp_matches")) {
             String pattern = tokens.expect(Kind.TEXT, "a regular expression in single quotes");
-            call = tokens.made(position, () -> ValueTests.regexp(text, operands.pattern(pattern)));
+            call = tokens.made(position, () -> ValueTests.regexp(text, operands.pattern(pattern, "")));
         } else {
             Operand part = operands.next();
             call = tokens.made(position, () -> ValueTests.part(text, part, function.equals("starts_with")));

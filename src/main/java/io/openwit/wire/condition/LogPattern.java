@@ -3,9 +3,13 @@ package io.openwit.wire.condition;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
+import java.util.Arrays;
 
 /// `log_pattern(text)`: the first line of a text, with `*` for each word that probably varies. A word varies if it has
 /// a digit, a slash or an `@`, or follows `=`. Blanks, tabs, commas, double quotes and `=` separate the words.
+///
+/// In a line with letters of a script without blanks, each of these letters and their punctuation separates words too.
+/// Such letters directly after `=` or a slash belong to a word, because they are a value or a part of a path.
 ///
 /// `macros.sql` has the same function for queries. Configurations contain its results, so it must never change.
 final class LogPattern {
@@ -22,6 +26,14 @@ final class LogPattern {
     private static final byte LINE_END = 4;
     private static final byte[] KINDS = new byte[256];
 
+    /// Ranges, each as its first code point and the one after its last: Thai without its currency sign, Lao, Tibetan,
+    /// Myanmar, Khmer without its currency sign, kana, Bopomofo, Han and Yi.
+    private static final int[] UNSPACED_LETTERS = {0xe00, 0xe3f, 0xe40, 0x10a0, 0x1780, 0x17db, 0x17dc, 0x1800, 0x3040,
+        0x3130, 0x31f0, 0x3200, 0x3400, 0xa4d0, 0xf900, 0xfb00, 0xff66, 0xffa0, 0x20000, 0x40000};
+
+    /// The punctuation of Chinese and Japanese, and the full-width forms.
+    private static final int[] UNSPACED_PUNCTUATION = {0x3000, 0x3040, 0xff00, 0xff66};
+
     static {
         "0123456789/@".chars().forEach(each -> KINDS[each] = VARYING);
         " \t,\"".chars().forEach(each -> KINDS[each] = SEPARATOR);
@@ -33,10 +45,56 @@ final class LogPattern {
 
     /// @param text not null
     static void write(OperandValue text, OperandValue into) {
-        byte[] in = text.bytes;
-        int end = endOfChars(in, text.from, text.end, MAX_READ_CHARS);
+        int end = endOfChars(text.bytes, text.from, text.end, MAX_READ_CHARS);
+        if (isAscii(text.bytes, text.from, end)) {
+            write(text.bytes, text.bytes, text.from, end, into);
+        } else {
+            byte[] own = Arrays.copyOfRange(text.bytes, text.from, end);
+            write(own, withBlanks(own), 0, own.length, into);
+        }
+    }
+
+    private static boolean isAscii(byte[] text, int from, int end) {
+        long found = 0;
+        int at = from;
+        for (; at + Long.BYTES <= end; at += Long.BYTES) {
+            found |= LittleEndian.getLong(text, at);
+        }
+        for (; at < end; at++) {
+            found |= text[at];
+        }
+        return (found & HIGH_BITS) == 0;
+    }
+
+    /// The text with a blank for each byte of the letters and the punctuation that separate words.
+    private static byte[] withBlanks(byte[] text) {
+        byte[] spaced = text.clone();
+        boolean hasLetter = false;
+        boolean isInValue = false;
+        for (int at = 0; at < text.length && KINDS[text[at] & 0xff] != LINE_END; at += TextPattern.width(text[at])) {
+            int character = TextPattern.codePointAt(text, at, text.length);
+            boolean isLetter = isIn(UNSPACED_LETTERS, character);
+            if (isLetter ? !isInValue : isIn(UNSPACED_PUNCTUATION, character)) {
+                Arrays.fill(spaced, at, Math.min(text.length, at + TextPattern.width(text[at])), (byte) ' ');
+            }
+            hasLetter |= isLetter;
+            isInValue = isLetter ? isInValue : character == '=' || character == '/';
+        }
+        return hasLetter ? spaced : text;
+    }
+
+    private static boolean isIn(int[] ranges, int character) {
+        int passed = 0;
+        while (passed < ranges.length && ranges[passed] <= character) {
+            passed++;
+        }
+        return passed % 2 == 1;
+    }
+
+    /// @param in shows where the words of `text` are
+    private static void write(byte[] text, byte[] in, int from, int end, OperandValue into) {
         Bytes out = into.emptyScratch();
-        int copied = text.from;
+        int copied = from;
         for (int at = nextSign(in, copied, end); at < end; at = nextSign(in, at, end)) {
             int kind = KINDS[in[at] & 0xff];
             if (kind == LINE_END) {
@@ -51,12 +109,12 @@ final class LogPattern {
                 at++;
             } while (at < end && KINDS[in[at] & 0xff] < SEPARATOR);
             if (at > word) {
-                out.put(in, copied, word - copied);
+                out.put(text, copied, word - copied);
                 out.put((byte) '*');
                 copied = at;
             }
         }
-        out.put(in, copied, end - copied);
+        out.put(text, copied, end - copied);
         into.setText(out.array, Slice.of(0, endOfChars(out.array, 0, out.size, MAX_CHARS)));
     }
 

@@ -127,9 +127,10 @@ final class OperandParser {
         return Math.max(number.precision(), number.scale());
     }
 
-    Pattern pattern(String written) {
+    /// @param replacement empty except in `regexp_replace`
+    Pattern pattern(String written, String replacement) {
         try {
-            patterns.add(CustomRedactionPattern.of(written));
+            patterns.add(CustomRedactionPattern.of(written).replacedBy(replacement));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("not a valid pattern of RE2: " + e.getMessage(), e);
         }

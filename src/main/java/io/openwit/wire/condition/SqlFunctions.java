@@ -3,6 +3,7 @@ package io.openwit.wire.condition;
 import com.google.re2j.Pattern;
 import io.openwit.wire.columnar.ScalarType;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /// The functions and operators of expressions. Each gives what `query` gives, and refuses the arguments with which SQL
@@ -22,9 +23,9 @@ final class SqlFunctions {
     private SqlFunctions() {}
 
     /// @param name one of [#NAMES]
-    /// @param patterns compiles a pattern
+    /// @param patterns compiles a pattern, and takes note of its replacement
     /// @throws IllegalArgumentException the arguments do not fit
-    static Operand.Call named(String name, List<Operand> arguments, Function<String, Pattern> patterns) {
+    static Operand.Call named(String name, List<Operand> arguments, BiFunction<String, String, Pattern> patterns) {
         check(USAGES.get(NAMES.indexOf(name)), arguments);
         return switch (name) {
             case "coalesce" -> coalesce(arguments);
@@ -44,10 +45,10 @@ final class SqlFunctions {
             case "split_part" -> text(arguments,
                     values -> SqlTexts.splitPart(values[0].string(), values[1].string(), (int) values[2].number()));
             case "regexp_replace" -> search(arguments, PatternFunctions.replace(
-                    pattern(arguments, 3, "gis", patterns), literal(arguments, 2),
+                    patterns.apply(pattern(arguments, "gis"), literal(arguments, 2)), literal(arguments, 2),
                     literal(arguments, 3).contains("g")));
-            case "regexp_extract" ->
-                search(arguments, PatternFunctions.extract(pattern(arguments, 3, "is", patterns), group(arguments)));
+            case "regexp_extract" -> search(arguments,
+                    PatternFunctions.extract(patterns.apply(pattern(arguments, "is"), ""), group(arguments)));
             default -> throw new IllegalStateException("no such function: " + name);
         };
     }
@@ -182,14 +183,13 @@ final class SqlFunctions {
                 : "";
     }
 
-    private static Pattern pattern(
-            List<Operand> arguments, int placeOfOptions, String known, Function<String, Pattern> patterns) {
-        String options = literal(arguments, placeOfOptions);
+    /// The pattern of a call, with its options as flags.
+    private static String pattern(List<Operand> arguments, String known) {
+        String options = literal(arguments, 3);
         if (!options.matches("[" + known + "]*")) {
             throw new IllegalArgumentException("the options are letters of '" + known + "'");
         }
-        return patterns.apply((options.contains("i") ? "(?i)" : "") + (options.contains("s") ? "(?s)" : "")
-                + literal(arguments, 1));
+        return (options.contains("i") ? "(?i)" : "") + (options.contains("s") ? "(?s)" : "") + literal(arguments, 1);
     }
 
     private static int group(List<Operand> arguments) {

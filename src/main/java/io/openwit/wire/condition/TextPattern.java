@@ -81,16 +81,20 @@ public final class TextPattern {
     }
 
     private boolean fits(int part, byte[] bytes, int at, int end) {
+        return part == ANY_CHARACTER || part == folded(codePointAt(bytes, at, end), ignoresCase);
+    }
+
+    static int codePointAt(byte[] bytes, int at, int end) {
         int width = Math.min(width(bytes[at]), end - at);
         int character = width == 1 ? bytes[at] & 0xff : bytes[at] & 0xff >>> width + 1;
         for (int i = 1; i < width; i++) {
             character = character << 6 | bytes[at + i] & 0x3f;
         }
-        return part == ANY_CHARACTER || part == folded(character, ignoresCase);
+        return character;
     }
 
     /// The bytes of the character that begins with this one.
-    private static int width(byte first) {
+    static int width(byte first) {
         return Math.max(1, Integer.numberOfLeadingZeros(~first << 24));
     }
 }

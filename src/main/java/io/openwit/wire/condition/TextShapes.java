@@ -1,7 +1,7 @@
 package io.openwit.wire.condition;
 
 import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
+import io.openwit.wire.redact.CustomRedactionPattern;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +20,7 @@ final class TextShapes {
             "(?s)\\{(?:0|[1-9]\\d*+)(?:,(?:0|[1-9]\\d*+)?)?}", // a count
             "\\(\\?(?:P?<\\w++>|[\\w-]*+[:)])", // a name or flags
             "\\\\[Az]|[()*+?|^$]", // an anchor or an operator
-            "(\\[\\^?+]?+(?:\\[:\\^?\\w++:]|\\\\.|[^]])*+]", // a class
+            "(" + CustomRedactionPattern.CLASS,
             "\\\\[pPx]\\{[^}]*+}|\\\\[pP].|\\\\x..|\\\\[0-7]{1,3}|\\\\.|.)"));
 
     /// For each byte: the lowest one that the pattern treats alike.
@@ -47,8 +47,8 @@ final class TextShapes {
             return written.contains("\\Q") ? List.of()
                     : Stream.concat(Stream.of("\\n"), parts).distinct()
                             .flatMap(part -> mayIgnoreCase ? Stream.of(part, "(?i)" + part) : Stream.of(part))
-                            .map(Pattern::compile).toList();
-        } catch (PatternSyntaxException _) {
+                            .map(part -> CustomRedactionPattern.of(part).pattern()).toList();
+        } catch (IllegalArgumentException _) {
             return List.of(); // a part is no pattern by itself
         }
     }

@@ -4,8 +4,25 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 
-/// A regular expression of the operator, in the syntax of RE2. Thread-safe.
-public record CustomRedactionPattern(Pattern pattern) {
+/// A regular expression of the operator, in the syntax of RE2. [#of] compiles those of all rules and conditions.
+/// Thread-safe.
+///
+/// @param pattern means the same as `written`, but its text can differ
+/// @param isCostly whether a long text can take many times as long as with a usual pattern
+/// @param replacement of the `regexp_replace` that has the pattern; empty elsewhere
+public record CustomRedactionPattern(String written, Pattern pattern, boolean isCostly, String replacement) {
+    /// One part of a class of characters: a named class, a range or a character.
+    private static final String CLASS_PART =
+            "(?:\\[:\\^?\\w++:]|\\\\[pP](?:\\{[^}]*+}|.)|\\\\[dswDSW]|\\\\?+.(?:-(?!])\\\\?+.)?+)";
+
+    /// Matches a whole class of characters, in the syntax of Java with the flag `s`.
+    public static final String CLASS = "\\[\\^?+" + CLASS_PART + "(?:(?!])" + CLASS_PART + ")*+]";
+
+    /// A quoted text, an escape, a bar, a later change of the flag `i`, or the beginning of a part with its own case.
+    private static final java.util.regex.Pattern TOKEN = java.util.regex.Pattern.compile(
+            "(?s)\\\\Q.*?(?:\\\\E|\\z)|\\\\.|\\||(?<flag>(?!^)\\(\\?[\\w-]*i[\\w-]*\\))|(?<part>\\(\\?[\\w-]*:|" + CLASS
+                    + ")");
+
     private static final int MAX_CHARS = 1_000;
     private static final int MAX_INSTRUCTIONS = 2_000;
 
@@ -38,7 +55,9 @@ public record CustomRedactionPattern(Pattern pattern) {
             if (written.length() <= MAX_CHARS && estimate(written) <= MAX_ESTIMATE) {
                 Pattern compiled = Pattern.compile(written);
                 if (compiled.programSize() <= MAX_INSTRUCTIONS) {
-                    return new CustomRedactionPattern(compiled);
+                    String guarded = withCasesApart(written);
+                    Pattern searched = guarded.equals(written) ? compiled : Pattern.compile(guarded);
+                    return new CustomRedactionPattern(written, searched, isCostly(compiled), "");
                 }
             }
         } catch (PatternSyntaxException e) {
@@ -60,11 +79,29 @@ public record CustomRedactionPattern(Pattern pattern) {
         return groups * atoms;
     }
 
-    /// Whether a long text can take many times as long as with a usual pattern.
-    public boolean isCostly() {
+    /// RE2/J 1.8 factors a common letter out of neighbouring alternatives, even if only one of them ignores its case.
+    /// It reads `[Ee]` and `(?:E|e)` as such a letter, so `Error|[Ee]xception` becomes `E(?:rror|xception)`.
+    ///
+    /// The library factors nothing that follows an empty group. So each class, and each group that does not capture,
+    /// gets one before it. If the flag `i` changes on the way, each alternative gets one too. Otherwise alternatives
+    /// keep their common beginning, which the library finds many times as fast.
+    ///
+    /// Source: `Parser.factor` and `Regexp.equals` of RE2/J. Go's `Regexp.Equal` also compares the flag.
+    private static String withCasesApart(String written) {
+        boolean changesFlag = TOKEN.matcher(written).results().anyMatch(token -> token.group("flag") != null);
+        return !written.contains("|") ? written : TOKEN.matcher(written).replaceAll(
+                token -> token.group("part") != null ? "(?:)$0"
+                        : changesFlag && token.group().equals("|") ? "|(?:)" : "$0");
+    }
+
+    private static boolean isCostly(Pattern pattern) {
         String written = pattern.pattern();
         return pattern.programSize() - written.length() > MAX_CHEAP_REPETITIONS
                 && READS_ON.matcher(LITERAL.matcher(written).replaceAll("x")).find();
+    }
+
+    public CustomRedactionPattern replacedBy(String text) {
+        return new CustomRedactionPattern(written, pattern, isCostly, text);
     }
 
     /// Marks the matches.

@@ -48,6 +48,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// A condition finds the same rows in `query`, in the `select` of an output, and in the rules of the gateway. An
@@ -174,9 +175,49 @@ class ConditionAgainstSqlTest {
     }
 
     @Test
+    void alternativesOfMixedCasesMatchWhatTheyMatchInSql() throws Exception {
+        List<String> letters = List.of("EEee77KkSsÉéĀā|[:\u212aſ".split(""));
+        List<String> texts = Stream.generate(() -> random.ints(1 + random.nextInt(8), 0, letters.size())
+                .mapToObj(letters::get).collect(joining())).limit(100).toList();
+        DrawnCondition patterns = new DrawnCondition(Signal.LOGS, random);
+
+        assertSameAsSql(texts, Stream.generate(() -> patterns.casedRegexp(random.nextInt(2)))
+                .map(pattern -> "regexp_replace(body, '" + pattern + "', '<\\0>', 'g')").limit(Effort.of(400, 20_000))
+                .toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            订单17处理完成，耗时12毫秒               | 订单*处理完成，耗时*毫秒
+            订单A-17：耗时：1.5s。                   | 订单*：耗时：*。
+            注文17の処理が完了しました（12ミリ秒）   | 注文*の処理が完了しました（*ミリ秒）
+            คำสั่งซื้อ17เสร็จสิ้นใน12วินาที          | คำสั่งซื้อ*เสร็จสิ้นใน*วินาที
+            用户=张三，订单id=17已发给a@b.cn         | 用户=*，订单id=*已发给*
+            𠮷野17号                                 | 𠮷野*号
+            open /data/报告/1.pdf failed             | open * failed
+            주문17이 「12초」 걸림                   | * * 걸림
+            заказ17 готов за 12мс                    | * готов за *
+            paid ฿100 for café17，ok                 | paid * for *
+            """)
+    void aLogPatternKeepsTheWordsOfScriptsWithoutBlanks(String text, String pattern) throws Exception {
+        assertThat(values(ValueExpression.parse(Signal.LOGS, "log_pattern(body)"), withBodies(List.of(text))))
+                .containsExactly(pattern);
+        assertSameAsSql(List.of(text), List.of("log_pattern(body)"));
+    }
+
+    @Test
+    void logPatternAndItsMacroKnowTheSameScripts() throws Exception {
+        assertSameAsSql(IntStream
+                .concat(IntStream.range(0x7f0, 0x10010), IntStream.of(0x1ffff, 0x20000, 0x3ffff, 0x40000))
+                .filter(each -> each > 0xffff || !Character.isSurrogate((char) each)).mapToObj(Character::toString)
+                .map(each -> "1" + each + "=" + each + " ").gather(Gatherers.windowFixed(32))
+                .map(some -> "单" + String.join("", some)).toList(), List.of("log_pattern(body)"));
+    }
+
+    @Test
     void logPatternGivesWhatItsMacroGives() throws Exception {
         List<String> parts = List.of(" ", " ", "=", ",", "\"", "\t", "/", "@", "7", "*", "a", "word", "a_longer_word.",
-                ":?", "é", "🚀", "\\", "٣");
+                ":?", "é", "🚀", "\\", "٣", "单", "ก", "，", "주");
         List<String> texts = new ArrayList<>(ALL_TEXTS);
         for (int i = 0; i < 2_000; i++) {
             // Long words of digits let a text reach the limit of the input before that of the result.
@@ -208,8 +249,8 @@ class ConditionAgainstSqlTest {
                 Statement query = duckDb.createStatement()) {
             query.execute("set threads = 1; create table logs as select unnest("
                     + texts.stream().map(DrawnCondition::quoted).toList() + ") as body");
-            query.execute(
-                    ClasspathText.read("/sql/macros.sql").replaceAll("(?s).*(create macro log_pattern.*?;).*", "$1"));
+            query.execute(ClasspathText.read("/sql/macros.sql")
+                    .replaceAll("(?s).*(create macro openwit_unspaced.*?create macro log_pattern.*?;).*", "$1"));
             for (String sql : expressions) {
                 List<@Nullable String> expected = new ArrayList<>();
                 try (ResultSet result = query.executeQuery(

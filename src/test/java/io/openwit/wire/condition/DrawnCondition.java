@@ -2,6 +2,7 @@ package io.openwit.wire.condition;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.ScalarType;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
@@ -38,6 +39,10 @@ final class DrawnCondition {
             "[\\w-.]",
             "[a-c-e]", "[+--]", "[^\\d^]", "[0-9a-f-]", "[a&&b]", "[[a]", "\\{", "}", "[]a]", "[[:alpha:]]", "\\x61",
             "\\142", "\\x{37}", "\\p{Lu}", "\\Qa.\\E", "{01}", "(?i:g)");
+    private static final List<String> CASED_ATOMS = List.of(
+            "E", "E", "E", "e", "[Ee]", "[Ee]", "[E]", "[^E]", "[e|E]", "[]|E]", "(?:E|e)", "(?i:e)", "(?-i:E)",
+            "\\x45", "\\QE\\E", "\\Q|[\\E", "\\|", "\\[", "K", "[Kk]", "(?i:k)", "S", "[Ss]", "(?i:s)",
+            "É", "[Éé]", "Ā", "[Āā]", "7", "7", ".", "\\d", "[[:upper:]]", "[+-[:e:]");
     private static final List<String> KEYS = List.of("a", "a", "b", "é", "🚀", "service.name", "none");
 
     private final RandomGenerator random;
@@ -90,6 +95,25 @@ final class DrawnCondition {
             });
         }
         return pattern.toString();
+    }
+
+    /// Has alternatives that often begin with the same letter, of which some ignore its case.
+    String casedRegexp(int levels) {
+        List<String> alternatives = new ArrayList<>();
+        String common = one(List.of("", "", "", "7", "E", "[Ee]"));
+        for (int left = 2 + random.nextInt(3); left > 0; left--) {
+            StringBuilder pattern = new StringBuilder(common);
+            for (int parts = 1 + random.nextInt(2); parts > 0; parts--) {
+                pattern.append(random.nextInt(12) == 0 ? one(List.of("(?i)", "(?-i)")) : "");
+                pattern.append(levels > 0 && random.nextInt(6) == 0
+                        ? one(List.of("(", "(?:", "(?i:", "(?-i:")) + casedRegexp(levels - 1) + ")"
+                        : one(CASED_ATOMS));
+                pattern.append(one(List.of("", "", "", "", "", "", "{2}", "{2}", "+", "?", "(?-i)")));
+            }
+            // The engine misreads alternatives that end in one character each: `e|[Ee]` does not find `E`.
+            alternatives.add(pattern + "7?");
+        }
+        return String.join("|", alternatives);
     }
 
     private String alternatives(int levels) {

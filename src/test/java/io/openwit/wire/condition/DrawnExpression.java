@@ -6,7 +6,6 @@ import io.openwit.wire.redact.CustomRedactionPattern;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 
 /// Random expressions that give a text.
 final class DrawnExpression {
@@ -31,10 +30,7 @@ final class DrawnExpression {
     DrawnExpression(RandomGenerator random, Supplier<String> texts, Supplier<String> patterns) {
         this.random = random;
         this.texts = texts;
-        // RE2/J confuses alternatives that begin with one letter, of which only one ignores its case.
-        this.patterns = () -> Stream.generate(patterns)
-                .filter(pattern -> !pattern.contains("|") || !(pattern.contains("[aA]") || pattern.contains("(?i:")))
-                .findFirst().orElseThrow();
+        this.patterns = patterns;
     }
 
     String draw(int levels) {
