@@ -111,5 +111,7 @@ create macro histogram_quantile(q, counts, bounds) as case
         any_value(bounds) filter (openwit_is_explicit(counts, bounds))) end;
 
 -- The bounds of a row of `metrics`, whose `bucket_counts` lack the buckets of an exponential histogram.
-create macro openwit_explicit_bounds(bounds, zero_count) as case when zero_count is null then bounds else error(
-    'an exponential histogram has no bucket_counts: use bucket_increases and explicit_bounds of increases') end;
+create macro openwit_explicit_bounds(bounds, counts, zero_count) as case
+    when zero_count is null or len(counts) > 0 then bounds
+    else error('an exponential histogram has no bucket_counts: use bucket_increases and explicit_bounds of increases')
+    end;

@@ -37,17 +37,19 @@ record CheckedSqlStatement(
     private static final Pattern DESCRIBE = Pattern.compile("(?i)^\\s*(describe|desc|show)\\s");
 
     /// @param sql the statement as the user wrote it
+    /// @param hidesColumns see [ColumnsHiddenByAliases]
     /// @throws QueryFailedException the statement is not valid SQL, uses something that is not allowed, or grows too
     ///     much
-    static CheckedSqlStatement read(DuckDBConnection connection, String sql) throws SQLException, QueryFailedException {
+    static CheckedSqlStatement read(DuckDBConnection connection, String sql, boolean hidesColumns)
+            throws SQLException, QueryFailedException {
         Matcher explain = EXPLAIN.matcher(sql);
         String prefix = explain.find() ? explain.group() : "";
         SqlParserExpansionLimit.checkCopies(sql);
         Node tree = parse(connection, sql.substring(prefix.length()));
         Set<Signal> views = SqlGuard.viewsOf(tree);
         SqlPlannerExpansionLimit.check(tree);
-        ColumnsHiddenByAliases hidden = ColumnsHiddenByAliases.of(tree);
-        SqlRewriter rewriter = new SqlRewriter(expression -> nameOf(connection, expression));
+        ColumnsHiddenByAliases hidden = hidesColumns ? ColumnsHiddenByAliases.of(tree) : ColumnsHiddenByAliases.NONE;
+        SqlRewriter rewriter = new SqlRewriter(expression -> nameOf(connection, expression), hidden);
         Set<String> localTimes =
                 rewriter.rewrite(tree.nodes("statements").getFirst().node("node"));
         SqlTimeFilterFinder times = SqlTimeFilterFinder.of(tree);
@@ -59,10 +61,6 @@ record CheckedSqlStatement(
         // The guard also checks the new text, so that an error in the engine's translation cannot open a way around it.
         Set<Signal> viewsOfText = SqlGuard.viewsOf(parse(connection, text));
         return new CheckedSqlStatement(viewsOfText, prefix + text, localTimes, times, rewriter.warning(), hidden);
-    }
-
-    CheckedSqlStatement withAllColumns() {
-        return new CheckedSqlStatement(views, text, localTimes, times, comparisonWarning, ColumnsHiddenByAliases.NONE);
     }
 
     /// Whether the result is the plan of a query, and not its rows.

@@ -1,6 +1,7 @@
 package io.openwit.storage.sql;
 
 import io.openwit.base.model.Signal;
+import io.openwit.storage.sql.SqlExpressionType.Row;
 import io.openwit.storage.sql.SqlTree.Node;
 import io.openwit.wire.condition.Operand;
 import java.sql.SQLException;
@@ -9,7 +10,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// The columns that a statement does not see, because it uses their names as aliases.
+/// The columns that a statement does not see, because it uses their names as aliases, or defines them otherwise.
 ///
 /// The engine prefers a column to an alias. So a column that a view got after its release would silently change the
 /// result of a query that was written for that release. Such a query runs without the column first, and gets it only
@@ -28,8 +29,14 @@ record ColumnsHiddenByAliases(List<String> ofTraces, List<String> ofIncreases) {
 
     private static List<String> aliasesAmong(List<String> columns, Node statement) {
         return columns.stream()
-                .filter(column -> has(statement, node -> aliasesOf(node).map(SqlTree::folded).anyMatch(column::equals)))
+                .filter(column -> has(statement, node -> aliasesOf(node).map(SqlTree::folded).anyMatch(column::equals))
+                        || has(statement, node -> SqlTree.mayDefine(node, column))
+                                && has(statement, node -> reads(node, column)))
                 .toList();
+    }
+
+    private static boolean reads(Node node, String column) {
+        return node.texts("column_names").stream().map(SqlTree::folded).anyMatch(column::equals);
     }
 
     /// Those of an expression, of the columns of a table, or of the columns of a common table expression.
@@ -40,6 +47,12 @@ record ColumnsHiddenByAliases(List<String> ofTraces, List<String> ofIncreases) {
 
     private static boolean has(Node statement, Predicate<Node> isWanted) {
         return SqlTree.find(statement, _ -> true, isWanted).isPresent();
+    }
+
+    Row removedFrom(Row view) {
+        return new Row(view.members().stream()
+                .filter(column -> !ofTraces.contains(column.name()) && !ofIncreases.contains(column.name()))
+                .toList(), view.inOrder());
     }
 
     /// Whether the statement may have failed because it needs a hidden column.

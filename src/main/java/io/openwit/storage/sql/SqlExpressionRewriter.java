@@ -4,6 +4,7 @@ import static io.openwit.storage.sql.SqlTree.folded;
 import static io.openwit.storage.sql.SqlTreeEditor.arguments;
 import static io.openwit.storage.sql.SqlTreeEditor.literal;
 
+import io.openwit.base.model.Signal;
 import io.openwit.storage.sql.SqlExpressionType.AnyId;
 import io.openwit.storage.sql.SqlExpressionType.ListOf;
 import io.openwit.storage.sql.SqlExpressionType.Plain;
@@ -36,6 +37,8 @@ final class SqlExpressionRewriter {
     private static final Set<String> LIST_AGGREGATES =
             Set.of("list_aggregate", "list_aggr", "array_aggregate", "array_aggr", "aggregate");
 
+    private static final String ZERO_COUNT = "zero_count";
+
     /// Rewrites a subquery, and returns its columns.
     interface Subqueries {
         Row rewrite(Node query, SqlNameScope scope) throws SQLException, QueryFailedException;
@@ -46,11 +49,20 @@ final class SqlExpressionRewriter {
     private final SqlCallRewriter calls;
     private final Subqueries subqueries;
 
+    /// Whether `zero_count` in a subquery may be missing, or may be another column than that of `metrics`.
+    private boolean doubtsZeroCount;
+
     SqlExpressionRewriter(SqlTreeEditor edits, SqlComparisonRewriter comparisons, Subqueries subqueries) {
         this.edits = edits;
         this.comparisons = comparisons;
         this.calls = new SqlCallRewriter(edits, comparisons);
         this.subqueries = subqueries;
+    }
+
+    /// Called before any part of the query is rewritten.
+    void begin(Node query) {
+        doubtsZeroCount = SqlTree.find(query, _ -> true, node -> SqlTree.mayDefine(node, ZERO_COUNT)
+                || SqlStarColumnFinder.isColumnsCall(node)).isPresent();
     }
 
     /// Rewrites all expressions in a part of the syntax tree.
@@ -132,13 +144,14 @@ final class SqlExpressionRewriter {
 
     /// Makes `histogram_quantile` of `bucket_counts` fail at an exponential histogram, which it would pass over.
     private void refuseExponentialPoints(Node counts, Node bounds, SqlNameScope scope) {
-        List<String> path = new ArrayList<>(counts.texts("column_names"));
-        if (!path.isEmpty() && folded(path.removeLast()).equals("bucket_counts")) {
-            path.add("zero_count");
-            Node zeroCount = SqlTreeEditor.column("").with("column_names", path);
-            if (scope.find(path).orElse(Plain.UNKNOWN) == Plain.NUMBER) {
-                edits.replace(bounds, old -> SqlTreeEditor.call("openwit_explicit_bounds", old, zeroCount));
-            }
+        List<String> path = counts.texts("column_names");
+        if (!path.isEmpty() && folded(path.getLast()).equals("bucket_counts")) {
+            scope.findTable(path)
+                    .filter(table -> !doubtsZeroCount || table.columns().equals(SqlExpressionType.of(Signal.METRICS)))
+                    .flatMap(table -> scope.pathOf(table, ZERO_COUNT))
+                    .map(zeroCount -> SqlTreeEditor.column("").with("column_names", zeroCount))
+                    .ifPresent(zeroCount -> edits.replace(bounds, old -> SqlTreeEditor.call(
+                            "openwit_explicit_bounds", old, SqlTree.copy(counts), zeroCount)));
         }
     }
 

@@ -80,6 +80,21 @@ final class SqlNameScope {
         return new Row(columns, inOrder && !columns.isEmpty());
     }
 
+    /// The table that has a column such as `body` or `l.body`.
+    Optional<Table> findTable(List<String> path) {
+        return nearest(scope -> scope.tables.stream()
+                .filter(table -> path.size() == 1 || folded(table.name()).equals(folded(path.get(path.size() - 2))))
+                .filter(table -> table.columns().find(path.getLast()).isPresent())
+                .findFirst());
+    }
+
+    /// The path of a table's column; empty if the table lacks the column, or if the path would be ambiguous.
+    Optional<List<String>> pathOf(Table table, String column) {
+        long found = columns(table.name()).members().stream().filter(each -> each.name().equals(column)).count();
+        return table.columns().find(column).filter(_ -> found <= 1)
+                .map(_ -> table.name().isEmpty() ? List.of(column) : List.of(table.name(), column));
+    }
+
     /// The type of a name such as `body`, `l.body` or `l.attributes.size`; empty if no scope knows its first part.
     Optional<SqlExpressionType> find(List<String> path) {
         return nearest(scope -> scope.findHere(path));

@@ -14,10 +14,14 @@ import io.openwit.storage.sql.SqlNameScope.Table;
 import io.openwit.storage.sql.SqlTree.Node;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Rewrites a query so that times, ids and attributes can be compared as people write it.
 ///
@@ -41,9 +45,11 @@ final class SqlRewriter {
     private final SqlTreeEditor edits = new SqlTreeEditor();
     private final SqlComparisonRewriter comparisons = new SqlComparisonRewriter(edits);
     private final SqlExpressionRewriter expressions = new SqlExpressionRewriter(edits, comparisons, this::query);
+    private final ColumnsHiddenByAliases hidden;
 
-    SqlRewriter(Names names) {
+    SqlRewriter(Names names, ColumnsHiddenByAliases hidden) {
         this.names = names;
+        this.hidden = hidden;
     }
 
     /// Rewrites the query in place.
@@ -51,6 +57,7 @@ final class SqlRewriter {
     /// @return the names of the result's columns that contain local times, in lower case
     /// @throws QueryFailedException a text is used as a time or an id, and cannot be one
     Set<String> rewrite(Node query) throws SQLException, QueryFailedException {
+        expressions.begin(query);
         return query(query, new SqlNameScope()).members().stream()
                 .filter(column -> isLocal(column.type()))
                 .map(Member::name)
@@ -107,6 +114,7 @@ final class SqlRewriter {
         boolean isUnion = query.text("setop_type").startsWith("UNION");
         List<Row> parts = new ArrayList<>();
         boolean inOrder = true;
+        Map<Node, Node> sortedItems = sortedItems(query);
         for (Node part : query.nodes("children")) {
             Row ofPart = query(part, scope);
             parts.add(ofPart);
@@ -131,7 +139,29 @@ final class SqlRewriter {
             readIds(query, i, parts.get(i), result);
         }
         expressions.visit(query.get("modifiers"), scope.reading(List.of(new Table("", result))));
+        sortedItems.forEach((order, item) -> order.put("expression", SqlTree.copy(item).with("alias", "")));
         return result;
+    }
+
+    /// For each key in the `order by` of a set operation, the item of a part that the key repeats. The engine finds
+    /// the item only while the two are equal, so both must be rewritten alike.
+    private static Map<Node, Node> sortedItems(Node operation) {
+        Map<Node, Node> sorted = new IdentityHashMap<>();
+        List<Node> orders = operation.nodes("modifiers").stream().flatMap(each -> each.nodes("orders").stream())
+                .filter(order -> !Set.of("CONSTANT", "COLUMN_REF").contains(order.node("expression").text("class")))
+                .toList();
+        if (!orders.isEmpty()) {
+            Map<Node, Node> items = new HashMap<>();
+            itemsOf(operation).forEach(item -> items.putIfAbsent(SqlTree.comparable(item), item));
+            orders.forEach(order -> sorted.compute(order,
+                    (_, _) -> items.get(SqlTree.comparable(order.node("expression")))));
+        }
+        return sorted;
+    }
+
+    private static Stream<Node> itemsOf(Node query) {
+        return Stream.concat(query.nodes("select_list").stream(),
+                query.nodes("children").stream().flatMap(SqlRewriter::itemsOf));
     }
 
     /// In a set operation, the engine unites a text with bytes to bytes, and with any other type to a text.
@@ -281,7 +311,7 @@ final class SqlRewriter {
     private Row columns(Node table, SqlNameScope scope) throws SQLException, QueryFailedException {
         return switch (table.text("type")) {
             case "BASE_TABLE" -> scope.findCommonTable(table.text("table_name"))
-                    .or(() -> SqlExpressionType.ofView(table))
+                    .or(() -> SqlExpressionType.ofView(table).map(hidden::removedFrom))
                     .orElse(Row.UNKNOWN);
             case "SUBQUERY" -> query(table.node("subquery").node("node"), scope);
             case "TABLE_FUNCTION" -> tableFunction(table, scope);

@@ -137,6 +137,17 @@ final class SqlTree {
         };
     }
 
+    /// A copy that equals that of the same expression in another place of the statement.
+    static Node comparable(Node expression) {
+        Node copy = copy(expression).with("alias", "");
+        find(copy, node -> {
+            node.keySet().removeIf(name -> name.startsWith("query_location"));
+            node.put("column_names", node.texts("column_names").stream().map(SqlTree::folded).toList());
+            return true;
+        }, _ -> false);
+        return copy;
+    }
+
     /// The first wanted node in a part of the tree.
     ///
     /// @param isSearched whether the members of a node are searched
@@ -157,6 +168,16 @@ final class SqlTree {
             }
         }
         return Optional.empty();
+    }
+
+    /// Whether a node has a name other than as a column that it reads: as an alias, in `rename` or `unpivot`, as a
+    /// text, or as the owner of a member, such as a lambda's parameter.
+    static boolean mayDefine(Node node, String name) {
+        List<String> path = node.texts("column_names");
+        return path.size() > 1 && folded(path.getFirst()).equals(name) || node.keySet().stream()
+                .filter(key -> !key.equals("column_names"))
+                .flatMap(key -> Stream.concat(Stream.of(node.text(key)), node.texts(key).stream()))
+                .anyMatch(text -> folded(text).equals(name));
     }
 
     /// Whether the node is a `select`, a set operation or a recursive common table expression.

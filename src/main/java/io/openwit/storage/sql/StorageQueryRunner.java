@@ -170,7 +170,7 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
                 long nanosLeft = deadline - clocks.monotonicNanos();
                 DuckDbEngine current = current();
                 long end = clocks.monotonicNanos() + nanosLeft;
-                run(current, read(current, sql, end), visible, end, sink, false);
+                run(current, sql, read(current, sql, true, end), visible, end, sink, false);
                 return true;
             });
         } finally {
@@ -180,8 +180,8 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
     }
 
     /// @param hasFailed whether the statement runs again, only to find out why it has failed
-    private void run(DuckDbEngine current, CheckedSqlStatement statement, VisibleTenants visible, long deadline,
-            QueryResultSink sink, boolean hasFailed)
+    private void run(DuckDbEngine current, String sql, CheckedSqlStatement statement, VisibleTenants visible,
+            long deadline, QueryResultSink sink, boolean hasFailed)
             throws QueryFailedException, IOException {
         try (DuckDBConnection connection = current.connect()) {
             // One transaction, in which `now()` is always the same.
@@ -215,11 +215,11 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
         } catch (SQLException e) {
             replaceIfLost(current, e);
             if (statement.hidden().mayHaveCaused(e)) {
-                run(current, statement.withAllColumns(), visible, deadline, sink, hasFailed);
+                run(current, sql, read(current, sql, false, deadline), visible, deadline, sink, hasFailed);
                 return;
             }
             if (!hasFailed && StreamingQueryExecutor.hasLostItsCause(e) && clocks.monotonicNanos() <= deadline) {
-                run(current, statement, visible, deadline, sink, true);
+                run(current, sql, statement, visible, deadline, sink, true);
             }
             throw failed(e, deadline);
         }
@@ -267,9 +267,10 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
         }
     }
 
-    private CheckedSqlStatement read(DuckDbEngine current, String sql, long deadline) throws QueryFailedException {
+    private CheckedSqlStatement read(DuckDbEngine current, String sql, boolean hidesColumns, long deadline)
+            throws QueryFailedException {
         try (DuckDBConnection connection = current.connect()) {
-            return CheckedSqlStatement.read(connection, sql);
+            return CheckedSqlStatement.read(connection, sql, hidesColumns);
         } catch (SQLException e) {
             replaceIfLost(current, e);
             throw failed(e, deadline);

@@ -172,9 +172,27 @@ class IncreasesTest {
                     histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name = 'two_bounds' | where bucket_increases = [null]
                     histogram_quantile(0.5, bucket_increases, explicit_bounds) from increases where name in ('latency', 'no_buckets') | different bounds
                     histogram_quantile(0.5, m.bucket_counts, explicit_bounds) from metrics m where name = 'mixed' | has no bucket_counts
+                    histogram_quantile(0.5, bucket_counts, explicit_bounds) from (select 1 as zero_count), metrics | has no bucket_counts
+                    histogram_quantile(0.5, bucket_counts, explicit_bounds) from (from metrics where name = 'mixed') | has no bucket_counts
                     """)
     void aQuantileThatWouldBeWrongIsRefused(String sql, String message) {
         assertThatThrownBy(() -> storage.json("select " + sql)).hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "metrics, (select 1 as zero_count) z",
+        "(select 1 as zero_count) z, metrics m",
+        "metrics join (select distinct name, zero_count from metrics) z using (name)",
+        "(from metrics), (select 1 as zero_count)",
+        "(select name, bucket_counts, explicit_bounds from metrics), (select 1 as zero_count)",
+        "(select name, bucket_counts, explicit_bounds, 1 as zero_count from metrics)",
+        "(select * replace (1 as zero_count) from metrics)",
+        "(select columns('^(name|bucket_counts|explicit_bounds)$') from metrics)"
+    })
+    void anotherZeroCountDoesNotDisturbAQuantile(String tables) throws Exception {
+        assertThat(cells(storage, "select histogram_quantile(0.5, bucket_counts, explicit_bounds) from " + tables
+                + " where name = 'latency_wide'")).isEqualTo("505");
     }
 
     @Test

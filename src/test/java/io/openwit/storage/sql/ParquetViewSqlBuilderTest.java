@@ -120,7 +120,7 @@ class ParquetViewSqlBuilderTest {
     private static Reads reads(String sql, List<Path> files) throws Exception {
         try (DuckDBConnection connection = engine.connect()) {
             connection.setAutoCommit(false);
-            CheckedSqlStatement statement = CheckedSqlStatement.read(connection, sql);
+            CheckedSqlStatement statement = CheckedSqlStatement.read(connection, sql, true);
             QueryTimeRange needed = statement.needed(connection).getOrDefault(Signal.LOGS, QueryTimeRange.ALL);
             String view = engine.viewStatement(
                     Signal.LOGS, engine.rows(Signal.LOGS).queries(StoredFiles.times(files), needed),

@@ -91,6 +91,13 @@ class QueryWarningsTest {
         "with t as (select *, 'x' as exception_type from traces) select 1 from t where exception_type = 'x' limit 1",
         "with t(exception_type) as (select 'x') select distinct exception_type from traces, t",
         "select distinct exception_type from traces, (values ('x')) v(exception_type)",
+        "select distinct [exception_type.a for exception_type in [{a: 1}]] from traces",
+        "select distinct list_transform([{a: 1}], lambda sum_increase: sum_increase.a) from increases",
+        "select distinct exception_type from traces, (select * rename (a as exception_type) from (select 1 as a))",
+        "select distinct exception_type from traces, (unpivot (select 1 as a) on a into name exception_type value v)",
+        "select distinct exception_type from traces, (select unnest(regexp_extract('x', '(x)', ['exception_type'])))",
+        "with exception_type as (select 1) select distinct 1 from traces, exception_type where exception_type notnull",
+        "select distinct '0.3' as sum_increase from increases where sum_increase <> 0",
         "select count(*) as sum_increase, sum_increase + 1 as more from increases having more > 0"
     })
     void anAliasHidesAColumnThatItsViewGotLater(String sql) throws Exception {
@@ -104,6 +111,8 @@ class QueryWarningsTest {
     @ValueSource(strings = {
         "select distinct coalesce(exception_type, 'none') as exception_type from traces",
         "select exception_type from traces union select attributes['x'] as exception_type from logs",
+        "select distinct exception_type from traces where attributes['exception_type'] is null",
+        "select count(sum_increase) as sum_increase from increases where sum_increase <> '0.5'",
         "select sum(sum_increase) as sum_increase from increases",
         "select distinct 'x' as exception_type, 1 as sum_increase from logs"
     })
@@ -112,6 +121,20 @@ class QueryWarningsTest {
 
         assertThat(answer.rows).isEqualTo(1);
         assertThat(answer.warnings).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            select body->>'n' as x from t union select 'c' order by body->>'n'                            | a b c
+            select 'c' as x union all select BODY->>'n' from t order by body->>'n' desc                   | c b a
+            select t.body->>'n' as x from t intersect select 'a' order by t.body->>'n'                    | a
+            select upper(body->>'n') as x from t union select 'C' except select 'B' order by upper(body->>'n') | A C
+            select body->>'n' as x from t union by name select 'c' as x order by body->>'n' desc limit 2  | c b
+            """)
+    void aSetOperationIsSortedByAnExpressionThatAPartSelects(String sql, String values) throws Exception {
+        assertThat(WrittenPoints.cells(storage,
+                "with t(body) as (values ('{\"n\":\"b\"}'), ('{\"n\":\"a\"}')) " + sql).split("\\W+"))
+                .containsExactly(values.split(" "));
     }
 
     @Test

@@ -116,7 +116,7 @@ class SqlTimeFilterFinderTest {
     @Test
     void theCurrentTimeIsThatOfTheStatement() throws Exception {
         CheckedSqlStatement statement =
-                CheckedSqlStatement.read(connection, "from traces where start_time > now() and end_time < now()");
+                CheckedSqlStatement.read(connection, "from traces where start_time > now() and end_time < now()", true);
 
         Map<String, Period> periods = neededTimes(statement, Signal.TRACES).periods();
 
@@ -135,7 +135,7 @@ class SqlTimeFilterFinderTest {
     }
 
     private static String needed(String sql, Signal signal) throws Exception {
-        return new TreeMap<>(neededTimes(CheckedSqlStatement.read(connection, sql), signal).periods())
+        return new TreeMap<>(neededTimes(CheckedSqlStatement.read(connection, sql, true), signal).periods())
                 .entrySet().stream()
                 .map(entry -> entry.getKey() + " " + day(entry.getValue().from()) + " to "
                         + day(entry.getValue().to()))
