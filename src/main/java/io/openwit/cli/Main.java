@@ -13,6 +13,7 @@ import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.terminal.ArgumentEncodingCheck;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.logging.Level;
@@ -82,6 +83,8 @@ public final class Main implements Runnable {
     private Main() {}
 
     public static void main(String[] arguments) {
+        // The machine's locale would put its own digits into the names of files, and into SQL.
+        Locale.setDefault(Locale.US);
         // Set before any code asks for a logger.
         System.setProperty("java.util.logging.manager", "io.openwit.base.process.ProcessLog$Manager");
         DnsCacheSettings.shorten();

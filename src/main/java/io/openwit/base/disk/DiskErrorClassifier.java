@@ -25,6 +25,14 @@ public final class DiskErrorClassifier {
             List.of("No space left on device", "Disk quota exceeded", "Disc quota exceeded"), FULL_NUMBER,
             QUOTA_NUMBER);
 
+    /// EROFS and ENOTDIR on Linux.
+    private static final int READ_ONLY_NUMBER = 30;
+
+    private static final int NO_DIRECTORY_NUMBER = 20;
+
+    private static final List<String> UNWRITABLE =
+            texts(List.of("Read-only file system", "Not a directory"), READ_ONLY_NUMBER, NO_DIRECTORY_NUMBER);
+
     private DiskErrorClassifier() {}
 
     private static List<String> texts(List<String> english, int... numbers) {
@@ -41,6 +49,11 @@ public final class DiskErrorClassifier {
     /// EIO: the disk itself failed.
     public static boolean isBroken(IOException e) {
         return says(e, BROKEN);
+    }
+
+    /// EROFS or ENOTDIR: another attempt at this path fails in the same way.
+    public static boolean isUnwritable(IOException e) {
+        return says(e, UNWRITABLE);
     }
 
     private static boolean says(IOException e, List<String> texts) {

@@ -1,6 +1,7 @@
 package io.openwit.base.objects;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskErrorClassifier;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.FailureText;
@@ -53,10 +54,9 @@ final class DirectoryObjectStore implements ObjectStore {
     }
 
     private static IOException explained(ObjectUrl url, FileSystemException e) {
-        String reason = String.valueOf(e.getReason());
         String message = url + " cannot be written: " + FailureText.of(e);
         boolean isRefusal = e instanceof AccessDeniedException || e instanceof FileAlreadyExistsException
-                || reason.equals("Read-only file system") || reason.equals("Not a directory");
+                || DiskErrorClassifier.isUnwritable(e);
         return isRefusal ? new ObjectStoreRejectedException(message, e) : new IOException(message, e);
     }
 
