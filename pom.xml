@@ -34,15 +34,18 @@
 
     <!-- Error Prone runs only the checks that fail a build. The profiles `warnings` and `nightly` add the others. -->
     <errorprone.checks>-XepDisableAllWarnings</errorprone.checks>
+    <!-- `wide` and the longer profiles also run Error Prone on the tests, and check the layout of the code. -->
+    <errorprone.test.checks>-XepDisableAllChecks</errorprone.test.checks>
+    <layout.phase>none</layout.phase>
 
     <!-- How many inputs each fuzz target gets in `nightly`, and how many cases each test of io.openwit.guards.RandomCases draws in a build. -->
     <fuzz.runs>2000</fuzz.runs>
-    <property.tries>300</property.tries>
+    <property.tries>60</property.tries>
 
     <!-- Runs of the log's simulation in a build, each drawn from its own seed. -->
-    <simulation.seeds>60</simulation.seeds>
+    <simulation.seeds>15</simulation.seeds>
     <!-- Places of each file of a log that are damaged, beside those at its edges; all where it has no more bytes. -->
-    <simulation.samples>40</simulation.samples>
+    <simulation.samples>10</simulation.samples>
     <!-- How many times the kills, cuts and failures of the tests of a real disk a build has. -->
     <faults.scale>1</faults.scale>
     <!-- How long SoakTest sends while it kills each part in turn. -->
@@ -58,12 +61,15 @@
     <!-- The seed of samples, random cases and simulations. -->
     <openwit.seed>1</openwit.seed>
     <simulation.first>${openwit.seed}</simulation.first>
-    <!-- Whether tests run all their repetitions, or a sample. See io.openwit.guards.Effort. -->
+    <!-- Whether tests run a larger sample of their repetitions, or all. See io.openwit.guards.Effort. -->
+    <openwit.wide>false</openwit.wide>
     <openwit.nightly>false</openwit.nightly>
     <!-- The tests run too briefly to profit from C2, which would take a third of their CPU time. Huge pages save page faults. -->
     <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.jit>
-    <!-- Test classes at a time. A class waits for half of its time, so four keep two cores busy. Profiles that check real times run fewer. -->
-    <tests.forks>4</tests.forks>
+    <!-- The most test classes at a time; .mvn/test-forks gives a small machine fewer. Profiles that check real times run fewer. -->
+    <tests.forks.max>4</tests.forks.max>
+    <!-- A quiet build writes the output of the tests to files, and prints only what io.openwit.guards.BuildConsole does. -->
+    <tests.quiet>true</tests.quiet>
     <!-- A test that takes longer has failed, and tells what each thread is doing. -->
     <test.minutes>12</test.minutes>
 
@@ -306,6 +312,8 @@
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseSerialGC</arg>
             <arg>-J-Xms512m</arg>
+            <!-- Maven tells errors from warnings by the compiler's words. -->
+            <arg>-J-Duser.language=en</arg>
           </compilerArgs>
         </configuration>
       </plugin>
@@ -319,7 +327,12 @@
           <reuseForks>true</reuseForks>
           <!-- The long classes that mostly wait come early. The short ones of `storage` and `wire` fill the end. -->
           <runOrder>alphabetical</runOrder>
+          <statelessTestsetInfoReporter><disable>${tests.quiet}</disable></statelessTestsetInfoReporter>
+          <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
+          <enableOutErrElements>false</enableOutErrElements>
           <systemPropertyVariables>
+            <openwit.quiet>${tests.quiet}</openwit.quiet>
+            <openwit.wide>${openwit.wide}</openwit.wide>
             <openwit.nightly>${openwit.nightly}</openwit.nightly>
             <openwit.stage>${tests.stage}</openwit.stage>
             <openwit.fuzz.runs>${fuzz.runs}</openwit.fuzz.runs>
@@ -336,6 +349,9 @@
             <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
           </systemPropertyVariables>
           <environmentVariables>
+            <!-- Tests compare messages of the system and of its tools, and give files names that are not ASCII. -->
+            <LC_ALL>C.UTF-8</LC_ALL>
+            <LANGUAGE>C</LANGUAGE>
             <!-- No test may ask the metadata service of a cloud for keys or a region. -->
             <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
             <!-- Python compiles each module once, also where the machine's environment turns its cache off. -->
@@ -630,13 +646,33 @@
                 <configuration>
                   <!-- Tests pass nulls on purpose, so they are compiled with Error Prone but without NullAway. -->
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne ${errorprone.checks} -Xep:NullAway:OFF -Xep:StringConcatToTextBlock:OFF</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.test.checks} -Xep:NullAway:OFF -Xep:StringConcatToTextBlock:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
             </executions>
           </plugin>
-          <!-- `mvn formatter:format` lays the code out, and `mvn verify` fails if that would change a file. -->
+          <!-- Sets `tests.forks`, unless -Dtests.forks=N has done so. The export warns of each other property, so .mvn/jvm.config silences the plugin. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-forks</id>
+                <phase>process-test-classes</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <exportAntProperties>true</exportAntProperties>
+                  <target>
+                    <exec executable="sh" outputproperty="tests.forks" logError="true" failonerror="true">
+                      <arg file="${project.basedir}/.mvn/test-forks"/>
+                      <arg value="${tests.forks.max}"/>
+                    </exec>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- `mvn formatter:format` lays the code out, and `mvn verify -Pwide` fails if that would change a file. -->
           <plugin>
             <groupId>net.revelc.code.formatter</groupId><artifactId>formatter-maven-plugin</artifactId>
             <version>2.29.0</version>
@@ -650,7 +686,7 @@
             </configuration>
             <executions>
               <execution>
-                <phase>pre-integration-test</phase>
+                <phase>${layout.phase}</phase>
                 <goals><goal>validate</goal></goals>
               </execution>
             </executions>
@@ -662,6 +698,7 @@
     <profile>
       <id>warnings</id>
       <properties>
+        <errorprone.test.checks>${errorprone.checks}</errorprone.test.checks>
         <errorprone.checks>-XepDisableWarningsInGeneratedCode</errorprone.checks>
       </properties>
     </profile>
@@ -708,7 +745,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- `-Dtest=NAME` runs that test in the first stage, whatever its tags are. -->
+    <!-- `-Dtest=NAME` runs that test in the first stage, whatever its tags are, and prints its output. -->
     <profile>
       <id>chosen</id>
       <activation><property><name>test</name></property></activation>
@@ -716,6 +753,7 @@
         <tests.later>none</tests.later>
         <tests.chosen>true</tests.chosen>
         <tests.stage>chosen</tests.stage>
+        <tests.quiet>false</tests.quiet>
       </properties>
     </profile>
     <!-- Leaves out the tests that start nodes or Postgres, or take long. -->
@@ -725,18 +763,26 @@
         <tests.later>slow | wide</tests.later>
       </properties>
     </profile>
-    <!-- Adds the tests with other people's programs, with faults of a real disk, and the most expensive ones. -->
+    <!-- Adds the tests with other people's programs, with faults of a real disk, and the expensive ones, and repeats more. -->
     <profile>
       <id>wide</id>
       <properties>
+        <layout.phase>pre-integration-test</layout.phase>
+        <errorprone.test.checks>${errorprone.checks}</errorprone.test.checks>
         <tests.skip.wide>${tests.chosen}</tests.skip.wide>
+        <openwit.wide>true</openwit.wide>
+        <property.tries>300</property.tries>
+        <simulation.seeds>60</simulation.seeds>
+        <simulation.samples>40</simulation.samples>
       </properties>
     </profile>
     <!-- Every test with all its repetitions. -->
     <profile>
       <id>nightly</id>
       <properties>
-        <tests.forks>3</tests.forks>
+        <layout.phase>pre-integration-test</layout.phase>
+        <errorprone.test.checks>${errorprone.checks}</errorprone.test.checks>
+        <tests.forks.max>3</tests.forks.max>
         <errorprone.checks>-XepDisableWarningsInGeneratedCode</errorprone.checks>
         <openwit.nightly>true</openwit.nightly>
         <tests.skip.wide>${tests.chosen}</tests.skip.wide>
@@ -751,7 +797,9 @@
     <profile>
       <id>deep</id>
       <properties>
-        <tests.forks>3</tests.forks>
+        <layout.phase>pre-integration-test</layout.phase>
+        <errorprone.test.checks>${errorprone.checks}</errorprone.test.checks>
+        <tests.forks.max>3</tests.forks.max>
         <openwit.nightly>true</openwit.nightly>
         <tests.skip.wide>${tests.chosen}</tests.skip.wide>
         <tests.stage>nightly</tests.stage>

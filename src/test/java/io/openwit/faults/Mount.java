@@ -9,7 +9,7 @@ import java.time.Duration;
 
 /// A file system for a single test. Closing it unmounts it; all processes that use it must have ended.
 final class Mount implements AutoCloseable {
-    private static final Duration UNMOUNT_LIMIT = Duration.ofSeconds(15);
+    private static final Duration UNMOUNT_LIMIT = Duration.ofMinutes(1);
 
     private final Path source;
     private final Path at;

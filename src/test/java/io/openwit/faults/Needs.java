@@ -44,9 +44,6 @@ public final class Needs {
         if (REQUIRED) {
             assertThat(there).as(otherwise).isTrue();
         }
-        if (!there) {
-            System.out.println("skipped: " + otherwise);
-        }
         Assumptions.assumeTrue(there, otherwise);
     }
 }

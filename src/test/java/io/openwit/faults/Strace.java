@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /// Injects faults into the system calls of a process with `strace`. Calls are counted per thread.
 final class Strace {
-    private static final Duration ATTACH_LIMIT = Duration.ofSeconds(20);
+    private static final Duration ATTACH_LIMIT = Duration.ofMinutes(2);
 
     private static final Set<String> FORCING = Set.of("wal-writer", "wal-keeper", "handoff", "archive", "metastore");
 

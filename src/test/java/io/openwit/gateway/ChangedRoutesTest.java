@@ -23,6 +23,7 @@ import io.openwit.gateway.DrawnRequest.Row;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.guards.Effort;
 import io.openwit.wal.FaultDisk;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.WalConfig;
@@ -50,6 +51,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -182,6 +184,7 @@ class ChangedRoutesTest {
 
     /// In JSON, a control character takes six bytes. So the last resource is read again in smaller pieces.
     @Test
+    @Tag(Effort.WIDE)
     void aResourceThatGrowsBeyondAMessageIsRecognised() throws Exception {
         ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
         addRows(request, DrawnRequest.resource("large"), 20, text("x".repeat(100_000)));

@@ -26,6 +26,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.MessageSizes;
 import io.openwit.wire.columnar.OpenedRows;
 import java.util.ArrayList;
@@ -37,6 +38,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// All data is sealed into messages that gRPC servers accept with their default limit, even without compression.
@@ -276,6 +278,7 @@ class MessageSizeTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void attributesOfAResourceAreCutIfItsRowsWouldTakeTooMuchMemory() throws Exception {
         List<LogRecord> records = Collections.nCopies(10_000, log("kept").build());
 

@@ -6,21 +6,23 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/// Which build runs a test, and how much the test repeats itself. `mvn verify` runs a sample, and the profiles
-/// `nightly` and `deep` run everything.
+/// Which build runs a test, and how much the test repeats itself. `mvn verify` runs a small sample, the profile
+/// `wide` a larger one, and the profiles `nightly` and `deep` run everything.
 public final class Effort {
     /// The JUnit tag of classes that start nodes or Postgres, or take long. `-Pfast` leaves them out.
     public static final String SLOW = "slow";
 
-    /// The JUnit tag of classes that need more than the README names, or take very long. `-Pwide` adds them.
+    /// The JUnit tag of tests that need more than the README names, or that are costly and repeat for more cases what
+    /// a cheaper test shows. `-Pwide` adds them.
     public static final String WIDE = "wide";
 
-    /// The JUnit tag of tests that only those profiles run.
+    /// The JUnit tag of tests that only `nightly` and `deep` run.
     public static final String NIGHTLY = "nightly";
 
     /// The seed of samples and of random tests. `-Dopenwit.seed=N` selects others.
     public static final long SEED = Long.getLong("openwit.seed", 1);
 
+    private static final boolean IS_WIDE = Boolean.getBoolean("openwit.wide");
     private static final boolean IS_FULL = Boolean.getBoolean("openwit.nightly");
 
     /// 1, and more in the profile `deep`.
@@ -37,7 +39,12 @@ public final class Effort {
         return "narrow".equals(System.getProperty("openwit.stage"));
     }
 
-    /// Chooses a number of repetitions, or a size.
+    /// Chooses a number of repetitions. A plain `mvn verify` gets a quarter of `inWide`, rounded up.
+    public static int repeats(int inWide, int nightly) {
+        return of(IS_WIDE ? inWide : Math.ceilDiv(inWide, 4), nightly);
+    }
+
+    /// Chooses a size, a count that a test cannot do with less of, or a limit of real time for a quiet machine.
     public static int of(int inBuild, int nightly) {
         return IS_FULL ? nightly : inBuild;
     }
@@ -53,9 +60,10 @@ public final class Effort {
         return IntStream.range(first, first + count).toArray();
     }
 
-    /// Draws `inBuild` of the cases by [#SEED], and keeps their order. A nightly run gets all cases.
-    public static <T> List<T> sample(List<T> cases, int inBuild) {
-        if (IS_FULL || cases.size() <= inBuild) {
+    /// Draws as many of the cases as [#repeats] says, by [#SEED], and keeps their order. A nightly run gets all cases.
+    public static <T> List<T> sample(List<T> cases, int inWide) {
+        int count = repeats(inWide, cases.size());
+        if (cases.size() <= count) {
             return cases;
         }
         List<Integer> places = new ArrayList<>();
@@ -63,11 +71,11 @@ public final class Effort {
             places.add(place);
         }
         Collections.shuffle(places, new Random(SEED));
-        return places.stream().limit(inBuild).sorted().map(cases::get).toList();
+        return places.stream().limit(count).sorted().map(cases::get).toList();
     }
 
-    /// Draws `inBuild` of the numbers from 0 to `count` - 1, as [#sample] does.
-    public static List<Integer> sampleBelow(long count, int inBuild) {
-        return sample(IntStream.range(0, Math.toIntExact(count)).boxed().toList(), inBuild);
+    /// Draws some of the numbers from 0 to `count` - 1, as [#sample] does.
+    public static List<Integer> sampleBelow(long count, int inWide) {
+        return sample(IntStream.range(0, Math.toIntExact(count)).boxed().toList(), inWide);
     }
 }

@@ -44,6 +44,7 @@ class MainTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void everyCommandSaysWhatItTakes() {
         for (CommandLine command : all(Main.commandLine())) {
             String[] name = command.getCommandSpec().qualifiedName(" ").split(" ");

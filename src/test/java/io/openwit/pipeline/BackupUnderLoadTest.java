@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `openwit backup` beside running nodes.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class BackupUnderLoadTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final int ROWS = 1_000;

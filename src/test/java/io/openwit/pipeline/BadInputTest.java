@@ -211,7 +211,7 @@ class BadInputTest {
         assertThat(Otlp.post(node, "logs", body, "Authorization", "Bearer " + LOGS_ONLY).statusCode()).isEqualTo(200);
         Sql globex = new Sql(node.url("admin", ""), LOGS_ONLY);
         org.awaitility.Awaitility.await()
-                .atMost(java.time.Duration.ofSeconds(30))
+                .atMost(java.time.Duration.ofMinutes(2))
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> globex.number("select count(*) from logs where service_name = 'secret'"), n -> n == 5);
 

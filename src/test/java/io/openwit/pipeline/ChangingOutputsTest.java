@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Effort.SLOW)
 @Tag(Effort.WIDE)
 class ChangingOutputsTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final int ROWS = 20;
 
     @TempDir

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Uses the commands as an operator does: creates tokens for clients and nodes, sends load, and runs each command that
 /// shows data.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class CommandsTest {
     private static final String SHOP = "{\"key\":\"service.name\",\"value\":{\"stringValue\":\"shop\"}}";
 
@@ -52,7 +52,7 @@ class CommandsTest {
 
             String storage = nodes.storage().url("admin", "").toString();
             String count = "select count(*) as n from logs where service_name = 'shop'";
-            await().atMost(Duration.ofSeconds(30))
+            await().atMost(Duration.ofMinutes(2))
                     .until(() -> query(storage, client, count), answer -> answer.equals(List.of("n", "30")));
             assertThat(query(storage, stranger, count)).containsExactly("n", "0");
             assertThat(Ended.openwit(directory, "query", "--url", storage, count).code()).isEqualTo(1);
@@ -65,7 +65,7 @@ class CommandsTest {
             String id =
                     query(storage, client, "select min(batch_id) as id from logs where service_name = 'shop'").get(1);
             String ingest = nodes.ingest().url("admin", "").toString();
-            await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+            await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> {
                 Ended batch = Ended.openwit(directory, "batch", id, "--url", ingest, "--token", client);
                 assertThat(batch.code()).as(batch.errors()).isZero();
                 assertThat(batch.out()).contains(id).contains("acme").contains("logs").contains("STORED");
@@ -124,7 +124,7 @@ class CommandsTest {
             }
             // These rows are duplicates.
             Otlp.post(node, "logs", Otlp.logs("shop", 40, 20));
-            await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+            await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> {
                 Ended ls = Ended.openwit(directory, "archive", "ls", data.toString(), "--signal", "logs");
                 assertThat(ls.code()).as(ls.errors()).isZero();
                 assertThat(ls.out()).containsPattern("1 days, \\d+ files, \\d+ batches, 60 rows");

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An operator with a token uses a control node that starts before its Postgres and dies later.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class ControlNodeTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String OPERATOR = "the token of operators";
     private static final String ALARM = "no-free-ingest-node";
 

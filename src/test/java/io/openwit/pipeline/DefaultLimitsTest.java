@@ -122,7 +122,7 @@ class DefaultLimitsTest {
             assertThat(Otlp.post(node.url("http", "/v1/logs"), "application/json", incompressible().getBytes(UTF_8))
                     .statusCode()).isEqualTo(200);
 
-            await().atMost(Duration.ofSeconds(30))
+            await().atMost(Duration.ofMinutes(2))
                     .until(() -> rows.values().stream().mapToInt(Integer::intValue).sum() == ROWS);
         } finally {
             server.shutdownNow();

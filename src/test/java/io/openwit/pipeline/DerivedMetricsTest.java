@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Derived metrics in a running node.
 @Tag(Effort.SLOW)
 class DerivedMetricsTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String CALLS = " from metrics where name = 'traces.span.metrics.calls'";
 
     @TempDir
@@ -78,6 +78,7 @@ class DerivedMetricsTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void theyBeginAndEndWithoutARestartAndAnErasureAndADrainReachThem() throws Exception {
         Path data = directory.resolve("data");
         String others = "archive.enabled: false\n";

@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A control node and a node with all other roles share a Postgres. The node is emptied and taken back.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class DrainTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @TempDir
     private Path directory;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A gateway that belongs to no cluster is emptied and taken back.
 @Tag(Effort.WIDE)
 class DrainedGatewayTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String GROUP = "drained-gateway";
     private static final String TOPIC = "otlp_logs_default";
 

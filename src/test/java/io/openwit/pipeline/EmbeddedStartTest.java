@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A node takes rows, and can be stopped, while its embedded Postgres starts.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class EmbeddedStartTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 

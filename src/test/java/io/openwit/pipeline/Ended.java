@@ -11,10 +11,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import picocli.CommandLine;
 
 /// The result of an `openwit` command.
 public record Ended(int code, String out, String errors) {
+    private static final Pattern JVM_NOTE = Pattern.compile("(?m)^(NOTE: )?Picked up \\w*JAVA\\w+: .*\n");
+
     /// Runs a command inside the test's JVM until it ends. Its output is collected in files below `directory`.
     public static Ended openwit(Path directory, String... arguments) throws IOException, InterruptedException {
         if (Collections.indexOfSubList(List.of(arguments), List.of("wal", "dump")) >= 0) {
@@ -47,7 +50,12 @@ public record Ended(int code, String out, String errors) {
         CompletableFuture.delayedExecutor(5, TimeUnit.MINUTES).execute(process::destroyForcibly);
         String out = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor(50, TimeUnit.SECONDS)).as("ended").isTrue();
-        return new Ended(process.exitValue(), out, Files.readString(errors));
+        return new Ended(process.exitValue(), out, readErrors(errors));
+    }
+
+    /// Reads the standard error of a process, without the JVM's own notes on the options in the environment.
+    static String readErrors(Path errors) throws IOException {
+        return JVM_NOTE.matcher(new String(Files.readAllBytes(errors), UTF_8)).replaceAll("");
     }
 
     List<String> errorLines() {

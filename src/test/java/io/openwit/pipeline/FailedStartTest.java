@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Members ignore a process as soon as they know a higher epoch of its node. So a start announces its epoch last.
 @Tag(Effort.SLOW)
 class FailedStartTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final Pattern EPOCH = Pattern.compile("\"epoch\" : [1-9]");
 
     @TempDir

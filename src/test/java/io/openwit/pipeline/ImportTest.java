@@ -53,6 +53,7 @@ class ImportTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aFileIsStoredOnceUnderAnyPathAndAnEqualFileIsStoredToo() throws Exception {
         String file = write("a/app.log", TEXT);
         String other = write("b/app.log", TEXT);

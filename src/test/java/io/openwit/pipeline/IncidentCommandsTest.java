@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Effort.SLOW)
 class IncidentCommandsTest {
     private static final String TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     private static final String SPANS = """
             {"resourceSpans": [{"resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "shop"}}]},
@@ -245,6 +245,7 @@ class IncidentCommandsTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aQueryNamesTheOptionThatHasTurnedStorageOff(@TempDir Path other) throws Exception {
         List<String> options = List.of("--forward", "http://127.0.0.1:" + KafkaBrokerProcess.freePort());
         try (NodeProcess forwarding =

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Reads `/metrics` of a real node whose storage does not answer.
 @Tag(Effort.SLOW)
 class IncidentMetricsTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String LAG_ROWS = "openwit_follower_lag_rows{follower=\"handoff\"}";
     private static final String AGE = "openwit_follower_oldest_seconds{follower=\"handoff\"}";
     private static final String BLOCKED = "openwit_loop_seconds_total{loop=\"handoff\",state=\"blocked\"}";

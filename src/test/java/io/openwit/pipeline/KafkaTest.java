@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag(Effort.WIDE)
 class KafkaTest {
     private static final List<String> CLIENTS = List.of("librdkafka", "java");
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String TOPIC = "otlp_logs_acme";
     private static final int PARTITIONS = 3;
     private static final int RECORDS = 600;

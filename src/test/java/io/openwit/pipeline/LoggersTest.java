@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Loggers of JavaScript and Python write a line at each of their levels, and a node gets these lines unchanged.
 @Tag(Effort.WIDE)
 class LoggersTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     private static NodeInJvm node;
 

@@ -56,6 +56,7 @@ class LostDiskTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void anOlderCopyOfADiskReportsOnlyTheBacklogThatItLacks() throws Exception {
         Path data = directory.resolve("data");
         Path copy = directory.resolve("copy");
@@ -102,6 +103,7 @@ class LostDiskTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void theCommandOfAnAlarmHasWhatASecuredStorageAsksFor() throws Exception {
         Path data = directory.resolve("data");
         Authority authority = new Authority(directory, "root");

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MicrometerTest {
     private static final int THREADS = 3;
     private static final int STEPS = 3;
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     /// What the registries have sent. Each point is a text, as from [#point].
     private final ConcurrentLinkedQueue<String> sent = new ConcurrentLinkedQueue<>();

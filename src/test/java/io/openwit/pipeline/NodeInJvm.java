@@ -106,6 +106,10 @@ public final class NodeInJvm extends RunningNode {
 
     @Override
     public void close() {
-        stop();
+        try {
+            stop();
+        } finally {
+            printLog();
+        }
     }
 }

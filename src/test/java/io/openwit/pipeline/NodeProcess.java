@@ -256,6 +256,7 @@ public final class NodeProcess extends RunningNode implements Killable {
     @Override
     public void close() {
         process.destroyForcibly().onExit().join();
+        printLog();
         String data = settings.get("node.data_dir");
         if (data != null && Files.exists(Path.of(data, "postgres", "lock"))) {
             PostgresProcess.endOrphans(Path.of(data, "postgres"));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A storage node without gossip learns from its sender that it is one of several, and its answers say so.
 @Tag(Effort.SLOW)
 class OneOfSeveralStorageNodesTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @TempDir
     Path directory;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A node as an orchestrator runs it: configured by variables, watched by probes, and with its log in JSON.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class OrchestratedNodeTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final HttpClient HTTP = HttpClient.newHttpClient();

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Two outputs with `on_lag: gap` are dead while more rows arrive than the WAL holds. A restore fills their gaps.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class OutputGapTest {
     private static final int MIB = 1 << 20;
     private static final int ROW_BYTES = 16 << 10;

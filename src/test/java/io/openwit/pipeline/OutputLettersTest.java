@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// An operator uses `deadletter`, `batch` and `drain` on a node with storage and outputs.
 @Tag(Effort.SLOW)
 class OutputLettersTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @TempDir
     Path directory;

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Effort.SLOW)
 @Tag(Effort.WIDE)
 class OutputListTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     /// The wait is longer than the time that a removed output gets for its backlog.
     private static final String KEEP = "select.keep_traces: {spans: status_code = 2, wait: 6s}";

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag(Effort.NIGHTLY)
 @Tag(Effort.SLOW)
 class OutputLossesTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final Pattern BATCH_ID = Pattern.compile("\"batch_id\" : \"([^\"]+)");
 
     @TempDir

@@ -50,7 +50,7 @@ class OutputRoundTripTest {
 
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 DrawnOtlp drawn = new DrawnOtlp(new SplittableRandom(Effort.SEED));
-                for (int round = 0; round < Effort.of(15, 300); round++) {
+                for (int round = 0; round < Effort.repeats(15, 300); round++) {
                     for (Signal signal : Signal.values()) {
                         sent.addAll(post(node, signal, CanonicalOtlp.rows(signal, drawn.draw(signal))));
                     }

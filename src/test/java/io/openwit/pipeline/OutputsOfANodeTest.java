@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A node with several outputs of both kinds.
 @Tag(Effort.SLOW)
 class OutputsOfANodeTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String SECRET = "s3cr3t-of-the-vendor";
 
     @TempDir

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Postgres has each batch of storage once, as stored.
 @Tag(Effort.WIDE)
 class PostgresFaultsTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final int MAX_BATCHES = 100_000;
 
     /// Number of requests during a fault.

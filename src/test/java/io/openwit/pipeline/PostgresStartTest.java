@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class PostgresStartTest {
     private static final String KEY = "metastore.postgres.connection_string";
 
@@ -31,8 +31,8 @@ class PostgresStartTest {
             database.prepare();
         }
         Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
-        settings.put(KEY,
-                postgres.with("socketTimeout=0&options=-clock_timeout%3D0+-cstatement_timeout%3D0").address());
+        String patient = "connect_timeout=120&socketTimeout=0&options=-clock_timeout%3D0+-cstatement_timeout%3D0";
+        settings.put(KEY, postgres.with(patient).address());
 
         try (Connection holder = postgres.connect();
                 Statement statement = holder.createStatement()) {

@@ -42,16 +42,16 @@ final class QuickStart {
     private QuickStart() {}
 
     static synchronized NodeProcess.How how() throws IOException {
+        if (Effort.isNarrow()) {
+            // This stage starts so few processes that the cache would cost more than it saves.
+            String plain = classPath().stream().map(Path::toString).collect(Collectors.joining(":"));
+            return new NodeProcess.How(List.of(), List.of(), plain);
+        }
         if (how == null) {
             Files.createDirectories(DIRECTORY);
             try (FileChannel lock = FileChannel.open(
                     DIRECTORY.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-                    FileLock held = Effort.isNarrow() ? lock.tryLock() : lock.lock()) {
-                if (held == null) {
-                    // Another JVM makes the cache. This stage has few starts, and a slow one is quicker than the wait.
-                    String plain = classPath().stream().map(Path::toString).collect(Collectors.joining(":"));
-                    return new NodeProcess.How(List.of(), List.of(), plain);
-                }
+                    FileLock _ = lock.lock()) {
                 how = underLock();
             }
         }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// After an outage all clients reconnect at once, while the node is busy.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class ReconnectTest {
     private static final int CLIENTS = 300;
     private static final int LIMIT_MILLIS = 20_000;

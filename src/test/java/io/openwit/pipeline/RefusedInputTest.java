@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// corrects the configuration, and sends them again.
 @Tag(Effort.WIDE)
 class RefusedInputTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     /// A time without a fraction of a second. Only the letter's own name distinguishes such a row from another event.
     private static final long WHOLE_SECOND = 1_772_323_200_000_000_000L;

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// token too.
 @Tag(Effort.SLOW)
 class RejectPagesTest {
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String OPERATOR = "operator";
     private static final List<String> TENANTS = List.of("typed", "late", "lines", "spans", "later", "batch", "own");
     private static final String RULES = """

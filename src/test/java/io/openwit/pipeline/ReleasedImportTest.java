@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Follows the import of docs/lake.md with the data directories of earlier releases.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class ReleasedImportTest {
 
     @TempDir

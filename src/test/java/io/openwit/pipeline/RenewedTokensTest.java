@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// An operator replaces the token with which the nodes reach one another, while all of them run.
 @Tag(Effort.SLOW)
 class RenewedTokensTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @TempDir
     Path directory;

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// The same scenario has the same result in one process and in several.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class RolesTest {
     @ParameterizedTest
     @EnumSource(Shape.class)
@@ -35,11 +35,11 @@ class RolesTest {
             // These rows come after the repeats. When they are stored, all earlier rows are stored too.
             assertThat(Otlp.post(nodes.gateway(), "logs", Otlp.logs("shop", 100, 100)).statusCode()).isEqualTo(200);
 
-            await().atMost(Duration.ofSeconds(30))
+            await().atMost(Duration.ofMinutes(2))
                     .ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> nodes.sql().number("select count(*) from logs"), count -> count == 200);
             for (String view : new String[] {"traces", "metrics"}) {
-                await().atMost(Duration.ofSeconds(30))
+                await().atMost(Duration.ofMinutes(2))
                         .until(() -> nodes.sql().number("select count(*) from " + view), count -> count == 100);
                 assertThat(nodes.sql().number("select count(distinct attributes['n']) from " + view)).isEqualTo(100);
             }
@@ -47,7 +47,7 @@ class RolesTest {
             assertThat(nodes.gateway().admin("/metrics")).contains("openwit_rows_duplicate_total{");
 
             String batch = nodes.sql().rows("select batch_id from logs limit 1").getFirst().get("batch_id").asText();
-            JsonNode info = await().atMost(Duration.ofSeconds(30))
+            JsonNode info = await().atMost(Duration.ofMinutes(2))
                     .until(() -> batch(nodes.ingest(), batch), found -> found.path("state").asText().equals("STORED"));
             assertThat(info.get("tenant").asText()).isEqualTo("default");
             assertThat(info.get("signal").asText()).isEqualTo("logs");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// An operator tries out rules for rows, changes them while the node runs, and finds the rows as the rules say.
 @Tag(Effort.SLOW)
 class RulesTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String LINE = "{\"message\":\"%s\",\"code\":\"200\",\"password\":\"secret\"}";
 
     @TempDir

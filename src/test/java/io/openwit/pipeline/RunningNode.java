@@ -119,9 +119,16 @@ public abstract sealed class RunningNode implements AutoCloseable permits NodeIn
     /// What the node has logged in all its starts.
     public String errors() {
         try {
-            return Files.readString(log);
+            return Ended.readErrors(log);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Adds the log to the test's output, which outlasts the test's directory.
+    void printLog() {
+        if (Files.exists(log)) {
+            System.out.print("--- " + log.getFileName() + "\n" + errors());
         }
     }
 }

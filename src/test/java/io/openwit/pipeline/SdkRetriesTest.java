@@ -35,7 +35,7 @@ class SdkRetriesTest {
     private static final List<String> WITH_EXACT_TIMES =
             List.of("python http", "python grpc", "java http", "java grpc");
 
-    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final int LINES = 10;
 
     private static NodeInJvm storage;

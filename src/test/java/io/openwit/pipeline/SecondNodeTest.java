@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Two processes have the same `node.id` and different data directories.
 @Tag(Effort.WIDE)
 class SecondNodeTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @TempDir
     Path directory;

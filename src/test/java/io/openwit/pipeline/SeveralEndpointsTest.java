@@ -43,6 +43,7 @@ class SeveralEndpointsTest {
     Path directory;
 
     @Test
+    @Tag(Effort.WIDE)
     void batchesOwedToOneEndpointAreNeverSentToAnother() throws Exception {
         int portOfB = KafkaBrokerProcess.freePort();
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
@@ -57,7 +58,7 @@ class SeveralEndpointsTest {
                 post(node, FIRST);
                 ofA = awaitQuiet(a);
                 assertThat(ofA).isNotEmpty().hasSizeLessThan(TENANTS.size());
-                await().atMost(Duration.ofSeconds(30))
+                await().atMost(Duration.ofMinutes(2))
                         .until(() -> node.errors().contains("storage-unreachable: grpc://127.0.0.1:" + portOfB));
                 awaitStored(node, ofA);
                 assertThat(node.errors()).doesNotContain("storage-unreachable: grpc://127.0.0.1:" + a.port());
@@ -69,13 +70,13 @@ class SeveralEndpointsTest {
                 assertThat(node.errors()).contains("batches still go to a Flight server that is not configured",
                         "b=grpc://127.0.0.1:" + portOfB);
                 post(node, SECOND);
-                await().atMost(Duration.ofSeconds(30))
+                await().atMost(Duration.ofMinutes(2))
                         .until(() -> rows(a, SECOND).size() + rows(c, SECOND).size() == TENANTS.size());
                 assertThat(rows(c, FIRST)).as("what b is owed").isEmpty();
                 awaitStored(node, ofA);
 
                 try (FakeStorage b = new FakeStorage(portOfB)) {
-                    await().atMost(Duration.ofSeconds(30))
+                    await().atMost(Duration.ofMinutes(2))
                             .until(() -> rows(b, FIRST).size() + ofA.size() == TENANTS.size());
                     assertThat(rows(b, SECOND)).isEmpty();
                     List<String> all = new ArrayList<>();
@@ -99,7 +100,7 @@ class SeveralEndpointsTest {
             settings.put("handoff.flight.endpoints", "[b=grpc://127.0.0.1:" + b.port() + "]");
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 Otlp.post(node, "logs", Otlp.logs("shop", FIRST, 1), "X-OpenWit-Tenant", ofA);
-                await().atMost(Duration.ofSeconds(30)).until(() -> !b.received().isEmpty());
+                await().atMost(Duration.ofMinutes(2)).until(() -> !b.received().isEmpty());
                 deadletter(node, "set-aside", FakeStorage.idOf(b.received().getFirst().metadata()));
             }
 
@@ -124,7 +125,7 @@ class SeveralEndpointsTest {
     /// as not stored.
     private static void awaitStored(RunningNode node, Collection<String> tenants) {
         for (String tenant : TENANTS) {
-            await(tenant).atMost(Duration.ofSeconds(30))
+            await(tenant).atMost(Duration.ofMinutes(2))
                     .until(() -> states(node, tenant).matches("(STORED )+"),
                             stored -> stored == tenants.contains(tenant));
         }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Storage refuses all starts of a node but the latest. A mistake at a start must not keep a node out.
 @Tag(Effort.SLOW)
 class StartEpochTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final int ROWS = 10;
 
     @TempDir
@@ -26,6 +26,7 @@ class StartEpochTest {
 
     /// For example a second `openwit run` in another working directory.
     @Test
+    @Tag(Effort.WIDE)
     void aStartThatFailsDoesNotReplaceTheNodeThatWorks() throws Exception {
         try (RunningStorage storage = RunningStorage.start(storage())) {
             Map<String, String> settings = sendingTo(storage, Shape.common(directory.resolve("first"), "n1"));

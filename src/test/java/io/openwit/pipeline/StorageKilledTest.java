@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Only storage is killed, between its write and its answer.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class StorageKilledTest {
     private static final int BATCHES = 20;
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `openwit tail` as a process beside a node, and what the commands print of a hostile row.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class TailCommandTest {
     /// In JSON. The commands print the same escapes.
     private static final String HOSTILE = "=1+1 \\u001b[2J \\u009b \\u202e";

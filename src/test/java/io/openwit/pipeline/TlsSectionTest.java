@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A node with its storage inside and nothing but the section `tls`, and a command that reads its configuration.
 @Tag(Effort.SLOW)
 class TlsSectionTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @TempDir
     private Path directory;

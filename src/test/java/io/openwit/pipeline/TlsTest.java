@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// A node with TLS at every source, in one process with its storage, and clients with the certificates of two tenants.
 @Tag(Effort.WIDE)
 class TlsTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final int LINES = 5;
 
     @TempDir

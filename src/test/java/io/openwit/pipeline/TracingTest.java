@@ -29,6 +29,7 @@ class TracingTest {
 
     /// The ingest node and storage have a ratio at which they would sample nothing by themselves.
     @Test
+    @Tag(Effort.WIDE)
     void aRequestLeadsToOneTreeOfItsBatchAcrossRolesAndARestart(@TempDir Path directory) throws Exception {
         try (SpanBackend backend = new SpanBackend(directory)) {
             List<NodeInJvm> nodes = Shape.startRoles(directory, backend.settings(), port -> port, (role, settings) -> {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Effort.WIDE)
 class ZombieTest {
     private static final long ROWS = 5_000;
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     /// A process that was paused for this long accepts nothing before it has asked for a successor.
     private static final Duration PAUSE = ReplacedProcessGuard.MAX_SILENCE.plusSeconds(1);

@@ -58,10 +58,12 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Cuts the power after each disk operation of an erasure. The next start must have either all of the tenant or, when
 /// it has finished the erasure, nothing but the tenant's later rows.
+@Tag(Effort.WIDE)
 class ErasureCrashTest {
     private static final Path ARCHIVE = Setup.DATA.resolve("archive");
     private static final Path LETTERS = Setup.DATA.resolve("deadletter");

@@ -28,7 +28,7 @@ class MutantsTest {
     /// A mistake counts as undetected after this many seeds.
     private static final int SEEDS = 400;
 
-    private static final int SEEDS_WITHOUT_MISTAKE = Effort.of(5, 40);
+    private static final int SEEDS_WITHOUT_MISTAKE = Effort.repeats(5, 40);
 
     private interface Mutant {
         List<String> search(long firstSeed) throws ReflectiveOperationException;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /// Reads the same bytes twice, also with crashes in between.
 class ReplayTest {
-    private static final int SEEDS = 20;
+    private static final int SEEDS = Effort.repeats(20, 20);
 
     private final List<Violation> wrong = new ArrayList<>();
 

@@ -142,7 +142,7 @@ class RestartTest {
 
     @Test
     void noBatchOvertakesAnotherOfItsGroupWhereThePowerTookAPartOfIt() {
-        for (int seed : Effort.seeds(0, Effort.of(2, 10) * DRAWS)) {
+        for (int seed : Effort.seeds(0, Effort.repeats(2, 10) * DRAWS)) {
             world = new World(seed, Mutation.NONE, 8);
             Simulation.quietly(() -> {
                 world.start();

@@ -90,7 +90,7 @@ class WholeBodyDecompressorTest {
 
     @Test
     void damagedBodiesAreJudgedAsInAStream() throws IOException {
-        for (int round = 0; round < Effort.of(100, 5_000); round++) {
+        for (int round = 0; round < Effort.repeats(100, 5_000); round++) {
             byte[] good = gzip(content(1 + random.nextInt(1 << random.nextInt(13))), random.nextInt(10));
             for (int i = 0; i < 50; i++) {
                 alike(damaged(good));
@@ -135,7 +135,7 @@ class WholeBodyDecompressorTest {
 
     @Test
     void damagedZstdBodiesAreJudgedAsInAStream() throws IOException {
-        for (int round = 0; round < Effort.of(40, 5_000); round++) {
+        for (int round = 0; round < Effort.repeats(40, 5_000); round++) {
             byte[] good = zstd(content(20 + random.nextInt(1 << random.nextInt(15))), random.nextBoolean(), true);
             for (int i = 0; i < 50; i++) {
                 alike(RequestBodyCompression.ZSTD, damaged(good));

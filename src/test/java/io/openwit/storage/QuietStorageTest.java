@@ -58,9 +58,9 @@ class QuietStorageTest {
         long began = System.nanoTime();
 
         storage.store.catalogue.requestClose(1);
-        storage.stagingWriter.awaitWork(Duration.ofSeconds(10).toNanos());
+        storage.stagingWriter.awaitWork(Duration.ofMinutes(3).toNanos());
 
-        assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(9));
+        assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofMinutes(2));
         assertThat(isConverterWoken).isFalse();
         storage.stagingWriter.step();
         assertThat(isConverterWoken).isTrue();

@@ -695,7 +695,7 @@ class DamagedWalTest {
     @Test
     void heapsOfDamageAndStrangeFilesNeverStopAStart() throws IOException {
         Random random = new Random(20261128);
-        for (int run = 0; run < Effort.of(10, 40); run++) {
+        for (int run = 0; run < Effort.repeats(10, 40); run++) {
             int seed = random.nextInt();
             harmed(folder -> harmAnyhow(folder, new Random(seed)));
             verify();

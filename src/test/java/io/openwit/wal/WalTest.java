@@ -12,6 +12,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -28,6 +29,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -143,6 +145,7 @@ class WalTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void segmentsAreLargeOnlyAroundHeavyLoad() throws IOException {
         FollowerCursor follower = openLarge();
 

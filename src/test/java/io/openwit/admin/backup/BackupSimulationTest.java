@@ -26,7 +26,7 @@ class BackupSimulationTest {
     private int steps;
 
     static LongStream seeds() {
-        return LongStream.range(Effort.SEED, Effort.SEED + Effort.of(3, 100));
+        return LongStream.range(Effort.SEED, Effort.SEED + Effort.repeats(3, 100));
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -51,6 +51,7 @@ public class EmbeddedPostgresServerTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void anOrphanOfAKilledProcessIsStoppedAndItsDataKept() throws Exception {
         Process owner = new ProcessBuilder(
                 ProcessHandle.current().info().command().orElseThrow(),
@@ -79,6 +80,7 @@ public class EmbeddedPostgresServerTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aStaleNoteThatNamesALivingStrangerIsNoHindrance() throws Exception {
         start().close();
         Files.writeString(

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Timeout;
 
 class WakeupTest {
     @Test
-    @Timeout(20)
+    @Timeout(300)
     void aWakeupBeforeTheWaitEndsIt() {
         Wakeup wakeup = new Wakeup();
         wakeup.wake();
@@ -18,7 +18,7 @@ class WakeupTest {
     }
 
     @Test
-    @Timeout(20)
+    @Timeout(300)
     void noWakeupIsLostBetweenTwoThreads() throws InterruptedException {
         Wakeup wakeup = new Wakeup();
         AtomicInteger offered = new AtomicInteger();

@@ -13,6 +13,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
+import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.http.OtlpHttpServer;
 import io.openwit.storage.RunningStorage;
@@ -36,6 +37,7 @@ import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.ServerConnector;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -106,6 +108,7 @@ class RefusedHandshakesTest {
 
     @ParameterizedTest
     @CsvSource({"grpc, TLSv1.3", "grpc, TLSv1.2", "http, TLSv1.3", "http, TLSv1.2", "admin, TLSv1.3", "admin, TLSv1.2"})
+    @Tag(Effort.WIDE)
     void eachOtherFaultOfACertificateIsAuditedToo(String listener, String protocol) throws Exception {
         X509Bundle forServers = authority.sign(Authority.leaf("a").addExtendedKeyUsageServerAuth());
         X509Bundle notForSigning = authority.sign(Authority.leaf("b").setKeyUsage(true, KeyUsage.keyAgreement));
@@ -195,6 +198,7 @@ class RefusedHandshakesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"grpc", "http", "admin"})
+    @Tag(Effort.WIDE)
     void aFloodOfHandshakesIsCountedAndLeavesRoomForOtherEvents(String listener) throws Exception {
         int clients = 300;
         for (int i = 0; i < clients; i++) {

@@ -20,6 +20,7 @@ import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
+import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.http.OtlpHttpServer;
 import io.openwit.wal.ManualClocks;
@@ -40,6 +41,7 @@ import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.ServerConnector;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,6 +135,7 @@ class WithdrawnCertificatesTest {
 
     @ParameterizedTest
     @MethodSource("ways")
+    @Tag(Effort.WIDE)
     void anEndedCertificateLosesItsConnectionAndARenewedOneIsServed(Way way) throws Exception {
         ClientTls client = certificates.client(kept.sign("acme", Instant.now().plus(LIFE)).trusting(kept));
         try (SourceClient open = connect(client, way)) {
@@ -154,6 +157,7 @@ class WithdrawnCertificatesTest {
     /// Also between two checks of the open connections.
     @ParameterizedTest
     @MethodSource("ways")
+    @Tag(Effort.WIDE)
     void theSessionOfAnEndedCertificateIsRefusedAtOnce(Way way) throws Exception {
         ClientTls client = ClientTls.of(kept.sign("acme", Instant.now().plus(LIFE)).trusting(kept));
         assertThat(isServed(client, way)).isTrue();

@@ -12,6 +12,7 @@ import io.opentelemetry.proto.metrics.v1.MetricsData;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
+import io.openwit.guards.Effort;
 import io.openwit.guards.RandomCases;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.StringJoiner;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -134,6 +136,7 @@ final class ImportFileReaderTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aKeyRepeatsOnlyForTheSamePlaceOfTheSameFile() throws Exception {
         String text = ("x".repeat(999) + '\n').repeat(1_800);
 
@@ -147,6 +150,7 @@ final class ImportFileReaderTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void eachPointOfALargeRequestKeepsTheMembersThatFollowIt() {
         RandomCases.check(6, ImportFileReaderTest::assertPointsKeepTheirMembers);
     }

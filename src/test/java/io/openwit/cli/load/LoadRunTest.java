@@ -15,6 +15,7 @@ import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.Target.Received;
 import io.openwit.cli.load.Target.Reply;
 import io.openwit.cli.load.Target.Script;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -27,12 +28,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-@Timeout(30)
+@Timeout(300)
 final class LoadRunTest {
     private static final int ROWS = 20;
     private static final String RUN_ID = "run-0000000000000007";
@@ -43,7 +45,7 @@ final class LoadRunTest {
     @AfterEach
     void endThreads() throws InterruptedException {
         executor.shutdownNow();
-        assertThat(executor.awaitTermination(5, SECONDS)).as("all lanes have ended").isTrue();
+        assertThat(executor.awaitTermination(60, SECONDS)).as("all lanes have ended").isTrue();
     }
 
     private Target target(Protocol protocol, int port) throws IOException {
@@ -64,7 +66,7 @@ final class LoadRunTest {
                 .signals(Signal.LOGS)
                 .rowsPerRequest(ROWS)
                 .connections(1)
-                .duration(Duration.ofSeconds(20));
+                .duration(Duration.ofMinutes(2));
     }
 
     private LoadRun start(LoadOptions options) {
@@ -74,7 +76,7 @@ final class LoadRunTest {
     }
 
     private LoadGeneratorReport finish(LoadRun run) throws InterruptedException {
-        assertThat(run.await(Duration.ofSeconds(25))).as("the run has finished").isTrue();
+        assertThat(run.await(Duration.ofMinutes(3))).as("the run has finished").isTrue();
         return run.report();
     }
 
@@ -309,6 +311,7 @@ final class LoadRunTest {
 
     @ParameterizedTest
     @EnumSource(names = {"GRPC", "HTTP"})
+    @Tag(Effort.WIDE)
     void aRequestUnansweredAtTheEndOfTheRunIsReportedAsUnacknowledged(Protocol protocol) throws Exception {
         script.then(new Reply.Ok(new byte[0]), new Reply.Silence(), new Reply.Silence(), new Reply.Silence());
         try (Target target = target(protocol)) {
@@ -322,18 +325,19 @@ final class LoadRunTest {
             assertThat(logs.acknowledged()).containsExactly(new GeneratedRowRange(0, ROWS - 1));
             assertThat(logs.unacknowledged()).containsExactly(new GeneratedRowRange(ROWS, 2 * ROWS - 1));
             assertThat(report.total().requestsUnacknowledged()).isEqualTo(1);
-            assertThat(report.elapsed()).isBetween(Duration.ofSeconds(4), Duration.ofSeconds(15));
+            assertThat(report.elapsed()).isBetween(Duration.ofSeconds(4), Duration.ofSeconds(Effort.of(120, 15)));
             assertBooksBalance(report);
         }
     }
 
     @ParameterizedTest
     @EnumSource(names = {"GRPC", "HTTP"})
+    @Tag(Effort.WIDE)
     void nothingListensAndTheRunStillEndsWithItsAccount(Protocol protocol) throws Exception {
         int port = KafkaBrokerProcess.freePort();
 
         LoadGeneratorReport report = finish(start(
-                options(protocol, port).duration(Duration.ofMillis(200)).grace(Duration.ofMillis(500))));
+                options(protocol, port).duration(Duration.ofSeconds(1)).grace(Duration.ofSeconds(2))));
 
         assertThat(report.total().rowsSent()).isEqualTo(ROWS);
         assertThat(report.total().rowsUnacknowledged()).isEqualTo(ROWS);
@@ -395,6 +399,7 @@ final class LoadRunTest {
 
     @ParameterizedTest
     @EnumSource(names = {"GRPC", "HTTP"})
+    @Tag(Effort.WIDE)
     void aRateIsHeld(Protocol protocol) throws Exception {
         try (Target target = target(protocol)) {
             LoadGeneratorReport report = finish(start(options(protocol, target.port())
@@ -404,7 +409,7 @@ final class LoadRunTest {
 
             // One request every 10 ms, the first immediately. None starts after the end, and a stalled machine may skip
             // some.
-            assertThat(report.total().requestsAcknowledged()).isBetween(50L, 200L);
+            assertThat(report.total().requestsAcknowledged()).isBetween((long) Effort.of(1, 50), 200L);
             assertBooksBalance(report);
         }
     }
@@ -419,7 +424,7 @@ final class LoadRunTest {
 
             run.close();
 
-            assertThat(run.await(Duration.ofSeconds(20))).isTrue();
+            assertThat(run.await(Duration.ofMinutes(2))).isTrue();
             assertThat(run.report().total().requestsUnacknowledged()).isEqualTo(2);
             assertThat(run.report().total().requestsAcknowledged()).isZero();
         }

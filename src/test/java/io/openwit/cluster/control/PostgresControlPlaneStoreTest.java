@@ -99,7 +99,7 @@ class PostgresControlPlaneStoreTest {
     @Test
     void aPausedLeaderIsReplacedAndItsLatePlanIsIgnored() throws Exception {
         List<ControlPlane> planes = List.of(plane("a"), plane("b"), plane("c"));
-        await().atMost(Duration.ofSeconds(30)).until(() -> {
+        await().atMost(Duration.ofMinutes(2)).until(() -> {
             planes.forEach(ControlPlane::step);
             return planes.stream().anyMatch(ControlPlane::isLeading);
         });
@@ -107,7 +107,7 @@ class PostgresControlPlaneStoreTest {
         IngestRoutingExclusions late = paused.plan();
         List<ControlPlane> others = planes.stream().filter(plane -> plane != paused).toList();
 
-        await().atMost(Duration.ofSeconds(30)).until(() -> {
+        await().atMost(Duration.ofMinutes(2)).until(() -> {
             others.forEach(ControlPlane::step);
             assertThat(planes.stream().filter(ControlPlane::isLeading).count()).isLessThanOrEqualTo(1);
             return others.stream().anyMatch(ControlPlane::isLeading);

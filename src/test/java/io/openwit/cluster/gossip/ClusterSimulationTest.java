@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /// Seeded runs of up to 100 members. `-Dsimulation.cluster.seed=N` repeats one of them.
 class ClusterSimulationTest {
-    private static final int SEEDS = 30;
+    private static final int SEEDS = Effort.repeats(30, 30);
 
     /// A minute and a half.
     private static final int STORM_TICKS = 180;

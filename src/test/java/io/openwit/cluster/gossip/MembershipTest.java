@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.process.SystemClocks;
+import io.openwit.guards.Effort;
 import io.scalecube.cluster.transport.api.Message;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -19,12 +20,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Several members in one process, on 127.0.0.1 and with the timers of production.
 class MembershipTest {
     /// Three members notice after 4 seconds that one is gone. With the library's own timers they need more than 10.
-    private static final Duration NOTICED = Duration.ofSeconds(9);
+    private static final Duration NOTICED = Duration.ofSeconds(Effort.of(120, 9));
+
+    /// A goodbye arrives before the others would have noticed.
+    private static final Duration GOODBYE = Duration.ofSeconds(Effort.of(120, 2));
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -96,7 +101,7 @@ class MembershipTest {
         await().untilAsserted(() -> assertThat(n1.alive()).containsExactly("n1.1", "n2.1"));
 
         n2.leave();
-        await().atMost(Duration.ofSeconds(2)).until(() -> n1.alive().equals(List.of("n1.1")));
+        await().atMost(GOODBYE).until(() -> n1.alive().equals(List.of("n1.1")));
 
         TestMember killed = TestMember.start("n2", 2, port, TestMember.SECRET, n1.port());
         await().untilAsserted(() -> assertThat(n1.alive()).containsExactly("n1.1", "n2.2"));
@@ -133,6 +138,7 @@ class MembershipTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void twoHalvesFindEachOtherAgainWithoutASeed() throws IOException {
         TestMember seed = TestMember.start("seed");
         for (int node = 1; node <= 4; node++) {

@@ -14,6 +14,7 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.guards.Effort;
 import io.openwit.wire.rules.RowRules;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -273,6 +275,7 @@ class ReloadedConfigTest {
 
     /// A file that ends before an output may be the operator's removal of that output.
     @Test
+    @Tag(Effort.WIDE)
     void aFileThatIsCutOffAtAnyByteOfSamplingOrCountingChangesNeither() throws Exception {
         String whole = """
                 outputs:

@@ -15,6 +15,7 @@ import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.guards.Effort;
 import io.openwit.wal.FaultDisk;
 import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.IOException;
@@ -40,6 +41,7 @@ import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.ipc.ArrowStreamReader;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,6 +111,7 @@ class ArchiveCompactionTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void moreFilesThanOneEntryCanNameAreMergedInRounds() throws Exception {
         List<String> sent = fill(ACME, ArchiveCatalogueEntry.Merged.MAX_SOURCES * 2 + 5);
 

@@ -54,7 +54,7 @@ class ArchiveFilesTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final TenantId BETA = new TenantId("beta");
     private static final long FIRST_DAY = Instant.parse("2026-11-24T23:59:00Z").getEpochSecond() * 1_000_000_000L;
-    private static final int FLIPS = Effort.of(60, 400);
+    private static final int FLIPS = Effort.repeats(60, 400);
 
     @TempDir
     Path data;

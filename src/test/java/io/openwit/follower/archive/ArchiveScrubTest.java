@@ -28,6 +28,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,7 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ArchiveScrubTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final long FIRST_DAY = Instant.parse("2026-11-24T23:59:00Z").getEpochSecond() * 1_000_000_000L;
-    private static final int FLIPS = Effort.of(15, 150);
+    private static final int FLIPS = Effort.repeats(15, 150);
 
     @TempDir
     Path data;
@@ -193,6 +194,7 @@ class ArchiveScrubTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aCatalogueOfAPastDayThatIsCutAnywhereHidesNoBatch() throws Exception {
         fillTwoDays();
         Path catalogue = files(".catalogue").getFirst();

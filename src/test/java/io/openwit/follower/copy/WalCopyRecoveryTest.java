@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.TestBatches;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class WalCopyRecoveryTest {
@@ -58,6 +60,7 @@ class WalCopyRecoveryTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void manySmallObjectsAreRecoveredAlthoughDownloadsFailNowAndThen() throws IOException {
         List<String> rows = IntStream.range(0, 500).mapToObj(Integer::toString).toList();
         rows.forEach(world::accept);
@@ -193,6 +196,7 @@ class WalCopyRecoveryTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void everyFlippedByteAndEveryCutOfAnObjectIsReportedAndCostsOnlyThatObject() {
         String key = acceptThree().get(1);
         byte[] whole = world.bucket.objects.get(key);

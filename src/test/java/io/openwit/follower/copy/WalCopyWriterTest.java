@@ -8,6 +8,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.follower.copy.TestBucket.Fate;
 import io.openwit.follower.copy.WalCopyWriter.ObjectEndPositions;
 import io.openwit.follower.handoff.TestBatches;
+import io.openwit.guards.Effort;
 import io.openwit.wal.ingest.SteppedNode.Call;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class WalCopyWriterTest {
@@ -153,6 +155,7 @@ class WalCopyWriterTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void endsOfObjectsAreBoundedAndNeverNameANeededObjectAsPassed() {
         ObjectEndPositions ends = new ObjectEndPositions();
         int objects = 100 * ObjectEndPositions.MAX_ENDS;

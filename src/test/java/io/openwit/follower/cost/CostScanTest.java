@@ -41,6 +41,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -110,6 +111,7 @@ class CostScanTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aLargePatternIsFoundAmongMoreThanFitAndALateOneIsMarkedAsAnEstimate() throws Exception {
         for (int batch = 0; batch < 12; batch++) {
             String late = batch > 8 ? "late" : "early";

@@ -61,6 +61,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -276,7 +277,7 @@ class DeriveFollowerTest {
         start("spans: {}");
         append("shop", last);
         String service = "shop";
-        for (int turn = Effort.of(1_000, 20_000); turn > 0; turn--) {
+        for (int turn = Effort.repeats(1_000, 20_000); turn > 0; turn--) {
             switch (random.nextInt(20)) {
                 case 0 -> {
                     disk = disk.afterPowerCut(_ -> random.nextBoolean());
@@ -323,7 +324,7 @@ class DeriveFollowerTest {
         List<Runnable> held = new ArrayList<>();
         answers = held::add;
         start("temporality: delta\nspans: {}");
-        for (int turn = Effort.of(2_000, 20_000); turn > 0; turn--) {
+        for (int turn = Effort.repeats(2_000, 20_000); turn > 0; turn--) {
             switch (random.nextInt(24)) {
                 case 0 -> {
                     disk = disk.afterPowerCut(_ -> random.nextBoolean());
@@ -522,7 +523,7 @@ class DeriveFollowerTest {
         Random random = new Random(Effort.SEED);
         Map<String, Long> model = new HashMap<>();
         start("max_series: 12\nspans: {}");
-        for (int turn = Effort.of(1_000, 20_000); turn > 0; turn--) {
+        for (int turn = Effort.repeats(1_000, 20_000); turn > 0; turn--) {
             switch (random.nextInt(20)) {
                 case 0 -> {
                     disk = disk.afterPowerCut(_ -> random.nextBoolean());
@@ -823,6 +824,7 @@ class DeriveFollowerTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void twentyThousandSeriesFitIntoTheSmallestSegments() throws Exception {
         start("counts: [{name: all, signal: traces, by: [id]}]");
         for (int batch = 0; batch < 20; batch++) {

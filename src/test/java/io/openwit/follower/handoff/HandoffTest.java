@@ -286,6 +286,7 @@ class HandoffTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void theBatchOfATenantOvertakesTheBacklogOfAnother() throws Exception {
         for (int i = 0; i < 200; i++) {
             append(TestBatches.logs(ACME, "flood " + i));
@@ -588,6 +589,7 @@ class HandoffTest {
     /// Also when the dead letters are full, and the refused batches stay in the WAL.
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag(Effort.WIDE)
     void manyRefusedBatchesOfOneTenantDoNotHoldUpTheOthers(boolean lettersFill) throws Exception {
         // More batches than the handoff looks at in one step.
         int batches = Effort.of(300, 1_000);
@@ -710,7 +712,7 @@ class HandoffTest {
             append(TestBatches.logs(ACME, "b"));
 
             // The test's clock stands still, so the answer timeout cannot help.
-            await().atMost(20, SECONDS).until(() -> storage.received().size() == 2);
+            await().atMost(60, SECONDS).until(() -> storage.received().size() == 2);
             assertThat(telemetry.alarms().standing()).isEmpty();
             stopHandoff();
         }

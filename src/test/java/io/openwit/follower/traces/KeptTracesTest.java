@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -107,6 +108,7 @@ class KeptTracesTest {
 
     /// After a change of both name and condition, an output loads the ids of its whole backlog at once.
     @Test
+    @Tag(Effort.WIDE)
     void theSentSpansEqualTheModelThroughRenamesAndEdits() throws Exception {
         maxIds = 10 * MAX_IDS;
 
@@ -115,6 +117,7 @@ class KeptTracesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag(Effort.WIDE)
     void theSentSpansEqualTheModelWithDroppedTraces(boolean keepsErrors) throws Exception {
         maxIds = 10 * MAX_IDS;
         selection = SamplingNode.dropping("starts_with(name, 'health')", keepsErrors);
@@ -196,6 +199,7 @@ class KeptTracesTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void noKeptTraceLacksASpanAlsoIfClocksStep() throws Exception {
         Set<String> due = simulate(Fault.values());
 

@@ -19,6 +19,7 @@ import io.openwit.gateway.GatewayFixture.Call;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.LogsRequest;
 import io.openwit.gateway.RequestEncoding;
+import io.openwit.guards.Effort;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +32,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests the permits for requests: how many are taken and returned, and the answer if there are too few.
@@ -57,6 +59,7 @@ class MemoryPermitsTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aFloodOnSeveralThreadsNeverTakesTheRoomOfAnotherTenant() throws Exception {
         assertThat(findsRoom(ACME)).isTrue();
         TenantId flood = new TenantId("flood");

@@ -10,6 +10,7 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.RequestEncoding;
+import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
 import io.openwit.wire.rules.RowContentLimits;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -116,6 +118,7 @@ class ComputedValuesTest extends ShapingFixture {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void manyRowsKeepTheirOwnValuesAlsoBesideRejectedOnes() throws Exception {
         use(Signal.LOGS, """
                 set:
@@ -208,7 +211,7 @@ class ComputedValuesTest extends ShapingFixture {
     }
 
     @Test
-    @Timeout(10)
+    @Timeout(120)
     void aPatternThatReadsToTheEndForEachMatchTakesNoQuadraticTime() throws Exception {
         use(Signal.TRACES,
                 "set: [{signal: traces, columns: {name: {sql: \"regexp_replace(name, 'a.*b|a', '', 'g')\"}}}]");

@@ -16,6 +16,7 @@ import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.gateway.RequestEncoding;
+import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -369,6 +371,7 @@ class RowShapingTest extends ShapingFixture {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void manyRowsKeepTheirOwnFieldsAlsoBesideRejectedOnes() throws Exception {
         use(Signal.LOGS, """
                 parse: [{}]

@@ -66,6 +66,7 @@ class ClusterRowsTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void theSameSeedGivesTheSameRun() throws IOException {
         assertThat(ClusterRun.of(2, directory)).isEqualTo(ClusterRun.of(2, directory));
     }

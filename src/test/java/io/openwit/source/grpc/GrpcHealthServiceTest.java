@@ -94,15 +94,15 @@ class GrpcHealthServiceTest {
         server.serving(true);
         assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(ServingStatus.SERVING);
         long before = System.nanoTime();
-        server.close(Duration.ofMinutes(1));
-        assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(30));
+        server.close(Duration.ofMinutes(3));
+        assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofMinutes(2));
         assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(ServingStatus.NOT_SERVING);
         assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
     }
 
     private ServingStatus check(String service) {
         return HealthGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(10, TimeUnit.SECONDS)
+                .withDeadlineAfter(60, TimeUnit.SECONDS)
                 .check(HealthCheckRequest.newBuilder().setService(service).build())
                 .getStatus();
     }

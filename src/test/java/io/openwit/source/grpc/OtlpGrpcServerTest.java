@@ -445,7 +445,7 @@ class OtlpGrpcServerTest {
                 HealthCheckRequest.newBuilder().setService("s".repeat(MAX_REQUEST_BYTES)).build().toByteArray();
         for (String compression : new String[] {"identity", "gzip", "zstd"}) {
             CallOptions options =
-                    CallOptions.DEFAULT.withCompression(compression).withDeadlineAfter(10, TimeUnit.SECONDS);
+                    CallOptions.DEFAULT.withCompression(compression).withDeadlineAfter(60, TimeUnit.SECONDS);
             // gRPC itself reads compressed messages, and answers UNKNOWN.
             assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(channel, HEALTH, options, tooLarge))
                     .satisfies(e -> assertThat(((StatusRuntimeException) e).getStatus().getCode())
@@ -582,7 +582,7 @@ class OtlpGrpcServerTest {
         return ClientCalls.blockingUnaryCall(
                 io.grpc.ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)),
                 method(signal),
-                options.withDeadlineAfter(10, TimeUnit.SECONDS),
+                options.withDeadlineAfter(60, TimeUnit.SECONDS),
                 request);
     }
 

@@ -995,7 +995,7 @@ class OtlpHttpServerTest {
 
     private HttpRequest.Builder request(Signal signal, String type, BodyPublisher body, String token) {
         return HttpRequest.newBuilder(uri("/v1/" + signal.label()))
-                .timeout(Duration.ofSeconds(10))
+                .timeout(Duration.ofSeconds(60))
                 .header("Content-Type", type)
                 .header("Authorization", "Bearer " + token)
                 .POST(body);

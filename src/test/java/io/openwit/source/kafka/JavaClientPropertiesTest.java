@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import io.netty.pkitesting.X509Bundle;
+import io.openwit.guards.Effort;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +66,7 @@ class JavaClientPropertiesTest {
 
     @ParameterizedTest
     @EnumSource(names = {"rsa2048", "ecp256"})
+    @Tag(Effort.WIDE)
     void theJavaClientReadsKeysInTheOlderFormatsOfOpenSsl(Algorithm algorithm) throws Exception {
         X509Bundle own = new CertificateBuilder()
                 .subject("CN=node").algorithm(algorithm).setIsCertificateAuthority(true).buildSelfSigned();

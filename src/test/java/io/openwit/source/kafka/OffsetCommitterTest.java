@@ -2,11 +2,13 @@ package io.openwit.source.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OffsetCommitterTest {
@@ -59,6 +61,7 @@ class OffsetCommitterTest {
 
     /// A broker writes a commit as one batch, whose size is limited.
     @Test
+    @Tag(Effort.WIDE)
     void manyPartitionsWithLongTextsAreSeveralCommits() throws KafkaFailure {
         List<PartitionReadState> readers = new ArrayList<>();
         for (int i = 0; i < 300; i++) {

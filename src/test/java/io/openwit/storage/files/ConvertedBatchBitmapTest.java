@@ -8,6 +8,7 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredFiles;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.time.LocalDate;
 import java.util.HashSet;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -55,6 +57,7 @@ class ConvertedBatchBitmapTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aYearOfBatchesTakesTheMemoryOfADay() throws Exception {
         ConvertedBatchBitmap known = open();
         // Only some of the batches, as with many endpoints, so that no two ids are consecutive.

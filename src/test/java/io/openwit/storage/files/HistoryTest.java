@@ -9,6 +9,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.RunningStorage;
@@ -30,6 +31,7 @@ import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The work of a start, and of a query for recent rows, does not grow with what is stored.
@@ -65,6 +67,7 @@ class HistoryTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aStartAfterAYearDoesWhatAStartAfterADayDoes() throws Exception {
         SimulatedDisk day = history(1);
         SimulatedDisk year = history(YEAR);

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -134,7 +135,7 @@ class OldAndNewFilesTest {
     @Test
     void skippingFilesAndRowGroupsChangesNoAnswer() throws QueryFailedException {
         Random random = new Random(SEED);
-        int conditions = Effort.of(15, 150);
+        int conditions = Effort.repeats(15, 150);
         int withRows = 0;
         for (int i = 0; i < conditions; i++) {
             String condition = condition(random, 2);
@@ -172,9 +173,10 @@ class OldAndNewFilesTest {
                 "select (select count(*) from VIEW l where LEFT) as a, (select count(*) from VIEW r where RIGHT) as b",
                 "select count(*), max(n) from (select row_number() over (order by body) as n, time from VIEW) r where RIGHT"
             })
+    @Tag(Effort.WIDE)
     void aConditionLeavesTheOtherTablesOfAQueryAlone(String template) throws QueryFailedException {
         Random random = new Random(SEED);
-        for (int i = 0; i < Effort.of(1, 6); i++) {
+        for (int i = 0; i < Effort.repeats(1, 6); i++) {
             String sql = template.replaceAll("\\bLEFT\\b", "l.time" + limit(random))
                     .replaceAll("\\bRIGHT\\b", "r.time" + limit(random));
 

@@ -117,6 +117,7 @@ class RestCatalogTest {
     /// 409 is what a proxy gets that has sent the commit again.
     @ParameterizedTest
     @ValueSource(ints = {409, 503, 504})
+    @Tag(Effort.WIDE)
     void commitWithAWrongAnswerLeavesTheTableReadableAndIsNotRepeated(int status) throws Exception {
         Lake lake = node("s1");
         SteppedPublisher publisher = new SteppedPublisher(lake);
@@ -170,6 +171,7 @@ class RestCatalogTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void wrongTokenEndsTheStartWithOneLine() throws Exception {
         List<String> command = new ArrayList<>(List.of("run", "--role", "storage"));
         settings("wrong-token").forEach((key, value) -> command.addAll(List.of("--set", key + "=" + value)));

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.cli.bench.BenchBatches;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -17,6 +18,7 @@ import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.Encoding;
 import org.apache.parquet.format.PageType;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +47,7 @@ class IdColumnsTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void allIdsAreReadAsTheyWere() throws Exception {
         List<List<String>> columns = read(file, Signal.TRACES);
         columns.removeLast();

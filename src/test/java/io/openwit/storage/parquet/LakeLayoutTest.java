@@ -7,6 +7,7 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.guards.Effort;
 import io.openwit.storage.ParquetBounds;
 import io.openwit.storage.ParquetJava;
 import io.openwit.wire.columnar.BatchSealer;
@@ -30,6 +31,7 @@ import org.apache.parquet.format.Encoding;
 import org.apache.parquet.format.PageEncodingStats;
 import org.apache.parquet.format.PageType;
 import org.apache.parquet.format.Type;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +50,7 @@ class LakeLayoutTest {
     /// The second size makes row groups that a merge copies.
     @ParameterizedTest
     @ValueSource(ints = {ParquetMerge.LARGE_ROWS - 100, ParquetMerge.LARGE_ROWS})
+    @Tag(Effort.WIDE)
     void idsKeepTheirBytesInDictionariesAndPlainPagesThroughAMerge(int rows) throws Exception {
         List<Map<String, Object>> spans = new ArrayList<>();
         for (int row = 0; row < rows; row++) {

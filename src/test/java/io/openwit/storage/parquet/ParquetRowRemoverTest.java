@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.parquet.format.RowGroup;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,6 +111,7 @@ class ParquetRowRemoverTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void largeRowGroupWithTextsOutsideOfDictionariesLosesOnlyTheChosenRows() throws Exception {
         Batch large = BenchBatches.ofRequests(Signal.TRACES, 4, 3_000);
         Path source = write(Signal.TRACES, List.of(List.of(large, large, large)));

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class StagingWriterTest {
-    private static final int SEEDS = 300;
+    private static final int SEEDS = Effort.repeats(300, 300);
 
     @TempDir
     Path dir;

@@ -50,7 +50,7 @@ class DamagedAnswersTest {
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(dir))) {
             put(storage, "acme", 1, 2000);
             String right = storage.json(SUMS);
-            for (int flip = 0; flip < Effort.of(5, 20); flip++) {
+            for (int flip = 0; flip < Effort.repeats(5, 20); flip++) {
                 storage.convertAll();
                 Path file = RunningStorage.files(dir.resolve("parquet"), ".parquet").getFirst();
                 StoredFiles.flip(file, random.nextLong(Files.size(file)), 1 << random.nextInt(8));

@@ -277,7 +277,7 @@ class IncreasesTest {
     void quantilesOfExponentialHistogramsAreThoseOfTheirObservations() throws Exception {
         Random random = new Random(Effort.SEED);
         List<ObservedHistograms> groups = new ArrayList<>();
-        for (int i = 0; i < Effort.of(40, 1_000); i++) {
+        for (int i = 0; i < Effort.repeats(40, 1_000); i++) {
             groups.add(new ObservedHistograms("drawn" + (1_000 + i), MIDNIGHT, random));
         }
         put(storage, "drawn", groups.stream().flatMap(group -> group.metrics.stream()).toArray(Metric[]::new));

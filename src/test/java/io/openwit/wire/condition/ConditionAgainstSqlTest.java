@@ -73,7 +73,7 @@ class ConditionAgainstSqlTest {
         Batch batch = read(signal, RowShaping.NONE).seal();
         SealedBatchDecoder decoder = new SealedBatchDecoder(1 << 28);
         List<Integer> all = numbers(read(signal, RowShaping.NONE));
-        int conditions = Effort.of(80, 1_000);
+        int conditions = Effort.repeats(80, 1_000);
         int dividing = 0;
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(directory))) {
             StoredIncident.put(storage, signal, 1, batch);
@@ -103,7 +103,7 @@ class ConditionAgainstSqlTest {
                 Statement query = duckDb.createStatement()) {
             query.execute("set threads = 1; create table logs as select unnest(" + DrawnCondition.TEXTS.stream()
                     .map(DrawnCondition::quoted).toList() + ") as body");
-            for (int left = Effort.of(400, 5_000); left > 0; left--) {
+            for (int left = Effort.repeats(400, 5_000); left > 0; left--) {
                 String pattern = new DrawnCondition(Signal.LOGS, random).regexp();
                 Condition condition = Condition.parse(Signal.LOGS, "regexp_matches(body, '" + pattern + "')");
                 List<String> found = new ArrayList<>();
@@ -129,7 +129,7 @@ class ConditionAgainstSqlTest {
         Batch batch = read(signal, RowShaping.NONE).seal();
         SealedBatchDecoder decoder = new SealedBatchDecoder(1 << 28);
         List<String> drawn = new ArrayList<>(signal == Signal.TRACES ? Operand.Column.OF_EXCEPTION : List.of());
-        Stream.generate(() -> new DrawnCondition(signal, random).expressions().draw(3)).limit(Effort.of(40, 1_000))
+        Stream.generate(() -> new DrawnCondition(signal, random).expressions().draw(3)).limit(Effort.repeats(40, 1_000))
                 .forEach(drawn::add);
 
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(directory))) {
@@ -168,7 +168,7 @@ class ConditionAgainstSqlTest {
         DrawnExpression expressions = new DrawnExpression(
                 random, () -> "body", () -> random.nextInt(3) == 0 ? patterns.regexp() : patterns.plainRegexp(2));
 
-        assertSameAsSql(texts, IntStream.range(0, Effort.of(1_500, 30_000))
+        assertSameAsSql(texts, IntStream.range(0, Effort.repeats(1_500, 30_000))
                 .mapToObj(n -> n % 3 == 0 ? expressions.replace("body") : expressions.draw(1))
                 // `query` rewrites these for the engine.
                 .filter(sql -> !sql.matches("(?s)nullif.*\\d\\)|.*(?<!body)->>.*")).toList());
@@ -182,7 +182,8 @@ class ConditionAgainstSqlTest {
         DrawnCondition patterns = new DrawnCondition(Signal.LOGS, random);
 
         assertSameAsSql(texts, Stream.generate(() -> patterns.casedRegexp(random.nextInt(2)))
-                .map(pattern -> "regexp_replace(body, '" + pattern + "', '<\\0>', 'g')").limit(Effort.of(400, 20_000))
+                .map(pattern -> "regexp_replace(body, '" + pattern + "', '<\\0>', 'g')")
+                .limit(Effort.repeats(400, 20_000))
                 .toList());
     }
 

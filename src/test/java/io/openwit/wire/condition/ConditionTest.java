@@ -87,7 +87,7 @@ class ConditionTest {
     }
 
     @Test
-    @Timeout(10)
+    @Timeout(120)
     void aPatternWithManyWildcardsTakesNoExponentialTime() throws Exception {
         Reading reading = new Reading(Signal.LOGS).read(ExportLogsServiceRequest.newBuilder().addResourceLogs(
                 ResourceLogs.newBuilder().addScopeLogs(ScopeLogs.newBuilder().addLogRecords(

@@ -59,7 +59,7 @@ class DecimalWriterTest {
     @Test
     void doublesWithoutAnExponentAreWrittenAsJavaWritesThem() {
         SplittableRandom random = new SplittableRandom(13);
-        for (int i = 0; i < Effort.of(200_000, 2_000_000); i++) {
+        for (int i = 0; i < Effort.repeats(200_000, 2_000_000); i++) {
             double any = Math.scalb(1 + random.nextDouble(), random.nextInt(-11, 25));
             // These are exactly between two decimals more often than others.
             double fewBits = Double.longBitsToDouble(Double.doubleToRawLongBits(any) & -1L << random.nextInt(53));

@@ -26,7 +26,7 @@ class JsonNumberParserTest {
     @Test
     void randomNumbersBecomeTheNearestDoubleAlsoNearTheMiddleOfTwo() {
         SplittableRandom random = new SplittableRandom(Effort.SEED);
-        for (int round = 0; round < Effort.of(10_000, 3_000_000); round++) {
+        for (int round = 0; round < Effort.repeats(10_000, 3_000_000); round++) {
             double value = Math.scalb(random.nextDouble(-1, 1), random.nextInt(-25, 66));
             BigDecimal middle = new BigDecimal(value).add(new BigDecimal(Math.ulp(value) / 2));
 

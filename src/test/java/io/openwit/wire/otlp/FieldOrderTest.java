@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Valid protobuf in orders that no encoder writes. The oracle is what protobuf-java reads from the same bytes.
 class FieldOrderTest {
-    private static final int SEEDS = Effort.of(2, 15);
+    private static final int SEEDS = Effort.repeats(2, 15);
 
     /// Longer than the scopes in which [ScopeLastRowFinder] searches nothing.
     private static final int LONG_SCOPE_BYTES = ProtobufReader.PREFETCHED_BYTES * 3 / 2;

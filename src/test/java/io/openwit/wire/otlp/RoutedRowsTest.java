@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag(Effort.SLOW)
 class RoutedRowsTest {
     private static final int ROUTES = 3;
-    private static final int SEEDS = Effort.of(50, 500);
+    private static final int SEEDS = Effort.repeats(50, 500);
 
     @ParameterizedTest
     @EnumSource

@@ -47,7 +47,7 @@ class RedactorTest {
 
     @Test
     void allPlantedValuesAreFoundAndAllOtherBytesStayAtAnyDepthOfJson() throws Exception {
-        for (int round = 0; round < Effort.of(2_000, 50_000); round++) {
+        for (int round = 0; round < Effort.repeats(2_000, 50_000); round++) {
             String sent = "";
             String masked = "";
             for (int i = 0; i < 3; i++) {
@@ -156,7 +156,7 @@ class RedactorTest {
 
     @Test
     void noTextBreaksTheSearch() {
-        for (int round = 0; round < Effort.of(20_000, 1_000_000); round++) {
+        for (int round = 0; round < Effort.repeats(20_000, 1_000_000); round++) {
             assertThat(redacted("a@b.de " + noise())).startsWith("<email> ").doesNotContain("\uFFFD");
         }
     }

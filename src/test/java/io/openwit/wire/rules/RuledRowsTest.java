@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Compares the decoder with a slow and simple oracle, for random rules and random rows.
 class RuledRowsTest {
-    private static final int RULES = Effort.of(10, 60);
+    private static final int RULES = Effort.repeats(10, 60);
     private static final int REQUESTS = 4;
     private static final List<Integer> ROWS_PER_SCOPE = List.of(1, 2, 23);
     private static final List<String> KEYS =

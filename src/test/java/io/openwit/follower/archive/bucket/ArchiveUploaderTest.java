@@ -32,6 +32,7 @@ import io.openwit.follower.sent.SentNote;
 import io.openwit.follower.sent.SentRecordDirectory;
 import io.openwit.follower.sent.SentRecordOwner;
 import io.openwit.follower.sent.SentRecordStore;
+import io.openwit.guards.Effort;
 import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
 import java.io.InputStream;
@@ -53,6 +54,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -359,6 +361,7 @@ class ArchiveUploaderTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void anyFlippedBitAndAnyMissingObjectIsNamed() throws Exception {
         for (String text : List.of("a", "b", "c")) {
             append(ACME, text);

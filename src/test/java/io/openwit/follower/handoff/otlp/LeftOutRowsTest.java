@@ -115,7 +115,7 @@ class LeftOutRowsTest {
     }
 
     static int[] seeds() {
-        return Effort.seeds(1, Effort.of(6, 100));
+        return Effort.seeds(1, Effort.repeats(6, 100));
     }
 
     @ParameterizedTest

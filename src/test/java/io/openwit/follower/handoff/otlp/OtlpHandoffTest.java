@@ -44,6 +44,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -236,6 +237,7 @@ class OtlpHandoffTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1", "1, 5", "5, 60"})
+    @Tag(Effort.WIDE)
     void limitOfRequestsDoesNotMakeThemTiny(int allowed, int seconds) throws Exception {
         output.maxRequestBytes = 4_000;
         output.start().append(rows("r", 5_000));
@@ -684,7 +686,7 @@ class OtlpHandoffTest {
     }
 
     static IntStream seeds() {
-        return IntStream.range(0, Effort.of(5, 100));
+        return IntStream.range(0, Effort.repeats(5, 100));
     }
 
     /// A backend with every mood, and kills of the node.

@@ -60,7 +60,7 @@ class OtlpRequestWriterTest {
 
     @Test
     void wantedRowsArriveAsTheyWereAcceptedAndShareTheirResourcesScopesAndMetrics() throws Exception {
-        for (long seed = Effort.SEED; seed < Effort.SEED + Effort.of(30, 300); seed++) {
+        for (long seed = Effort.SEED; seed < Effort.SEED + Effort.repeats(30, 300); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             Signal signal = Signal.values()[(int) (seed % 3)];
             int maxBytes = 1 << random.nextInt(8, 20);
@@ -90,7 +90,7 @@ class OtlpRequestWriterTest {
     @ParameterizedTest
     @EnumSource
     void aRowIsTakenExactlyIfTheRequestThenHasAtMostTheLimit(Signal signal) throws Exception {
-        for (long seed = Effort.SEED; seed < Effort.SEED + Effort.of(10, 150); seed++) {
+        for (long seed = Effort.SEED; seed < Effort.SEED + Effort.repeats(10, 150); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             Drawn drawn = draw(signal, random);
             DecodedBatchRows rows = writer.open(signal, drawn.sealed);
@@ -211,7 +211,7 @@ class OtlpRequestWriterTest {
     void damagedRowsAreWrittenOrRefusedAndLeaveTheRequestIntact(Signal signal) throws Exception {
         SplittableRandom random = new SplittableRandom(Effort.SEED);
         int refused = 0;
-        int rounds = Effort.of(1_500, 30_000);
+        int rounds = Effort.repeats(1_500, 30_000);
         Drawn drawn = draw(signal, random);
         for (int round = 0; round < rounds; round++) {
             drawn = round % 150 == 0 ? draw(signal, random) : drawn;

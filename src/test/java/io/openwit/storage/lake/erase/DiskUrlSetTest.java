@@ -27,6 +27,7 @@ class DiskUrlSetTest {
     Path dir;
 
     @Test
+    @Tag(Effort.WIDE)
     void hasEachAddedObjectOnceAndNoOther() throws IOException {
         try (DiskUrlSet set = new DiskUrlSet(new FileSystemDisk(), dir.resolve("set"))) {
             for (int number = 0; number < OBJECTS; number++) {

@@ -84,6 +84,7 @@ class DamagedMetadataTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag(Effort.WIDE)
     void damageInAFileWithoutAChecksumStopsTheSearchForOrphans(Damage damage) throws IOException {
         lake.add(1);
         lake.add(1);
