@@ -121,7 +121,8 @@ public final class Gateway implements AutoCloseable {
         this.quotas = new Quotas(quotas, clocks, telemetry, jitter);
         long bufferBytes = keys.get(GatewaySettings.BUFFER_BYTES);
         permits = new MemoryPermits(bufferBytes, keys.get(GatewaySettings.BUFFER_MESSAGES), clocks, metrics, jitter);
-        pool = new BufferPool(config.maxRequestBytes(), bufferBytes / POOL_SHARE);
+        pool = new BufferPool(config.maxRequestBytes(), bufferBytes / POOL_SHARE,
+                () -> permits.usedShare() > 1 - 1.0 / POOL_SHARE);
         shared = new GatewayDependencies(
                 config, routes, key, clocks, clockSuspect, rules, rejects, telemetry, permits, pool,
                 new BatchOriginGenerator(incarnation), schemas, new RuleWatch(rules, clocks, telemetry),

@@ -3,6 +3,7 @@ package io.openwit.gateway.limits;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /// Reuses byte arrays. Their capacities are powers of two and the size of the largest request. Thread-safe.
@@ -13,12 +14,16 @@ public final class BufferPool {
 
     final int maxCapacity;
     private final long maxPooledBytes;
+    private final BooleanSupplier isMemoryShort;
     private final List<ConcurrentLinkedDeque<byte[]>> free;
     private final AtomicLong pooledBytes = new AtomicLong();
 
     /// @param maxCapacity capacity of the largest array
     /// @param maxPooledBytes most unused bytes in the pool; arrays returned beyond it are left to the garbage collector
-    public BufferPool(int maxCapacity, long maxPooledBytes) {
+    /// @param isMemoryShort while this is true, a new array displaces unused ones of other sizes, so that the pool adds
+    ///     nothing to the memory of a burst
+    public BufferPool(int maxCapacity, long maxPooledBytes, BooleanSupplier isMemoryShort) {
+        this.isMemoryShort = isMemoryShort;
         this.maxCapacity = maxCapacity;
         this.maxPooledBytes = maxPooledBytes;
         free = Stream.generate(ConcurrentLinkedDeque<byte[]>::new).limit(indexOf(maxCapacity) + 1L).toList();
@@ -35,6 +40,9 @@ public final class BufferPool {
     byte[] take(int capacity) {
         byte[] array = free.get(indexOf(capacity)).pollLast();
         if (array == null) {
+            if (isMemoryShort.getAsBoolean()) {
+                drop(capacity);
+            }
             return new byte[capacity + RequestBody.SLACK_BYTES];
         }
         pooledBytes.addAndGet(-array.length);
@@ -60,9 +68,16 @@ public final class BufferPool {
 
     /// Leaves all unused arrays to the garbage collector.
     public void clear() {
-        for (ConcurrentLinkedDeque<byte[]> arrays : free) {
-            for (byte[] array = arrays.poll(); array != null; array = arrays.poll()) {
+        drop(Long.MAX_VALUE);
+    }
+
+    /// Leaves unused arrays to the garbage collector, the largest first, until they add up to `bytes`.
+    private void drop(long bytes) {
+        long dropped = 0;
+        for (ConcurrentLinkedDeque<byte[]> arrays : free.reversed()) {
+            for (byte[] array; dropped < bytes && (array = arrays.poll()) != null;) {
                 pooledBytes.addAndGet(-array.length);
+                dropped += array.length;
             }
         }
     }

@@ -38,7 +38,7 @@ final class GrpcCompressions {
     ///
     /// @param maxMessageBytes of one message after decompression; a read beyond it throws RESOURCE_EXHAUSTED
     static DecompressorRegistry decompressors(int maxMessageBytes) {
-        BufferPool arrays = new BufferPool(RequestBodyCompression.MAX_WHOLE_BYTES, POOLED_BYTES);
+        BufferPool arrays = new BufferPool(RequestBodyCompression.MAX_WHOLE_BYTES, POOLED_BYTES, () -> false);
         DecompressorRegistry registry = DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false);
         for (String name : ADVERTISED.split(",", -1)) {
             RequestBodyCompression compression = Objects.requireNonNull(NAMED.get(name));
