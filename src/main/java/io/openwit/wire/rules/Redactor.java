@@ -129,7 +129,7 @@ public final class Redactor {
     /// Whether a text has letters, and the pattern of a kind has all its words.
     boolean spellsOut(int kind, String text) {
         CustomRedactionPattern own = rules.patterns().get(names.get(kind));
-        String written = own == null ? "" : own.pattern().pattern().toLowerCase(Locale.ROOT);
+        String written = own == null ? "" : own.written().toLowerCase(Locale.ROOT);
         return text.chars().anyMatch(Character::isLetter)
                 && Stream.of(text.toLowerCase(Locale.ROOT).split("[-_.]")).allMatch(written::contains);
     }

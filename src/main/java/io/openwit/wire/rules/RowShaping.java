@@ -99,7 +99,7 @@ public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<
         public Map<String, Object> written() {
             Map<String, Object> fields = rows.written();
             pattern.ifPresentOrElse(
-                    own -> fields.put("pattern", own.pattern().pattern()),
+                    own -> fields.put("pattern", own.written()),
                     () -> fields.put("format", format.written()));
             zone.ifPresent(own -> fields.put("zone", own.getId()));
             return fields;
