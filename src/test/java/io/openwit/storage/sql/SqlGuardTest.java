@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -220,6 +221,7 @@ class SqlGuardTest {
     /// The statements that pass the parser and the guard are planned, and the optimizer needs seconds to order dozens
     /// of joins. Positional joins are nested as deeply, but have a fixed order.
     @Test
+    @Tag(Effort.WIDE)
     void howeverDeepAStatementIsNestedItIsAnsweredOrRefused() throws Exception {
         int answered = 0;
         for (Thread.Builder threads : Effort.sample(List.of(Thread.ofVirtual(), Thread.ofPlatform()), 1)) {

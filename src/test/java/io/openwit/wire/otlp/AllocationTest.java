@@ -39,6 +39,7 @@ class AllocationTest {
     /// The reader relies on the escape analysis of C2, and the JVM of a build's tests has only C1. With `-Xbatch` a
     /// method is compiled after a number of calls, however busy the machine is.
     @Test
+    @Tag(Effort.WIDE)
     void aMillionRowsAreReadIntoWarmColumnsWithoutAllocation(@TempDir Path directory) throws Exception {
         Path log = directory.resolve("output");
         Process process = new ProcessBuilder(

@@ -27,6 +27,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -177,6 +178,7 @@ class RedactorTest {
             strings = {"a", "a@", "1.", "4111 ", "abcd:", ":", "\\", "[", "[a ", "{\"", "[\"\\\"", "token=@", "pwd=;",
                 "sk-", "eyJ.", "://a:", "basic+", "--a", "<", "-----BEGIN ", " ", "\u1c80", ";pwd=a "})
     @Timeout(30)
+    @Tag(Effort.WIDE)
     void aLongTextTakesLinearTime(String part) {
         redactor.rules(new RedactionRules(Set.of(SensitiveKind.values()), pattern("(?i)\\pL\\Wв"), false, List.of()));
 
