@@ -87,7 +87,8 @@ public final class GatewayFixture implements AutoCloseable {
                     GatewayKeys.of(batchRows, batchBytes, TIMEOUT, maxBufferBytes, maxBufferRequests),
                     maxRequestBytes,
                     rows,
-                    new GatewayConfig.Limits(workers, maxOpenBatches, maxOpenBytes, sendAttempts, Duration.ofMillis(1)));
+                    new GatewayConfig.Limits(workers, maxOpenBatches, maxOpenBytes, sendAttempts,
+                            Duration.ofMillis(1)));
         }
     }
 

@@ -29,8 +29,10 @@ class RedactedLinesTest extends ShapingFixture {
             "level", "trace_id", "name", "value", "password", "version", "log_processed", "fields", "message");
 
     private static final List<String> PATTERNS = List.of("customer=\\d+", "customer\\W+\\w+", "\"a\":\"[^\"]*\"",
-            "a\\W+\\w+\\W+b\\W+\\w+", "(service|app|host|level|trace_id)\\W+\\w+", "msg.*", "\\d{7}", "^.{30}", ".{25}$",
-            "\\\\\"\\w+", "\\d+\\W+[a-z]", "é\\W*\\w+", "\\\\ud83d.*?\\d{7}", "b\\W+\\d{3}.*?value", "(?s)\\d\\W*\\n.*");
+            "a\\W+\\w+\\W+b\\W+\\w+", "(service|app|host|level|trace_id)\\W+\\w+", "msg.*", "\\d{7}", "^.{30}",
+            ".{25}$",
+            "\\\\\"\\w+", "\\d+\\W+[a-z]", "é\\W*\\w+", "\\\\ud83d.*?\\d{7}", "b\\W+\\d{3}.*?value",
+            "(?s)\\d\\W*\\n.*");
 
     private static String shown(Map<String, @Nullable Object> row) {
         return Stream.of("body", "attributes", "resource", "service_name", "severity_text", "trace_id").map(row::get)
@@ -51,7 +53,8 @@ class RedactedLinesTest extends ShapingFixture {
     void aMatchThatNeedsTheKeyHidesTheValue(String entry, String line, String attributes) throws Exception {
         use(Signal.LOGS, CUSTOMER + "parse: [" + entry + "]");
 
-        assertThat(stored(withoutService(line))).extracting(row -> row.get("body"), row -> row.get("attributes").toString())
+        assertThat(stored(withoutService(line)))
+                .extracting(row -> row.get("body"), row -> row.get("attributes").toString())
                 .containsExactly(tuple("login", attributes));
         assertThat(source.telemetry.metrics().redactions.collect().getDataPoints()).extracting("value")
                 .containsOnlyOnce(1.0).isSubsetOf(0.0, 1.0);
@@ -67,15 +70,17 @@ class RedactedLinesTest extends ShapingFixture {
 
     @Test
     void theOtherRulesStillSeeTheValuesAsSent() throws Exception {
-        use(Signal.LOGS, """
-                redact: {patterns: {c: '\\w*customer=\\d+'}, except: [open_customer]}
-                hash: [old_customer]
-                parse: [{}]
-                discard: [{signal: logs, where: "attributes['customer'] = 1"}]
-                set:
-                  - {signal: logs, where: "attributes['customer'] = 22", attributes: {a: {sql: "attributes['customer']"}}}
-                  - {signal: logs, where: "attributes['customer'] = 22", attributes: {b: met}}
-                """, "validation.schemas: [{tenant: acme, signal: logs, attributes: {customer: int}}]");
+        use(Signal.LOGS,
+                """
+                        redact: {patterns: {c: '\\w*customer=\\d+'}, except: [open_customer]}
+                        hash: [old_customer]
+                        parse: [{}]
+                        discard: [{signal: logs, where: "attributes['customer'] = 1"}]
+                        set:
+                          - {signal: logs, where: "attributes['customer'] = 22", attributes: {a: {sql: "attributes['customer']"}}}
+                          - {signal: logs, where: "attributes['customer'] = 22", attributes: {b: met}}
+                        """,
+                "validation.schemas: [{tenant: acme, signal: logs, attributes: {customer: int}}]");
 
         assertThat(stored(withoutService("msg=m customer=1", "msg=m customer=22 old_customer=3 open_customer=4")))
                 .extracting("attributes").containsExactly(Map.of("customer", "<c>", "a", "<c>", "b", "met",
