@@ -82,9 +82,9 @@ public final class JsonLogLineReader {
     ///
     /// @param filled the fields that take no member
     /// @param zone of the times that name none
-    /// @param quotesNumbers as [LogLineFieldCollector#quotesNumbers]
-    void readAsBody(Set<Field> filled, ZoneId zone, boolean quotesNumbers) {
-        fields.quotesNumbers = quotesNumbers;
+    /// @param isLogfmt whether the members were pairs of logfmt
+    void readAsBody(Set<Field> filled, ZoneId zone, boolean isLogfmt) {
+        fields.isLogfmt = isLogfmt;
         fields.times.zone(zone);
         isBody = true;
         fields.closed = filled;

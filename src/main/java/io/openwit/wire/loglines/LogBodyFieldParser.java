@@ -85,6 +85,7 @@ public final class LogBodyFieldParser implements LogBodyParser {
 
     private long lastBody;
     private Format lastFormat = Format.TEXT;
+    private boolean hasLostText;
 
     @Override
     public void open(RowRules rules, long nanos, LongPredicate times) {
@@ -170,6 +171,11 @@ public final class LogBodyFieldParser implements LogBodyParser {
     }
 
     @Override
+    public boolean hasLostText() {
+        return hasLostText;
+    }
+
+    @Override
     public int missingZoneSeconds() {
         return missingZoneSeconds;
     }
@@ -193,6 +199,7 @@ public final class LogBodyFieldParser implements LogBodyParser {
         found.clear();
         resource = noResource;
         hasNewBody = false;
+        hasLostText = rule.pattern().isPresent();
         if (rule.pattern().isPresent()) {
             return groups.match(rule.pattern().get().pattern(), bytes, body, marked) && readGroups(search);
         }
@@ -200,20 +207,31 @@ public final class LogBodyFieldParser implements LogBodyParser {
             byte[] text = marked == null ? bytes : MarkedJsonCopier.copy(marked);
             return readJson(text, marked == null ? body : Slice.of(0, text.length), search);
         }
-        return lastFormat == Format.LOGFMT ? readPairs(rule.format(), bytes, body, marked) && readGroups(search)
+        return lastFormat == Format.LOGFMT ? readPairs(rule.format(), bytes, body, marked, search)
                 : readText(bytes, body, marked);
     }
 
-    private boolean readPairs(Formats format, byte[] bytes, long body, @Nullable MarkedLine marked)
+    private boolean readPairs(Formats format, byte[] bytes, long body, @Nullable MarkedLine marked, Search search)
             throws MalformedRequestException {
         LogfmtLine pairs = new LogfmtLine(bytes, Slice.at(body), Slice.end(body));
-        if (!pairs.fits(format)) {
+        if (!pairs.fitsButForPrefix(format)) {
             return false;
         }
-        if (!pairs.isComplete()) {
-            filled.add(Field.BODY);
-        }
         groups.take(pairs, bytes, body, marked);
+        hasLostText = !pairs.prefixed().isEmpty() && groups.hasSecrets();
+        if (pairs.fits(format)) {
+            if (!pairs.isComplete()) {
+                filled.add(Field.BODY);
+            }
+            return readGroups(search);
+        }
+        if (!groups.hasSecrets()) {
+            return false;
+        }
+        if (format.readers().contains(Format.TEXT)) {
+            readText(bytes, body, marked);
+        }
+        putBodyWithoutSecrets();
         return true;
     }
 
@@ -264,11 +282,15 @@ public final class LogBodyFieldParser implements LogBodyParser {
             return false;
         }
         if (!hasNewBody && groups.hasSecrets()) {
-            ByteSink text = groups.textWithoutSecrets();
-            KeyValueWriter.textValue(LogTag.BODY, text.array(), Slice.of(0, text.length()), found);
-            hasNewBody = true;
+            putBodyWithoutSecrets();
         }
         return true;
+    }
+
+    private void putBodyWithoutSecrets() throws MalformedRequestException {
+        ByteSink text = groups.textWithoutSecrets();
+        KeyValueWriter.textValue(LogTag.BODY, text.array(), Slice.of(0, text.length()), found);
+        hasNewBody = true;
     }
 
     private boolean readJson(byte[] bytes, long text, Search search) throws MalformedRequestException {

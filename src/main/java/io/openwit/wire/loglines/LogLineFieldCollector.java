@@ -37,8 +37,11 @@ final class LogLineFieldCollector {
     /// Longer texts are no levels.
     private static final int MAX_LEVEL_BYTES = 100;
 
-    /// A text without a letter, or a number with a unit of time or size. Heroku's router writes `service=12ms`.
-    private static final Pattern NO_NAME =
+    /// Heroku's router writes `service=12ms`.
+    private static final Pattern SHORT_TIME = Pattern.compile("[\\d.,]++ ?[mnuµμ]s");
+
+    /// A text without a letter, or a number with a unit of time or size. Logfmt does not tell them from strings.
+    private static final Pattern NO_NAME_IN_LOGFMT =
             Pattern.compile("\\P{L}*+|[-+]?(?:[\\d.,]++ ?(?:[mnuµμ]?s(?:ecs?)?|min|[mh]|[kKMG]i?B))++");
 
     private static final int LEVEL_SLOT_BITS = 5;
@@ -50,8 +53,7 @@ final class LogLineFieldCollector {
     /// The fields that take no value.
     Set<Field> closed = EnumSet.noneOf(Field.class);
 
-    /// Whether the line has its numbers as strings too, as logfmt does. Otherwise a string of digits is a name.
-    boolean quotesNumbers;
+    boolean isLogfmt;
 
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
@@ -171,7 +173,7 @@ final class LogLineFieldCollector {
             return true;
         }
         String value = new String(bytes, Slice.at(text), Slice.length(text), UTF_8);
-        return !NO_NAME.matcher(value).matches() || !quotesNumbers && value.chars().allMatch(Character::isDigit);
+        return !(isLogfmt ? NO_NAME_IN_LOGFMT : SHORT_TIME).matcher(value).matches();
     }
 
     private static boolean isLevel(Field field) {

@@ -194,7 +194,7 @@ final class RedactingRequestCopier {
                 text = without(new SecretGroups(each.pattern(), text, this::isSecret), text);
             }
             LogfmtLine pairs = new LogfmtLine(text, 0, text.length);
-            if (formats.stream().anyMatch(pairs::fits)) {
+            if (formats.stream().anyMatch(pairs::fitsButForPrefix)) {
                 text = without(new SecretGroups(pairs, text, row.rules.secrets()), text);
             }
             ByteSink hidden = new ByteSink(ByteSink.MAX_BYTES);

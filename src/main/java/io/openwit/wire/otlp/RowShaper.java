@@ -305,7 +305,7 @@ final class RowShaper {
             if (parser.missingZoneSeconds() != 0) {
                 outcomes.noteMissingZone(all.get(rule).label(), ZoneOffset.ofTotalSeconds(parser.missingZoneSeconds()));
             }
-            row.hasLostText |= rules.parse().get(rule).pattern().isPresent();
+            row.hasLostText |= parser.hasLostText();
             sent.moveTo(noteAppended(parser.appendLogRecord(protobuf)));
             useParsedResource(appendIfNew(parser.resource()));
         }

@@ -95,6 +95,24 @@ class ParsedTextsTest extends ShapingFixture {
     }
 
     @ParameterizedTest
+    @CsvSource(delimiter = '|',
+            textBlock = """
+                    auto   | INFO:root:user=bob password=hunter2 email=a@b.c | INFO:root:user=bob password=<password> email=<email> | 9
+                    auto   | ERROR:root:password=hunter2 n=1 | ERROR:root:password=<password> n=1 | 17
+                    auto   | [api]user=bob password="hunter 2" | [api]user=bob password="<password>" | 0
+                    auto   | auth:pin=1234 n=1 | auth:pin=<auth:pin> n=1 | 0
+                    logfmt | auth:pin=1234 n=1 | auth:pin=<auth:pin> n=1 | 0
+                    logfmt | [api]password=hunter2 | [api]password=<password> | 0
+                    """)
+    void pairsBehindAPrefixLoseTheirListedValues(String format, String line, String body, int severity)
+            throws Exception {
+        use(Signal.LOGS, "{parse: [{format: " + format + "}], drop: [password, 'auth:pin'], hash: [email]}");
+
+        assertThat(stored(request("shop", log(line)))).extracting("body", "severity")
+                .containsExactly(tuple(body, severity));
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {
         "req.method", "sample#load_avg_1m", "@v", "_id", "2xx", "app.kubernetes.io/name", "user-agent", "tags[0]",
         "items[0].id", "took(ms)", "cpu%", "größe", "नाम", "n=1 aws:region"})
@@ -136,6 +154,8 @@ class ParsedTextsTest extends ShapingFixture {
             {"service":"12ms"}                           |
             at=info service=12                           |
             {"service":"360"}                            | 360
+            {"service":"3m"}                             | 3m
+            {"app":"10.0.0.7"}                           | 10.0.0.7
             service=12ms app=shop                        | shop
             level=INFO service=3scale                    | 3scale
             level=INFO service=s3                        | s3

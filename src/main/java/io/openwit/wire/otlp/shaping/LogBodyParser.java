@@ -35,6 +35,9 @@ public interface LogBodyParser {
         MarkedLine in(byte[] bytes, long line);
     }
 
+    /// Whether the last [#parse] may have left out a part of the body that no attribute has.
+    boolean hasLostText();
+
     /// The offset of the zone in which the last body of [#parse] seems to be written, although it was read as UTC;
     /// otherwise 0. Only one body of a request is checked for each rule.
     int missingZoneSeconds();

@@ -20,6 +20,10 @@ public final class LogfmtLine {
             "[\\p{L}\\p{N}_@$][\\p{L}\\p{M}\\p{N}_@$#%./-]*+(?:[\\[(][\\w.%/-]*+[\\])](?:\\.[\\w.-]++)?)*+");
 
     private final List<Pair> pairs = new ArrayList<>();
+
+    /// The words before the first pair that have a value, but whose key is no name.
+    private final List<Pair> prefixed = new ArrayList<>();
+
     private boolean hasOtherWords;
     private final boolean hasFurtherLines;
 
@@ -54,10 +58,10 @@ public final class LogfmtLine {
         while (at < end && (isQuoted ? text[at] != '"' : !isBlank(text[at]))) {
             at = Math.min(end, at + (isQuoted && text[at] == '\\' ? 2 : 1));
         }
-        hasOtherWords |= !isPair;
-        if (isPair) {
+        hasOtherWords |= !hasSign;
+        if (hasSign) {
             int content = isQuoted ? value + 1 : value;
-            pairs.add(new Pair(key, Slice.of(content, at - content), isQuoted));
+            (isPair ? pairs : prefixed).add(new Pair(key, Slice.of(content, at - content), isQuoted));
         }
         return isQuoted ? Math.min(end, at + 1) : at;
     }
@@ -86,14 +90,28 @@ public final class LogfmtLine {
         return pairs;
     }
 
+    /// Words such as `ERROR:root:order=7`. They become no attributes, but their values may be secret.
+    public List<Pair> prefixed() {
+        return prefixed;
+    }
+
     /// Whether an entry of `parse` reads the line. If another format follows, the line must be told from prose.
     public boolean fits(Formats formats) {
-        return formats.readers().getLast() == Format.LOGFMT ? !pairs.isEmpty()
-                : formats.readers().contains(Format.LOGFMT) && pairs.size() > 1 && !hasOtherWords;
+        return fits(formats, pairs.size(), hasOtherWords || !prefixed.isEmpty());
+    }
+
+    /// Whether an entry would read the line without a logger's prefix. Then it hides the line's secret values.
+    public boolean fitsButForPrefix(Formats formats) {
+        return fits(formats, prefixed.size() + pairs.size(), hasOtherWords);
+    }
+
+    private static boolean fits(Formats formats, int pairs, boolean hasOtherWords) {
+        return formats.readers().getLast() == Format.LOGFMT ? pairs > 0
+                : formats.readers().contains(Format.LOGFMT) && pairs > 1 && !hasOtherWords;
     }
 
     /// Whether the pairs are the whole text.
     public boolean isComplete() {
-        return !hasOtherWords && !hasFurtherLines;
+        return !hasOtherWords && prefixed.isEmpty() && !hasFurtherLines;
     }
 }

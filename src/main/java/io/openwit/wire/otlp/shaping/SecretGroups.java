@@ -2,6 +2,7 @@ package io.openwit.wire.otlp.shaping;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.CharMatcher;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.openwit.wire.columnar.bytes.Slice;
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class SecretGroups {
     /// Each search may read the whole text. After so many matches, the rest of the text counts as secret.
     private static final int MAX_MATCHES = 64;
+
+    private static final CharMatcher END_OF_PREFIX = CharMatcher.anyOf(":|,;?>])");
 
     private final byte[] text;
     private final List<Place> places = new ArrayList<>();
@@ -53,15 +56,25 @@ public final class SecretGroups {
     /// @param text borrowed; `line` has been read from it
     public SecretGroups(LogfmtLine line, byte[] text, AttributeDropAndHashRules rules) {
         this.text = text;
-        for (LogfmtLine.Pair pair : line.pairs()) {
-            String key = new String(text, Slice.at(pair.key()), Slice.length(pair.key()), UTF_8);
-            Place value = new Place(key, Slice.at(pair.value()), Slice.end(pair.value()));
-            Verdict verdict = rules.of(key);
-            if (value.end > value.from && (verdict.isSecret() || rules.isRenamedToSecret(key)
-                    || !verdict.paths().isEmpty() && hasObject(value))) {
-                places.add(value);
+        for (LogfmtLine.Pair pair : line.prefixed()) {
+            String word = keyOf(pair);
+            if (!addIfSecret(word, pair, rules)) {
+                addIfSecret(word.substring(END_OF_PREFIX.lastIndexIn(word) + 1), pair, rules);
             }
         }
+        line.pairs().forEach(pair -> addIfSecret(keyOf(pair), pair, rules));
+    }
+
+    private String keyOf(LogfmtLine.Pair pair) {
+        return new String(text, Slice.at(pair.key()), Slice.length(pair.key()), UTF_8);
+    }
+
+    private boolean addIfSecret(String key, LogfmtLine.Pair pair, AttributeDropAndHashRules rules) {
+        Place value = new Place(key, Slice.at(pair.value()), Slice.end(pair.value()));
+        Verdict verdict = rules.of(key);
+        boolean isSecret = verdict.isSecret() || rules.isRenamedToSecret(key)
+                || !verdict.paths().isEmpty() && hasObject(value);
+        return isSecret && value.end > value.from && places.add(value);
     }
 
     private boolean hasObject(Place value) {
