@@ -31,7 +31,7 @@ public final class TopicMapping {
 
     private static final String CHARACTER = "[A-Za-z0-9._-]";
 
-    /// Internal topics such as `__consumer_offsets` begin with an underscore, which no `*` or `{service}` matches.
+    /// Internal topics such as `__consumer_offsets` begin with an underscore, which a wide pattern has to spell out.
     private static final String FIRST_CHARACTER = "[A-Za-z0-9.-]";
 
     /// Another name of traces. The Collector writes them to the topic `otlp_spans` by default.
@@ -102,24 +102,27 @@ public final class TopicMapping {
         this.fromHeader = fromHeader;
         this.stopsOnError = stopsOnError;
         regex = Pattern.compile(
-                regex("(?<signal>" + SIGNALS + ")", "(?<tenant>[A-Za-z0-9_-]{1,64}?)", "(?<service>%s%s*?)"));
+                regex("(?<signal>" + SIGNALS + ")", "(?<tenant>%s[A-Za-z0-9_-]{0,63}?)", "(?<service>%s%s*?)"));
     }
 
+    /// @param tenants a format for the first character of a tenant
     /// @param services a format for the first character of a service and for its others
     private String regex(String signals, String tenants, String services) {
         boolean beginsOpen = pattern.startsWith("*");
         String optional = pattern.startsWith("*_") ? "" : "?";
         String start = beginsOpen ? "(" + FIRST_CHARACTER + CHARACTER + "*)" + optional : "";
         String first = pattern.startsWith(SERVICE) ? FIRST_CHARACTER : CHARACTER;
+        boolean isWide = pattern.contains("*") || pattern.contains(SERVICE);
+        String firstOfTenant = isWide && pattern.startsWith(TENANT) ? "[A-Za-z0-9-]" : "[A-Za-z0-9_-]";
         return start + pattern.substring(beginsOpen ? 1 : 0).replace(".", "\\.").replace("*", CHARACTER + "*")
                 .replace(SIGNAL, signals)
-                .replace(TENANT, tenants)
+                .replace(TENANT, tenants.formatted(firstOfTenant))
                 .replace(SERVICE, services.formatted(first, CHARACTER));
     }
 
     /// The topics as a POSIX extended regular expression, for the client's subscription. Its groups have no names.
     String subscription() {
-        return regex("(" + SIGNALS + ")", "[A-Za-z0-9_-]+", "%s%s*");
+        return regex("(" + SIGNALS + ")", "%s[A-Za-z0-9_-]*", "%s%s*");
     }
 
     /// The name of the only topic that matches; empty if the pattern has placeholders or `*`.

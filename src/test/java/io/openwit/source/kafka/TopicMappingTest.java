@@ -80,6 +80,8 @@ class TopicMappingTest {
             *,              __consumer_offsets
             {service},      __transaction_state
             *_{service},    __consumer_offsets
+            {tenant}_*,     __consumer_offsets
+            {tenant}-{service}, _confluent-metrics
             *s,             _schemas
             logs.*,         logs-cart
             logs.{service}, logs.
