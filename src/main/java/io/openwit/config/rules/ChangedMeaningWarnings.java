@@ -21,10 +21,12 @@ import io.openwit.gateway.rules.RowRuleSettings.OnConflict;
 import io.openwit.wire.condition.Condition;
 import io.openwit.wire.condition.ValueExpression;
 import io.openwit.wire.rules.RowShaping;
+import io.openwit.wire.rules.RowShaping.DiscardRule;
 import io.openwit.wire.rules.RowShaping.Format;
 import io.openwit.wire.rules.RowShaping.Formats;
 import io.openwit.wire.rules.RowShaping.ParseRule;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -32,6 +34,8 @@ import java.util.stream.Stream;
 /// Warns where an entry of `parse` gives another result than in 0.5.0, and another key depends on that result. Each
 /// warning names a spelling that 0.5.0 did not have, which ends it.
 final class ChangedMeaningWarnings {
+    private static final List<String> FILLED_BY_PAIRS = List.of("attributes", "resource", "service_name");
+
     private ChangedMeaningWarnings() {}
 
     static List<String> of(Config config) {
@@ -46,7 +50,7 @@ final class ChangedMeaningWarnings {
                 readers(config, List.of("body")).ifPresent(places -> warnings.add(
                         logfmt + "the body of such a line is only its msg for " + places + choice));
                 checksOfAttributes(config).ifPresent(key -> warnings.add(
-                        logfmt + "its pairs become attributes, for which " + key + " can reject the row" + choice));
+                        logfmt + "its pairs become fields, for which " + key + " can leave the row out" + choice));
             }
             if (isAuto || rule.format().equals(Formats.of(Format.TEXT))) {
                 readers(config, List.of("trace_id", "span_id")).ifPresent(places -> warnings.add(entry
@@ -90,6 +94,11 @@ final class ChangedMeaningWarnings {
     }
 
     private static Optional<String> checksOfAttributes(Config config) {
+        for (DiscardRule rule : new RowShaping(List.of(), config.get(DISCARD), List.of()).of(Signal.LOGS).discard()) {
+            if (!Collections.disjoint(columnsOf(rule.rows().where(), List.of()), FILLED_BY_PAIRS)) {
+                return Optional.of(rule.label());
+            }
+        }
         if (config.get(SCHEMAS).stream().anyMatch(schema -> schema.signal() == Signal.LOGS)) {
             return Optional.of(SCHEMAS.name());
         }

@@ -129,9 +129,12 @@ final class SeriesCounter {
     private void warnOfAttribute(
             DerivedMetric metric, String name, DecodedBatchRows rows, BitSet wanted, IntPredicate counts) {
         String place = "by of " + (metric.isOfSpans() ? "derive.spans" : metric.name()) + " has the column " + name;
+        if (warned.contains(place)) {
+            return;
+        }
         MapKeyFinder ofRow = new MapKeyFinder(rows.column("attributes"), name);
         MapKeyFinder ofResource = new MapKeyFinder(rows.column("resource"), name);
-        if (!warned.contains(place) && wanted.stream().anyMatch(row -> (ofRow.find(row) != MapKeyFinder.ABSENT
+        if (wanted.stream().anyMatch(row -> (ofRow.find(row) != MapKeyFinder.ABSENT
                 || ofResource.find(row) != MapKeyFinder.ABSENT) && counts.test(row))) {
             warned.add(place);
             LOG.warning(place + ", and rows have an attribute of that name, which 0.5.0 used: write \"attributes['"

@@ -34,6 +34,8 @@ class ChangedMeaningsTest extends ShapingFixture {
                     derive.counts: [{name: n, signal: logs, where: "body = 'a'"}]                  | n of derive.counts
                     derive.counts: [{name: n, signal: logs, by: [body]}]                           | n of derive.counts
                     derive.counts: [{name: n, signal: logs, by: [log_pattern(body) as p]}]         | n of derive.counts
+                    normalisation.discard: [{signal: logs, where: "service_name = 'db'"}]          | discard entry 1
+                    normalisation.discard: [{signal: logs, where: "attributes['path'] = '/'"}]     | discard entry 1
                     validation.schemas: [{tenant: a, signal: logs, attributes: {n: int}}]          | validation.schemas
                     validation.type_conflicts: reject                                              | validation.type_conflicts
                     """)
