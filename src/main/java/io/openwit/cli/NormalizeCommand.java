@@ -78,8 +78,8 @@ final class NormalizeCommand extends Subcommand {
     private @Nullable String signal;
 
     @Option(names = "--text",
-            description = "Reads each line as text, as the HTTP port does for text/plain. This is the default if no"
-                    + " line is JSON.")
+            description = "Reads each line as text, as the HTTP port does for text/plain. This is the default unless"
+                    + " the input begins with a brace, or a line with a JSON object.")
     private boolean isText;
 
     @Override
@@ -103,6 +103,10 @@ final class NormalizeCommand extends Subcommand {
                 out().print(shown(kind, result));
                 out().flush();
                 explain(result, accepted, reached, err());
+                if (encoding == RequestEncoding.NDJSON
+                        && result.reasons().stream().anyMatch(reason -> reason.contains("JSON"))) {
+                    tell("the lines were read as JSON; --text reads them as text");
+                }
                 yield ExitCode.DONE;
             }
             case Rejected rejected -> throw CommandException.failed("the request is rejected: " + rejected.detail());

@@ -100,6 +100,7 @@ class NormalizeCommandTest {
             level=error msg=paid n=1\\nplain            |        | "paid"        | stored: 2 rows
             [ERROR] failed     \\n\\n{main} {"a":1}      |        | "severityText | stored: 2 rows
             plain\\n{"msg":"m"}                         |        | "m"           | rejected: 1 row
+            plain\\n{"msg":"m"}                         |        | "m"           | --text reads them
             plain\\n [{\\n"msg":"m"}]                    |        | "m"           | rejected: 1 row
             plain\\n{"msg":"m"}                         | --text | "plain"       | stored: 2 rows
             {msg: m}                                   |        | {             | rejected: 1 row
