@@ -37,7 +37,7 @@ public final class BuildConsole implements TestExecutionListener {
 
     @Override
     public synchronized void executionStarted(TestIdentifier test) {
-        if (System.nanoTime() - progressNanos > PROGRESS_INTERVAL.toNanos()) {
+        if (test.isTest() && System.nanoTime() - progressNanos > PROGRESS_INTERVAL.toNanos()) {
             progressNanos = System.nanoTime();
             console.println("running " + className(test));
         }
