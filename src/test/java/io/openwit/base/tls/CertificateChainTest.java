@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,6 +51,7 @@ class CertificateChainTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void theIssuerIsTheValidCertificateWhoseKeyHasSigned() throws Exception {
         X509Bundle issuer = Authority.ca("team").buildIssuedBy(root);
         CertificateBuilder sameKey = Authority.ca("team").keyPair(issuer.getKeyPair());

@@ -116,6 +116,7 @@ class PemFileTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aKeyOfAnotherCertificateIsRefused() throws Exception {
         X509Bundle signed = authority.sign("door", Algorithm.ecp256, LATER);
         for (Algorithm other : new Algorithm[] {Algorithm.ecp256, Algorithm.ecp384, Algorithm.rsa2048,

@@ -199,6 +199,7 @@ final class ImportFileReaderTest {
     @ValueSource(strings = {"a\n%s\nb", "[{\"msg\":\"a\"},{\"msg\":\"%s\"},{\"msg\":\"b\"}]", """
             {"resourceLogs":[{"scopeLogs":[{"logRecords":[
             {"body":{"stringValue":"a"}},{"body":{"stringValue":"%s"}},{"body":{"stringValue":"b"}}]}]}]}"""})
+    @Tag(Effort.WIDE)
     void aRowThatIsTooLargeIsRejectedAlone(String form) throws Exception {
         ImportTarget read = read(form.formatted("x".repeat(LookaheadReader.MAX_ROW_BYTES + 1)));
 

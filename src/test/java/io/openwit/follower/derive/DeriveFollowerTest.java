@@ -487,6 +487,7 @@ class DeriveFollowerTest {
             other, 150, 1, false
             other, 150, 1000, true
             """)
+    @Tag(Effort.WIDE)
     void aServiceGetsItsShareAfterOthersHaveTakenAllSeries(String noisy, int services, int length, boolean hasPoints)
             throws Exception {
         start("max_series: 100\nspans: {}");

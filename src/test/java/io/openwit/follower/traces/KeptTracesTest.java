@@ -304,6 +304,7 @@ class KeptTracesTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aBacklogWithMoreKeptTracesThanFitInMemoryIsStillSampled() throws Exception {
         one.isBackendAway = true;
         for (int trace = 0; trace < 3 * MAX_IDS; trace++) {

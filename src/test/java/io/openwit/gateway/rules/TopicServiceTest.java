@@ -9,11 +9,13 @@ import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Signal;
 import io.openwit.config.rules.KafkaConfigCheck;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.kafka.TopicMapping;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -107,6 +109,7 @@ class TopicServiceTest extends ShapingFixture {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aLongRecordKeepsTheServiceAndTheNextRequestHasNone() throws Exception {
         use(Signal.LOGS, "parse: [{}]");
 

@@ -133,6 +133,7 @@ class OldAndNewFilesTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void skippingFilesAndRowGroupsChangesNoAnswer() throws QueryFailedException {
         Random random = new Random(SEED);
         int conditions = Effort.repeats(15, 150);

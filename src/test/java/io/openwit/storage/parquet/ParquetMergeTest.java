@@ -36,6 +36,7 @@ import org.apache.parquet.format.PageLocation;
 import org.apache.parquet.format.PageType;
 import org.apache.parquet.format.RowGroup;
 import org.apache.parquet.format.Util;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,6 +99,7 @@ class ParquetMergeTest {
 
     @ParameterizedTest
     @MethodSource("someSignals")
+    @Tag(Effort.WIDE)
     void largeRowGroupsAreCopied(Signal signal) throws Exception {
         Batch large = BenchBatches.ofRequests(signal, 4, LARGE / 4);
         List<Batch> small = List.of(drawn(signal, 1, 20));

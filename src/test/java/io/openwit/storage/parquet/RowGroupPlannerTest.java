@@ -9,6 +9,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.GivenRows;
 import io.openwit.wire.columnar.OpenBatchColumns;
@@ -25,6 +26,7 @@ import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.PageHeader;
 import org.apache.parquet.format.RowGroup;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -115,6 +117,7 @@ class RowGroupPlannerTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aPageOfTextsEndsInsideOfABatch() throws Exception {
         Batch different = attributes(5_000, i -> "id-" + i);
         Batch mixed = rows(Signal.LOGS, 12_000, i -> {
@@ -133,6 +136,7 @@ class RowGroupPlannerTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aDictionaryIsLeftInsideOfABatchThatOverfillsIt() throws Exception {
         Batch bodies = rows(Signal.LOGS, 20, i -> Map.of("body", ("" + i).repeat(500_000)));
         Batch values = rows(Signal.LOGS, 300, i -> {

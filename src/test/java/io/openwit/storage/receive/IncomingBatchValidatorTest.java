@@ -8,6 +8,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.guards.Effort;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.wire.columnar.BatchSealer;
@@ -24,6 +25,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.RootAllocator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class IncomingBatchValidatorTest {
@@ -75,6 +77,7 @@ class IncomingBatchValidatorTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aLargeBatchIsRefusedIfItsRowsOrDictionariesAreTooLargeToBeWritten() throws Exception {
         Map<String, String> repeating = new HashMap<>();
         String text = "x".repeat(9 << 20);

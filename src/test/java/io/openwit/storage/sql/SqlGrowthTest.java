@@ -3,6 +3,7 @@ package io.openwit.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,6 +112,7 @@ class SqlGrowthTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void longOrdinaryStatementsAreAnswered() throws QueryFailedException {
         String names = list(500, " ", i -> "when " + i + " then 'case " + i + "'");
         String steps = list(20, ", ", i -> "t" + (i + 1) + " as (from t" + i + " union from t" + i + ")");

@@ -26,6 +26,7 @@ import java.lang.management.ThreadMXBean;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The decoding time is linear in the size of the input: sixteen times the input takes about sixteen times as long.
@@ -276,6 +277,7 @@ class LinearTimeTest {
 
     /// A line that was cut off may continue on the next line, so each of them could be read to the end.
     @Test
+    @Tag(Effort.WIDE)
     void manyLinesThatAreCutOff() throws Exception {
         for (String line : List.of(
                 "{\"a\":[{},\n", "{\"a\":\n", "{\"a\":[\n{}]\n", "{\"resourceLogs\":[{},\n", "[{\"a\":[1,\n")) {

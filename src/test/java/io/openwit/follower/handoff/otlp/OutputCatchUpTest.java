@@ -9,6 +9,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.otlp.SteppedOutput.Call;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,6 +103,7 @@ class OutputCatchUpTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"LOGS", "TRACES"})
+    @Tag(Effort.WIDE)
     void withAQueueForEachTenant(Signal of) throws IOException {
         signal = of;
         output.headers = Map.of("X-Scope-OrgID", "{tenant}");
@@ -120,6 +123,7 @@ class OutputCatchUpTest {
     /// Each round brings two small batches, and the backend takes no request that holds both.
     @ParameterizedTest
     @ValueSource(ints = {1_000, 3_000, 100_000})
+    @Tag(Effort.WIDE)
     void whenTheBackendThrottlesEachLargeRequest(int maxRequestBytes) throws IOException {
         output.maxRequestBytes = maxRequestBytes;
         batchesPerRound = 2;

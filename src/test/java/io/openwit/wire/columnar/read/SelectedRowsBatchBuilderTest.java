@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.model.BatchCopy;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
+import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.columnar.RandomRows;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Random;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -138,6 +140,7 @@ class SelectedRowsBatchBuilderTest {
 
     /// No allocator counts the memory that a codec allocates directly.
     @Test
+    @Tag(Effort.WIDE)
     void openingABatchManyTimesTakesNoMemoryThatStays() throws Throwable {
         ByteBuffer rows = RandomRows.of(Signal.LOGS, 3, 3).seal(new BatchSealer()).rows();
         BitSet first = new BitSet();
