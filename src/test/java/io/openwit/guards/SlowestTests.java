@@ -55,8 +55,7 @@ public final class SlowestTests {
         ToDoubleFunction<Suite> cpu = suite -> cpuSeconds.getOrDefault(suite.name, 0.0);
         System.out.printf(
                 Locale.ROOT,
-                "%,d tests in %d classes took %.1f minutes of CPU time. The most expensive classes:%n",
-                suites.stream().mapToInt(Suite::tests).sum(),
+                "%d classes took %.1f minutes of CPU time. The most expensive classes:%n",
                 suites.size(),
                 suites.stream().mapToDouble(cpu).sum() / 60);
         suites.stream()

@@ -31,7 +31,7 @@ class SlowestTestsTest {
                 .start();
 
         assertThat(list.inputReader().readAllAsString())
-                .containsSubsequence("6 tests in 2 classes took 601.0 minutes", "CostlyTest", "CheapTest");
+                .containsSubsequence("2 classes took 601.0 minutes", "CostlyTest", "CheapTest");
         assertThat(list.waitFor()).isZero();
     }
 }
