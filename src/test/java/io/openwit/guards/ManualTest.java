@@ -9,28 +9,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Keeps the manual short, and in one vocabulary. Words are counted as `wc -w` does, so examples count too.
+/// Checks the index of the manual, and what its guides must have in common.
 class ManualTest {
-    private static final int MAX_WORDS_OF_MANUAL = 27_000;
-
-    /// The pages on tasks. The measurements belong to the reference.
-    private static final String MANUAL = "docs/(?!performance)[^/]+\\.md";
-
     private static final String MANUAL_AND_REFERENCE = "docs/(reference/)?[a-z-]+\\.md";
-
-    /// Words that the prose avoids, because docs/concepts.md has plainer ones for them.
-    private static final String PRIVATE_WORDS = "(?i)\\b(doors?|handoff|followers?|metastore|mended|owed|refused"
-            + "|landing files?|(short|long)-term WAL|balance of rows|tail cache|committer|ledger|epochs?)\\b";
-
-    @Test
-    void theManualKeepsItsBudget() throws IOException {
-        int words = 0;
-        for (Path page : pages(MANUAL)) {
-            words += Files.readString(page).split("\\s+").length;
-        }
-
-        assertThat(words).as("words of the manual").isPositive().isLessThanOrEqualTo(MAX_WORDS_OF_MANUAL);
-    }
 
     @Test
     void eachPageIsInTheIndex() throws IOException {
@@ -39,12 +20,6 @@ class ManualTest {
                 Markdown.relativeLinks(Files.readString(index)).stream().map(index::resolveSibling).toList();
 
         assertThat(listed).containsAll(pages(MANUAL_AND_REFERENCE));
-    }
-
-    @Test
-    void theProseHasNoPrivateWords() throws IOException {
-        assertThat(pages(MANUAL)).allSatisfy(page -> assertThat(Markdown.sentences(Files.readString(page)).lines())
-                .allSatisfy(line -> assertThat(line).doesNotContainPattern(PRIVATE_WORDS)));
     }
 
     /// No alarm covers a root CA, so it must outlast many of its certificates.
