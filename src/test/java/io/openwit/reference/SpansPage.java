@@ -33,7 +33,7 @@ final class SpansPage implements Page {
         return new PageText("Spans", "Stage.java and StageSpanAttribute.java")
                 .paragraph("""
                         A node sends spans about its own work to `observability.tracing.endpoint`, if that is set.
-                        [resources.md](resources.md#tracing) says which requests and batches are traced.
+                        [Tracing](tracing.md) says which requests and batches are traced.
                         Their resource has `service.name` `openwit`, and the node's id as `service.instance.id`.
 
                         | trace | root | children of the root |
