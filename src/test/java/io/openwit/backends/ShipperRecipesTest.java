@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Effort.WIDE)
 class ShipperRecipesTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
+    private static final Duration PAUSE_BETWEEN_BURSTS = Duration.ofSeconds(3);
     private static final int LINES = Effort.of(1_500, 6_000);
     private static final String SUMMARY =
             "(select service_name, resource['host.name'] as host, severity, count(*) as stored,"
@@ -61,12 +63,15 @@ class ShipperRecipesTest {
             await().atMost(LIMIT).until(() -> !summary(node).isEmpty() || !java.isAlive());
 
             int kills = Effort.faults(1, 4);
+            AtomicInteger sent = new AtomicInteger();
             for (int round = 0; round <= kills; round++) {
-                int from = round * LINES / (kills + 1);
-                int to = (round + 1) * LINES / (kills + 1);
-                sendSyslog(rsyslog, "rsyslog", from, to);
-                sendSyslog(syslogNg, "syslog-ng", from, to);
-                await().atMost(LIMIT).until(() -> node.process().metric("openwit_quota_refused_total") > 3);
+                // How often one burst is refused depends on the machine, so bursts follow until it was often enough.
+                await().atMost(LIMIT).pollDelay(Duration.ZERO).pollInterval(PAUSE_BETWEEN_BURSTS).until(() -> {
+                    int from = sent.getAndAdd(LINES / (kills + 1));
+                    sendSyslog(rsyslog, "rsyslog", from, sent.get());
+                    sendSyslog(syslogNg, "syslog-ng", from, sent.get());
+                    return node.process().metric("openwit_quota_refused_total") > 3;
+                });
                 if (round < kills) {
                     node.killAndStartAgain();
                 }
@@ -75,8 +80,10 @@ class ShipperRecipesTest {
             assertThat(java.waitFor(LIMIT) && java.exitValue() == 0).as(log("java")).isTrue();
             await().atMost(LIMIT).untilAsserted(() -> assertThat(summary(node))
                     .as(log("rsyslog") + log("syslog-ng"))
-                    .containsExactlyInAnyOrderElementsOf(Stream.of("java", "rsyslog", "syslog-ng")
-                            .map(service -> service + " db-1 17 " + LINES + " " + LINES).toList()));
+                    .containsExactlyInAnyOrder(
+                            "java db-1 17 " + LINES + " " + LINES,
+                            "rsyslog db-1 17 " + sent + " " + sent,
+                            "syslog-ng db-1 17 " + sent + " " + sent));
         }
     }
 
