@@ -42,11 +42,11 @@
     <fuzz.runs>2000</fuzz.runs>
     <property.tries>60</property.tries>
 
-    <!-- Runs of the log's simulation in a build, each drawn from its own seed. -->
+    <!-- Runs of the WAL's simulation in a build, each drawn from its own seed. -->
     <simulation.seeds>15</simulation.seeds>
-    <!-- Places of each file of a log that are damaged, beside those at its edges; all where it has no more bytes. -->
+    <!-- How many places the simulation damages in each WAL file, in addition to the file's edges. -->
     <simulation.samples>10</simulation.samples>
-    <!-- How many times the kills, cuts and failures of the tests of a real disk a build has. -->
+    <!-- Multiplies the kills, power cuts and failures in the tests with a real disk. -->
     <faults.scale>1</faults.scale>
     <!-- How long SoakTest sends while it kills each part in turn. -->
     <soak.seconds>8</soak.seconds>
@@ -70,7 +70,7 @@
     <tests.forks.max>4</tests.forks.max>
     <!-- A quiet build writes the output of the tests to files, and prints only what io.openwit.guards.BuildConsole does. -->
     <tests.quiet>true</tests.quiet>
-    <!-- A test that takes longer has failed, and tells what each thread is doing. -->
+    <!-- A test that takes longer fails, and prints the stacks of all threads. -->
     <test.minutes>12</test.minutes>
 
     <arrow.version>19.0.0</arrow.version>
@@ -201,7 +201,7 @@
       <groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>42.7.14</version>
     </dependency>
     <dependency><groupId>com.zaxxer</groupId><artifactId>HikariCP</artifactId><version>7.1.0</version></dependency>
-    <!-- Stands for the earlier releases, which migrate the same tables with it. -->
+    <!-- Tests use Flyway in place of the earlier releases, which migrate the same tables with it. -->
     <dependency>
       <groupId>org.flywaydb</groupId><artifactId>flyway-database-postgresql</artifactId><version>13.12.0</version>
       <scope>test</scope>
@@ -514,6 +514,8 @@
       <id>checked</id>
       <activation><property><name>!light</name></property></activation>
       <dependencies>
+        <!-- Only for tests, as the other end of Flight. OpenWit implements Flight on gRPC (io.openwit.wire.flight),
+             because this library sends only from vectors and would decode and encode each sealed batch again. -->
         <dependency>
           <groupId>org.apache.arrow</groupId><artifactId>flight-core</artifactId>
           <version>${arrow.version}</version><scope>test</scope>
