@@ -7,7 +7,7 @@
   <artifactId>openwit</artifactId>
   <version>0.7.0-SNAPSHOT</version>
   <name>OpenWit</name>
-  <description>The write path for logs, traces and metrics</description>
+  <description>A durable ingestion pipeline for logs, traces and metrics</description>
   <licenses>
     <license><name>Apache-2.0</name></license>
   </licenses>

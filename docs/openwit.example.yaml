@@ -26,12 +26,12 @@ tls:
   # whether all ports except those of gossip and probes use TLS, and the connections to ingest nodes and storage too;
   # the keys of a single port or connection override this section
   enabled: false
-  # PEM file with the node's certificate, and those that signed it; read again when it changes
+  # PEM file with the node's certificate chain; read again when it changes
   cert_path: ""
   # PEM file with the private key of tls.cert_path; read again when it changes
   key_path: ""
-  # PEM file with the CAs by which this node verifies the nodes that it calls; it lets no client in; by default the
-  # JVM's trust store decides
+  # PEM file with the CAs that verify the nodes that this node calls; not used for client certificates; by default the
+  # JVM's trust store
   ca_path: ""
   # PEM file with the CAs of client certificates at the OTLP ports and the admin address, but not at the ports for
   # nodes; read again when it changes; a certificate whose common name is a tenant counts as its token
@@ -54,8 +54,8 @@ ingestion:
     # a batch closes when it has this many bytes of OTLP, or earlier when its Arrow messages reach 4 MiB; a larger
     # request is split over several batches
     batch_bytes: 4MiB
-    # a batch closes at the latest this many milliseconds after its first row; a small batch waits for further requests
-    # for a twentieth of this time at most
+    # maximum milliseconds from a batch's first row until it closes; a small batch waits at most a twentieth of this for
+    # more requests
     batch_timeout_ms: 200
   kafka:
     # HOST:PORT of the brokers, separated by commas
@@ -79,13 +79,13 @@ ingestion:
     port: 4317
     # size of the largest message after decompression; a larger one gets RESOURCE_EXHAUSTED
     max_message_size: 64MiB
-    # open connections; beyond it each new one evicts another one, if possible an idle one
+    # maximum open connections; beyond it a new connection evicts another, preferably an idle one
     max_connections: 16384
     tls:
       # whether the OTLP/gRPC port uses TLS; by default as tls.enabled
       enabled: ""
-      # PEM file with the certificate of the OTLP/gRPC port, and those that signed it; read again when it changes; by
-      # default tls.cert_path
+      # PEM file with the certificate of the OTLP/gRPC port and its chain; read again when it changes; by default
+      # tls.cert_path
       cert_path: ""
       # PEM file with the private key of ingestion.grpc.tls.cert_path; read again when it changes
       key_path: ""
@@ -97,7 +97,7 @@ ingestion:
     bind: 127.0.0.1
     # port for OTLP over HTTP; 0 picks a free port
     port: 4318
-    # requests in flight at most; further ones get 503 with Retry-After
+    # maximum requests in flight; further ones get 503 with Retry-After
     max_concurrent_requests: 1024
     # milliseconds for a whole body to arrive; a slower client gets 503 with Retry-After
     request_timeout_ms: 30000
@@ -115,8 +115,8 @@ ingestion:
     tls:
       # whether the OTLP/HTTP port uses TLS; by default as tls.enabled
       enabled: ""
-      # PEM file with the certificate of the OTLP/HTTP port, and those that signed it; read again when it changes; by
-      # default tls.cert_path
+      # PEM file with the certificate of the OTLP/HTTP port and its chain; read again when it changes; by default
+      # tls.cert_path
       cert_path: ""
       # PEM file with the private key of ingestion.http.tls.cert_path; read again when it changes
       key_path: ""
@@ -128,13 +128,13 @@ gateway:
   # role gateway: HOST:PORT of every ingest node, the same list in every gateway; a gateway in a cluster
   # (networking.gossip) needs none, and then uses all ingest nodes of the cluster
   ingest_nodes: []
-  # file with the token that a gateway or a standalone node shows to the other ingest nodes
+  # file with the token that a gateway or a standalone node sends to the other ingest nodes
   token_file: ""
   tls:
     # whether the gateway reaches the ingest nodes with TLS; by default as tls.enabled
     enabled: ""
-    # PEM file with the certificate that the gateway shows if it is asked for one; it can replace the token; without a
-    # token, by default tls.cert_path
+    # PEM file with the certificate that the gateway presents as a client; it can replace the token; without a token, by
+    # default tls.cert_path
     cert_path: ""
     # PEM file with the private key of gateway.tls.cert_path
     key_path: ""
@@ -151,8 +151,8 @@ ingest_node:
   tls:
     # whether the port for gateways uses TLS; by default as tls.enabled
     enabled: ""
-    # PEM file with the certificate of the port for gateways, and those that signed it; read again when it changes; by
-    # default tls.cert_path
+    # PEM file with the certificate of the port for gateways and its chain; read again when it changes; by default
+    # tls.cert_path
     cert_path: ""
     # PEM file with the private key of ingest_node.tls.cert_path; read again when it changes
     key_path: ""
@@ -170,11 +170,11 @@ processing:
   # seconds for which a row's fingerprint is remembered; time while the node is stopped does not count
   dedup_window_seconds: 300
   dedup:
-    # row fingerprints that are remembered at most; beyond it the oldest are forgotten early, and counted; by default as
-    # many as fit into memory.max_memory_gb, up to 8,388,608
+    # maximum row fingerprints; beyond it the oldest are evicted early, and counted; by default as many as fit into
+    # memory.max_memory_gb, up to 8,388,608
     max_entries: ""
-    # fingerprints of requests that are remembered at most; through a gateway or in a cluster, a request takes up to one
-    # for each resource; by default half as many as those of rows
+    # maximum request fingerprints; through a gateway or in a cluster, a request takes up to one for each resource; by
+    # default half as many as for rows
     max_requests: ""
     # seconds for which a request's fingerprint is remembered; time while the node is stopped does not count
     request_window_seconds: 3600
@@ -184,9 +184,9 @@ processing:
     # whether rows are synced to disk before the answer; with false, a power cut loses acknowledged rows
     sync_on_write: true
     copy:
-      # s3://BUCKET/PATH or file:///PATH; with it, the node copies its WAL there, and each answer waits for that
+      # s3://BUCKET/PATH or file:///PATH; if set, the node copies its WAL there before it acknowledges rows
       url: ""
-      # how long the copy keeps a batch after storage and all outputs have answered it
+      # how long the copy keeps a batch after storage and all outputs have acknowledged it
       keep_seconds: 600
     # bytes of one file of a busy WAL; a multiple of 4096
     segment_bytes: 128MiB
@@ -210,44 +210,44 @@ validation:
   # row is rejected
   on_excess: truncate
   time:
-    # a time further than this before the arrival of its row is cleared and counted; the row is rejected if it has no
-    # other time; this is meant for absurd times, so keep it far above storage_node.retention.days
+    # a timestamp more than this before the row's arrival is cleared and counted; the row is rejected if it has no other
+    # time; this is meant for absurd times, so keep it far above storage_node.retention.days
     max_past: 3650d
-    # a time further than this after the arrival of its row is cleared and counted; the row is rejected if it has no
-    # other time
+    # a timestamp more than this after the row's arrival is cleared and counted; the row is rejected if it has no other
+    # time
     max_future: 7d
   # attributes that rows must have, such as [{tenant: acme, signal: logs, attributes: {http.status_code: int}, unknown:
   # keep}]; the first entry that matches a row applies, and "*" matches all tenants; read again when the file changes
   schemas: []
-  # for rows without a schema whose attribute has another type than before: count keeps and counts the row, reject
-  # rejects it; read again when the file changes
+  # applies when an attribute changes its type in rows without a schema: count keeps and counts the row, reject rejects
+  # it; read again when the file changes
   type_conflicts: count
 
 normalisation:
   # turns the fields in the body of a log into columns and attributes, such as [{where: "service_name = 'shop'", format:
-  # json}]; format is json, logfmt, text, a list of these, or auto for all three, and a pattern with named groups can
-  # take its place; zone, such as Europe/Berlin, is that of times that name none; the first entry that matches applies;
-  # read again when the file changes
+  # json}]; format is json, logfmt, text, a list of these, or auto for all three, or give a pattern with named groups
+  # instead; zone, such as Europe/Berlin, applies to timestamps without one; the first entry that matches applies; read
+  # again when the file changes
   parse: []
   # rows that are acknowledged and counted, but neither stored nor sent, such as [{name: debug, signal: logs, where:
   # "severity between 1 and 8"}]; read again when the file changes
   discard: []
-  # texts that rows or their resources get as attributes, such as [{resource: {deployment.environment.name: prod}}];
-  # {sql: EXPRESSION} computes a text; an existing value stays unless overwrite is true; columns replaces name or
+  # sets string attributes on rows or their resources, such as [{resource: {deployment.environment.name: prod}}]; {sql:
+  # EXPRESSION} returns a string; an existing value stays unless overwrite is true; columns replaces name or
   # severity_text; read again when the file changes
   set: []
   # keys of attributes that are not stored, such as [password, "internal.*"]; read again when the file changes
   drop: []
   # keys of attributes whose value becomes its hash, such as [user.email]; read again when the file changes
   hash: []
-  # whether drop and hash also reach into nested values, into a body that is a map, and into texts with JSON; read again
+  # whether drop and hash also reach into nested values, into a body that is a map, and into JSON strings; read again
   # when the file changes
   nested: false
   # file with a secret of at least 16 bytes, the same on all gateways; with it a hash is an HMAC-SHA256, and without it
   # a SHA-256; read again when the configuration file changes
   hash_key_file: ""
   redact:
-    # kinds of values that are replaced in all texts of rows; read again when the file changes
+    # kinds of values to redact in all strings of a row; read again when the file changes
     find: []
     # further kinds in the syntax of RE2, such as {order: 'ORD-[0-9]{8}'}; read again when the file changes
     patterns: {}
@@ -285,7 +285,7 @@ archive:
 # "https://otlp.example"}}]; roles without a WAL ignore them; read again when the file changes
 outputs: []
 # The keys of an entry. It has either otlp or flight, and omits the keys that are "":
-#   # required; names the output in metrics, alarms and commands, and its position in the WAL is kept under this name
+#   # required; identifies the output in metrics, alarms and commands, and identifies its WAL position
 #   name: ""
 #   otlp:
 #     # the backend, such as https://otlp.example; over HTTP, the signal's entry of otlp.paths is added to its path; for
@@ -313,11 +313,11 @@ outputs: []
 #     # whether the backend uses TLS; by default if its endpoint begins with https:// or grpc+tls://; the node's section
 #     # tls does not apply to outputs
 #     tls: ""
-#     # PEM file with the certificate that the output shows if it is asked for one
+#     # PEM file with the output's client certificate
 #     cert_path: ""
 #     # PEM file with the private key of otlp.cert_path
 #     key_path: ""
-#     # PEM file with the CAs that sign the certificate of the backend; by default the JVM's trust store decides
+#     # PEM file with the CAs that sign the certificate of the backend; by default the JVM's trust store
 #     ca_path: ""
 #     # size of a request before compression; a larger row is sent alone
 #     max_request_bytes: 3MiB
@@ -333,11 +333,11 @@ outputs: []
 #     # whether the backend uses TLS; by default if its endpoint begins with grpc+tls://; the node's section tls does
 #     # not apply to outputs
 #     tls: ""
-#     # PEM file with the certificate that the output shows if it is asked for one
+#     # PEM file with the output's client certificate
 #     cert_path: ""
 #     # PEM file with the private key of flight.cert_path
 #     key_path: ""
-#     # PEM file with the CAs that sign the certificate of the backend; by default the JVM's trust store decides
+#     # PEM file with the CAs that sign the certificate of the backend; by default the JVM's trust store
 #     ca_path: ""
 #     # per_batch: the Flight server answers each batch with a PutResult that has the batch id; per_stream: the Flight
 #     # server sends no PutResult, and its final OK acknowledges the whole stream
@@ -371,34 +371,33 @@ outputs: []
 #       traces: ""
 #       # leaves out the metrics that do not meet this condition in SQL; it sees the rows as they are stored
 #       metrics: ""
-#     # share of the traces whose spans and log records are sent, whatever their severity or status, chosen as
-#     # select.sample_by says; metrics and log records without a trace id are all sent; a span leaves with a threshold
-#     # in its tracestate, by which a backend can scale its counts; with select.keep_traces, the share of the traces
-#     # that are not kept, and 0 by default
+#     # share of traces to send, with their spans and log records, regardless of severity or status; metrics, and log
+#     # records without a trace id, are not sampled; spans get a threshold in their tracestate, so a backend can scale
+#     # its counts; with select.keep_traces, it applies to the remaining traces and defaults to 0
 #     sample: 1.0
 #     # how select.sample chooses; trace_id: by the last 7 bytes of the trace id, as in OpenTelemetry's consistent
-#     # probability sampling; hash: by a hash of the whole id, which also gives the share if an SDK or a Collector has
-#     # sampled before
+#     # probability sampling; hash: by a hash of the whole id, which keeps the share right after sampling by an SDK or a
+#     # Collector
 #     sample_by: trace_id
 #     keep_traces:
-#       # a trace is sent whole if one of its spans meets this condition in SQL
+#       # tail sampling: a trace is sent whole if one of its spans meets this condition in SQL
 #       spans: ""
-#       # a trace is sent whole if one of its log records meets this condition in SQL
+#       # tail sampling: a trace is sent whole if one of its log records meets this condition in SQL
 #       logs: ""
-#       # how long rows wait in the WAL for a later row that makes their trace kept
+#       # how long rows wait in the WAL for the tail sampling decision
 #       wait: 30s
-#       # how many traces each service can make kept in a minute, on each node; the others fall to select.sample
+#       # at most this many traces a minute are kept for each service on each node; select.sample applies to the rest
 #       per_minute: ""
 #     drop_traces:
 #       # all spans and logs of a trace are left out if one of its spans meets this condition in SQL, unless
 #       # select.keep_traces keeps the trace
 #       spans: ""
-#       # the same if one of its log records meets this condition in SQL
+#       # like select.drop_traces.spans, but the condition applies to log records
 #       logs: ""
 #       # takes the place of select.keep_traces.wait in an output without select.keep_traces
 #       wait: 30s
-#     # lets through the first rows of each group in each minute, on each node, such as [{signal: logs, by:
-#     # [service_name, log_pattern(body)], per_minute: 100}]; an entry may have a where
+#     # rate limit: each node sends only the first per_minute rows of each group in a minute, such as [{signal: logs,
+#     # by: [service_name, log_pattern(body)], per_minute: 100}]; an entry may have a where
 #     cap: ""
 #   # backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap: the
 #   # output skips batches and records which
@@ -410,22 +409,23 @@ outputs: []
 derive:
   # time between two points of a derived series; read again when the file changes
   interval: 15s
-  # whether a derived point has all rows of its series, or those since the point before it; read again when the file
-  # changes
+  # whether a derived point counts all rows of its series, or only those since the previous point; read again when the
+  # file changes
   temporality: cumulative
-  # derived series, which tenants and services share fairly; further rows count in series with
+  # cardinality limit for derived series, shared fairly by tenants and services; further rows count in series with
   # otel.metric.overflow=true; read again when the file changes
   max_series: 20000
-  # makes traces.span.metrics.calls and traces.span.metrics.duration of all spans; {} turns it on, {by: [http.route]}
-  # adds attributes, columns or expressions, and {adjusted: true} weighs sampled spans; read again when the file changes
+  # derives traces.span.metrics.calls and traces.span.metrics.duration from all spans; {} turns it on, {by:
+  # [http.route]} adds attributes, columns or expressions, and {adjusted: true} weighs sampled spans; read again when
+  # the file changes
   spans: ""
-  # sums of the rows that meet a condition, such as [{name: log.errors, signal: logs, where: "severity >= 17", by:
+  # counts the rows that meet a condition, such as [{name: log.errors, signal: logs, where: "severity >= 17", by:
   # [exception.type]}]; read again when the file changes
   counts: []
 
 handoff:
-  # whether batches go to storage; with false, the node has no storage inside and no server of handoff.flight, and sends
-  # its rows to the outputs alone
+  # whether batches go to storage; with false, the node uses neither local nor remote storage, and sends rows only to
+  # the outputs
   enabled: true
   flight:
     # the Flight server that gets the batches, such as grpc://host:9401; a new server also gets the batches that still
@@ -437,8 +437,8 @@ handoff:
     token_file: ""
     # whether the Flight servers use TLS, as with grpc+tls://host:9401; by default as tls.enabled
     tls: ""
-    # PEM file with the certificate that this node shows if it is asked for one; it can replace the token; without a
-    # token, by default tls.cert_path
+    # PEM file with the certificate that this node presents as a client; it can replace the token; without a token, by
+    # default tls.cert_path
     cert_path: ""
     # PEM file with the private key of handoff.flight.cert_path
     key_path: ""
@@ -453,7 +453,7 @@ handoff:
     max_in_flight_bytes: 32MiB
     # lz4: Arrow's LZ4_FRAME; none: for servers without Arrow's codecs
     compression: lz4
-    # a rejected batch is sent again for this long, with growing pauses; then it waits for `openwit deadletter redrive`
+    # a rejected batch is sent again for this long, with backoff; then it waits for `openwit deadletter redrive`
     give_up_after: 1d
 
 storage_node:
@@ -465,8 +465,8 @@ storage_node:
   tls:
     # whether the Flight port of storage uses TLS; by default as tls.enabled
     enabled: ""
-    # PEM file with the certificate of the Flight port of storage, and those that signed it; read again when it changes;
-    # by default tls.cert_path
+    # PEM file with the certificate of the Flight port of storage and its chain; read again when it changes; by default
+    # tls.cert_path
     cert_path: ""
     # PEM file with the private key of storage_node.tls.cert_path; read again when it changes
     key_path: ""
@@ -517,10 +517,10 @@ lake:
   namespace: openwit
   # seconds between two commits to a table; other engines see rows only after their commit
   commit_seconds: 60
-  # room on the disk of storage for the files of the lake that queries read; a query that needs more fails
+  # local disk cache for the lake files that queries read; a query that needs more fails
   query_cache_bytes: 4GiB
   # internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog or another
-  # engine does, and the node only drops old days
+  # engine does that, and the node only drops old days
   maintenance: internal
   # HOST or HOST:PORT at which the queries of other storage nodes reach this one; by default the host of
   # storage_node.flight.bind_addr, and for 0.0.0.0 that of networking.advertise_address or else the address of the
@@ -541,17 +541,17 @@ control_plane:
       queue_depth_warning: 1000
       # waiting requests at which an ingest node gets no new work, until it has half as many; 0 for no limit
       queue_depth_critical: 10000
-      # percentage of a buffer, its WAL or its disk in use at which an ingest node gets no new work, until it uses 15
-      # points less
+      # an ingest node gets no new work once its buffer, WAL or disk is this many percent full, until usage falls by 15
+      # points
       memory_usage_percent: 85
 
 networking:
   gossip:
-    # address on which this node talks to the others, over UDP; with seeds it is 127.0.0.1:7946 by default; without
-    # seeds the node belongs to no cluster by default
+    # address on which this node talks to the others, over UDP; by default 127.0.0.1:7946 with seeds; with neither key,
+    # the node joins no cluster
     listen_addr: ""
-    # nodes that a new node asks for all others, such as [n1.example:7946, n2.example:7946]; all addresses of a name are
-    # asked
+    # nodes through which a new node joins the cluster, such as [n1.example:7946, n2.example:7946]; all addresses of a
+    # name are asked
     seeds: []
     # file with the secret that all nodes share; read again when it changes; required unless
     # networking.gossip.listen_addr is on loopback or security.allow_unauthenticated is true
@@ -566,7 +566,7 @@ metastore:
     connection_string: ""
     # file with the password, if the connection string has none; read again for each new connection
     password_file: ""
-    # connections to Postgres at most
+    # maximum connections to Postgres
     max_connections: 4
     # whether to run an embedded Postgres in node.data_dir/postgres; only for role standalone, where it is the default
     # without a connection string
@@ -605,14 +605,14 @@ admin:
   # with authentication: file with the token of operators, who may drain nodes and see the data of all tenants; read
   # again when it changes
   token_file: ""
-  # names, without a port, by which browsers may reach the admin address without TLS, besides addresses, localhost and
-  # node.id; other programs may use any name
+  # host names, without a port, that browsers may use for the admin address without TLS, besides IP addresses, localhost
+  # and node.id; other programs may use any name
   allowed_hosts: []
   tls:
     # whether the admin address uses TLS; by default as tls.enabled
     enabled: ""
-    # PEM file with the certificate of the admin address, and those that signed it; read again when it changes; by
-    # default tls.cert_path
+    # PEM file with the certificate of the admin address and its chain; read again when it changes; by default
+    # tls.cert_path
     cert_path: ""
     # PEM file with the private key of admin.tls.cert_path; read again when it changes
     key_path: ""
@@ -620,8 +620,8 @@ admin:
     # tenant counts as its token
     client_ca_path: ""
   probes:
-    # whether a port of its own answers /health/live and /health/ready from the beginning of the start: in plain HTTP,
-    # without a token and without details
+    # whether a separate port answers /health/live and /health/ready, even during startup: in plain HTTP, without a
+    # token or details
     enabled: false
     # address to listen on for probes
     bind: 0.0.0.0
@@ -648,16 +648,16 @@ observability:
     # file with a bearer token for the tracing endpoint; read again when it changes
     token_file: ""
     # PEM file with the CAs that sign the certificate of the tracing endpoint; read again when it changes; by default
-    # the JVM's trust store decides
+    # the JVM's trust store
     ca_path: ""
 
 shutdown:
   # milliseconds for which a stopping node says that it is not ready but still takes requests, so that load balancers
   # can remove it first
   delay_ms: 0
-  # milliseconds after shutdown.delay_ms in which a stop answers the requests in flight and delivers the backlog of the
-  # WAL; closing the files may take 5 s more
+  # milliseconds after shutdown.delay_ms for a stopping node to answer requests in flight and deliver its backlog;
+  # closing the files may take 5 s more
   timeout_ms: 20000
-  # a stop gives up on storage, an output, Postgres or an ingest node that makes no progress for this many milliseconds;
-  # the next start continues from the WAL
+  # a stopping node gives up on storage, an output, Postgres or an ingest node that makes no progress for this many
+  # milliseconds; the next start continues from the WAL
   stall_ms: 3000

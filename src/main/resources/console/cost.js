@@ -1,4 +1,4 @@
-// What is large, what a selection would send, and which groups are being capped.
+// What is large, what a selection would send, and which groups are being rate-limited.
 
 import * as api from './api.js';
 import {h, patch, show} from './dom.js';
@@ -63,7 +63,7 @@ function question(submit, {from, output}, outputs, mayDraft) {
     field('Output', choice('output', output, [['', 'none'], ...outputs.map(name => [name, name])])),
     mayDraft &&
       field(
-        'Draft of select',
+        'Draft selection',
         h('textarea', {name: 'draft', rows: 2, spellcheck: 'false', placeholder: 'min_severity: INFO'}),
       ),
     h('button.primary', 'Count'),
@@ -74,7 +74,7 @@ const keyText = key => h('span.id.reason', key || '(none)');
 
 const cappedGroups = groups =>
   panel(
-    'Being capped',
+    'Being rate-limited',
     table(
       [
         ['Group', each => keyText(each.group)],
@@ -90,7 +90,7 @@ const cappedGroups = groups =>
 function report(cost, output) {
   const warnings = [...cost.missing, ...cost.notes].map(words => h('p.note.warn', prose(words)));
   if (cost.total.rows === 0) {
-    return [warnings, empty('No rows in this time', 'A row is in the archive about a second after its arrival.')];
+    return [warnings, empty('No rows in this time range', 'A row is in the archive about a second after its arrival.')];
   }
   const named = Object.entries(cost.by).filter(([, lines]) => lines.length > 0);
   return [
@@ -135,7 +135,7 @@ function prediction(cost, output) {
   const lines = [
     line('would send', cost.would_send),
     output && line('has sent', cost.sent),
-    output && cost.sent_unknown.rows > 0 && line('not passed yet, or without a record', cost.sent_unknown),
+    output && cost.sent_unknown.rows > 0 && line('not processed yet, or without a record', cost.sent_unknown),
   ];
   return panel(
     output ? `Output ${output}` : 'Draft',
@@ -147,12 +147,13 @@ function prediction(cost, output) {
 
 const suggestions = entries =>
   panel(
-    'To try in select',
+    'Suggestions',
     entries.map(({title, yaml, bytes, share, errors}) => [
       h(
         'p',
         h('b', title[0].toUpperCase() + title.slice(1)),
-        `: saves ~${format.bytes(bytes)} (${format.percent(share)}), with ${format.plural(errors, 'error')}.`,
+        `: saves ~${format.bytes(bytes)} (${format.percent(share)}), `,
+        errors > 0 ? `but drops ${format.plural(errors, 'error')}.` : 'and drops no errors.',
       ),
       code(yaml),
     ]),

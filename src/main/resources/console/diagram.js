@@ -7,8 +7,8 @@ import {link} from './route.js';
 
 const SOURCES = {grpc: 'OTLP/gRPC', http: 'OTLP/HTTP', bulk: 'Arrow', kafka: 'Kafka'};
 const FOLLOWERS = {
-  copy: 'Copy of the WAL',
-  handoff: 'Handoff',
+  copy: 'WAL copy',
+  handoff: 'Arrow Flight',
   archive: 'Archive',
   metastore: 'Postgres',
   derive: 'Derived metrics',
@@ -18,7 +18,7 @@ const FOLLOWERS = {
 export const BEHIND_SECONDS = 2;
 
 export const followerTitle = ({name}) =>
-  FOLLOWERS[name] ?? name.replace(/^output:/, 'Output ').replace(/^handoff\./, 'Handoff to ');
+  FOLLOWERS[name] ?? name.replace(/^output:/, 'Output ').replace(/^handoff\./, 'Arrow Flight to ');
 
 // An output's backlog also counts the rows that it does not select, or has sent already.
 export const boundOf = ({name, lag_rows: rows}) => (name.startsWith('output:') && rows ? '≤' : '');
@@ -125,12 +125,12 @@ function columnsOf({doors: sources, rates, gateway, wal, followers, storage}) {
         : [],
     ],
     [
-      'Acknowledge',
+      'Ingest node',
       wal
         ? [
             {
               id: 'wal',
-              title: 'WAL',
+              title: 'Short-term WAL',
               rate: wal.rows_per_second,
               load: wal.load,
               href: link('backlog'),

@@ -110,7 +110,7 @@ async function ruleEditor(letter, visit) {
     );
   return panel(
     'Try other rules on it',
-    field('Draft of validation and normalisation', editor),
+    field('Draft validation and normalisation rules', editor),
     h(
       '.controls',
       h('button.primary', {type: 'button', onclick}, 'Dry run'),

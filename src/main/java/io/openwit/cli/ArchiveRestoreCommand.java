@@ -54,10 +54,10 @@ import picocli.CommandLine.Option;
 @Command(
         name = "restore",
         description = {
-            "Sends batches to a Flight server again, each with its own id, or to an output of the node.",
+            "Resends archived batches to a Flight server, with their original ids, or backfills an output.",
             "Storage drops the batches that it already has. If the node had several storage nodes, each gets only its"
-                    + " own batches. A restore that was interrupted continues if it is called again with the same"
-                    + " options. An OTLP backend stores again what it already has."
+                    + " own batches. To resume an interrupted restore, repeat the command. An OTLP backend stores"
+                    + " resent rows twice."
         })
 final class ArchiveRestoreCommand extends Subcommand {
     private static final String USUAL_ENDPOINT = "grpc://127.0.0.1:9401";
@@ -79,8 +79,8 @@ final class ArchiveRestoreCommand extends Subcommand {
     @Option(
             names = "--assume-endpoints",
             paramLabel = "LIST",
-            description = "The node's handoff.flight.endpoints, separated by commas, for the batches whose storage node"
-                    + " the archive does not know.")
+            description = "The node's handoff.flight.endpoints, separated by commas. Used if the archive does not"
+                    + " record a batch's storage node.")
     private @Nullable String assumed;
 
     @Mixin
@@ -94,8 +94,8 @@ final class ArchiveRestoreCommand extends Subcommand {
 
     @Option(
             names = "--all-rows",
-            description = "With --output: ignores its select. A Flight server drops a batch whose id it knows, even if"
-                    + " it has only some of the rows.")
+            description = "With --output: ignores select. A Flight server drops a batch with a known id, even if it has"
+                    + " only some of its rows.")
     private boolean allRows;
 
     @Option(names = "--all-traces",
@@ -112,9 +112,9 @@ final class ArchiveRestoreCommand extends Subcommand {
     @Option(
             names = "--state",
             paramLabel = "FILE",
-            description = "The file that keeps the answers until the restore is complete. Default:"
-                    + " restore-HOST-PORT.state or restore-output-NAME-KEY.state in the archive; for a"
-                    + " bucket, restore-KEY.state in the working directory.")
+            description = "The progress file, kept until the restore is complete. Default: restore-HOST-PORT.state or"
+                    + " restore-output-NAME-KEY.state in the archive; for a bucket, restore-KEY.state in the working"
+                    + " directory.")
     private @Nullable Path state;
 
     private final SystemClocks clocks = new SystemClocks();

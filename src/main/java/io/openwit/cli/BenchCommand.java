@@ -145,14 +145,14 @@ final class BenchCommand extends Subcommand {
     @Command(
             name = "wal",
             description = {
-                "Measures the WAL on the disk of --dir: its writer, its answers, its bytes, and its starts.",
+                "Measures the WAL on the disk of --dir: throughput, latency, bytes written and startup time.",
                 "Takes about two minutes. Needs up to 13 GiB of the disk, or the backlog and 3 GiB if that is more. All"
                         + " of it is removed at the end.",
                 "If the volume has less room, the backlog is smaller, and the table says so."
             })
     static final class Wal extends DiskBench {
         @Option(names = "--backlog", paramLabel = "SIZE", defaultValue = "10GB",
-                description = "Size of the WAL that a start finds; 0 skips the starts. Default: ${DEFAULT-VALUE}")
+                description = "WAL size for measuring the startup time; 0 skips that. Default: ${DEFAULT-VALUE}")
         private String backlog;
 
         Wal() {
@@ -186,7 +186,7 @@ final class BenchCommand extends Subcommand {
             description = {
                 "Measures each stage of a row alone on one thread: from JSON to protobuf, decoding, sealing, opening,"
                         + " writing OTLP and compressing.",
-                "Each figure is the least of many short runs. Takes about two minutes for each build."
+                "Each figure is the minimum of many short runs. Takes about two minutes for each build."
             })
     static final class Stages extends Bench {
         @Option(names = "--against", paramLabel = "JAR",
@@ -284,7 +284,7 @@ final class BenchCommand extends Subcommand {
     @Command(
             name = "tenants",
             description = {
-                "Measures what a tenant with a steady rate notices while another tenant sends as much as it can.",
+                "Measures how a flood from one tenant affects another tenant with a steady rate.",
                 "Runs a whole node, and the load of each tenant in a process of its own."
             })
     static final class Tenants extends DiskBench {
@@ -324,8 +324,7 @@ final class BenchCommand extends Subcommand {
     @Command(
             name = "kafka",
             description = {
-                "Measures what a row costs a node if it comes over HTTP, and if it comes from a topic through each of"
-                        + " the two Kafka clients.",
+                "Measures a node's cost per row over HTTP, and with each of the two Kafka clients.",
                 "Only the CPU time and heap of the node count, because the load and a Kafka broker have their own"
                         + " processes.",
                 "Takes about two minutes. Needs librdkafka1 and 5 GiB of the disk. --seconds applies to the load over"

@@ -29,9 +29,9 @@ import picocli.CommandLine.Option;
             "The two programs take turns, each in a process of its own on free ports of loopback. OpenWit runs with its"
                     + " defaults, its embedded Postgres and its AOT cache, which is made first if it is missing."
                     + " Without a peer, OpenWit is measured alone.",
-            "The CPU time counts until the process has come to rest. It includes Postgres, as the memory does. The"
-                    + " rate counts until the last row has arrived. The command fails if an acknowledged row is"
-                    + " missing. The load shares the machine with the program, and so limits its rate.",
+            "CPU time counts until the process is idle. CPU time and memory include Postgres. The rate counts until the"
+                    + " last row has arrived. The command fails if an acknowledged row is missing. The load shares the"
+                    + " machine with the program, and so limits its rate.",
             "With a Collector it takes about 15 minutes, and up to 8 GiB of the disk."
         })
 final class BenchPeersCommand extends BenchCommand.DiskBench {
@@ -52,9 +52,10 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
     private boolean forwards;
 
     @Option(names = "--keep-traces", paramLabel = "WAIT",
-            description = "Instead of the shapes: 50,000 spans a second, of which both programs count all and send the"
-                    + " traces with an error, after a wait of 1 to " + SamplingBench.MAX_WAIT_SECONDS + " seconds."
-                    + " Each is then killed and started again. The Collector needs tail_sampling and spanmetrics.")
+            description = "Measures tail sampling instead of the shapes, with a wait of 1 to"
+                    + " " + SamplingBench.MAX_WAIT_SECONDS + " seconds. Both"
+                    + " programs count 50,000 spans a second and send the traces with an error. Each is then killed and"
+                    + " restarted. The Collector needs tail_sampling and spanmetrics.")
     private @Nullable Integer waitSeconds;
 
     @Option(names = "--victoria-logs", paramLabel = "PROGRAM",

@@ -29,9 +29,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "cost",
         description = {
-            "Shows what is large in the archive, what an output would send, and entries of select to try.",
+            "Shows which archived rows cost most and what an output would send, and suggests select entries.",
             "Without --from it reads the last 24 hours. Bytes are those of uncompressed OTLP. It changes nothing, and"
-                    + " the node may be running. Exit code 1 if rows of that time are damaged or were skipped."
+                    + " the node may be running. Exit code 1 if rows in the time range are damaged or missing."
         })
 final class CostCommand extends Subcommand {
     enum Format {
@@ -49,7 +49,7 @@ final class CostCommand extends Subcommand {
     private OutputResendOptions.Configuration configuration = new OutputResendOptions.Configuration();
 
     @Option(names = "--output", paramLabel = "NAME",
-            description = "Tries the select of this output of --config, which may be a draft.")
+            description = "Estimates what this output would send. --config may be a draft.")
     private @Nullable String output;
 
     @Option(names = "--forward", paramLabel = "URL", description = "As for run: adds an output named forward.")

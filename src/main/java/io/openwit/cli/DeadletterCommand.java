@@ -110,9 +110,9 @@ final class DeadletterCommand extends CommandGroup {
     /// `deadletter redrive`.
     @Command(
             name = "redrive",
-            description = "Sends batches to storage or their output again, and records and rows to the gateway, and"
-                    + " waits for the answers. Storage does not store accepted rows twice, but an OTLP output may get"
-                    + " them twice if an answer is lost or the node is killed.")
+            description = "Resends dead letters and waits for the answers: batches go to storage or their output,"
+                    + " records and rows to the gateway. Storage does not store accepted rows twice, but an OTLP output"
+                    + " may get them twice if an answer is lost or the node is killed.")
     static final class Redrive extends OutputSubcommand {
         @Parameters(paramLabel = "ID", arity = "0..*",
                 description = "Ids from `deadletter ls`, or batches for all their dead letters. Default: all.")
@@ -132,7 +132,7 @@ final class DeadletterCommand extends CommandGroup {
     /// `deadletter set-aside`.
     @Command(
             name = "set-aside",
-            description = "Moves a batch to the dead letters of storage and of each output that it waits for. Only"
+            description = "Makes a batch a dead letter for storage and each output that has not yet taken it. Only"
                     + " `deadletter redrive` sends it again.")
     static final class SetAside extends OutputSubcommand {
         @Parameters(paramLabel = "ID", description = "The batch that alarm batch-refused or output-failing names.")

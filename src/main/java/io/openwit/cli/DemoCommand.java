@@ -34,8 +34,8 @@ import picocli.CommandLine.ParameterException;
 @Command(
         name = "demo",
         description = {
-            "Runs a whole node on loopback, in a temporary directory, and sends logs, traces and metrics through its"
-                    + " gRPC and HTTP ports, some of them twice.",
+            "Runs a temporary node on loopback, and sends it logs, traces and metrics over gRPC and HTTP, some of them"
+                    + " twice.",
             "Prints a report and three queries. Exit code 0 only if nothing is lost and nothing is stored twice."
         })
 final class DemoCommand extends Subcommand {
@@ -49,13 +49,12 @@ final class DemoCommand extends Subcommand {
     private int seconds;
 
     @Option(names = "--kafka",
-            description = "Also start a Kafka broker, and send a third of the load through it. Takes some seconds"
-                    + " more.")
+            description = "Also start a Kafka broker, and send a third of the load through it. Starts more slowly.")
     private boolean kafka;
 
     @Option(names = "--lake",
-            description = "Store the rows in Iceberg tables, in a temporary directory that stays, and print the lines"
-                    + " that read them with PyIceberg and DuckDB.")
+            description = "Store the rows in Iceberg tables, in a temporary directory that stays, and print how to read"
+                    + " them with PyIceberg and DuckDB.")
     private boolean lake;
 
     @Option(names = "--keep", description = "Keep the directory of the node, and print its path.")

@@ -24,10 +24,10 @@ import picocli.CommandLine.Option;
 @Command(
         name = "erase",
         description = {
-            "Erases a tenant for good: from storage, the archive, the dead letters, the WAL and Postgres.",
-            "Shows what would go and asks first. Reaches all nodes of the cluster.",
+            "Erases a tenant permanently from storage, the archive, the dead letters, the WAL and Postgres.",
+            "Asks first, showing what it would erase. Reaches all nodes of the cluster.",
             "The tenant's clients are throttled meanwhile, and the rows that they send afterwards are kept.",
-            "A node that has the order finishes it by itself, also after a crash.",
+            "Each node finishes a started erasure by itself, even after a crash.",
             "Exits with 0 only if all nodes have finished."
         })
 final class EraseCommand extends AdminClientCommand {
@@ -53,13 +53,12 @@ final class EraseCommand extends AdminClientCommand {
     private List<String> furtherUrls = List.of();
 
     @Option(names = "--without", paramLabel = "NAME",
-            description = "A node or Flight server that the command names as not erased, and that is gone or erased in"
-                    + " another way. May be repeated.")
+            description = "Skips a node or Flight server that is gone, or was erased in another way. May be repeated.")
     private List<String> without = List.of();
 
     @Option(names = "--wait", paramLabel = "SECONDS", defaultValue = "60",
-            description = "How long to wait for the nodes. A storage of other nodes is awaited for up to 15 minutes."
-                    + " Default: ${DEFAULT-VALUE}.")
+            description = "How long to wait for the nodes. Remote storage gets up to 15 minutes. Default:"
+                    + " ${DEFAULT-VALUE}.")
     private int waitSeconds;
 
     @Override

@@ -23,7 +23,7 @@ final class FlightSenderOptions {
     @Option(
             names = "--server-cert",
             paramLabel = "FILE",
-            description = "With TLS, in place of --ca: trusts exactly this certificate, whichever names it has.")
+            description = "With TLS, in place of --ca: trusts only this certificate, and ignores its host names.")
     private @Nullable Path serverCertificate;
 
     @Option(

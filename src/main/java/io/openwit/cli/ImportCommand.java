@@ -63,11 +63,11 @@ final class ImportCommand extends Subcommand {
             description = "Stops reading a file at a row of another signal. Default: all signals are sent.")
     private @Nullable String signal;
 
-    @Option(names = "--service", paramLabel = "NAME", description = "The service of log lines that name none.")
+    @Option(names = "--service", paramLabel = "NAME", description = "The service for log lines without one.")
     private @Nullable String service;
 
     @Option(names = "--zone", paramLabel = "ZONE", defaultValue = "UTC",
-            description = "The zone of times without one, or with an ambiguous one like CST. For example Europe/Berlin"
+            description = "The time zone for timestamps whose zone is missing or ambiguous (CST), such as Europe/Berlin"
                     + " or +02:00. Default: ${DEFAULT-VALUE}")
     private String zone;
 
@@ -76,7 +76,7 @@ final class ImportCommand extends Subcommand {
 
     @Option(names = "--name", paramLabel = "NAME",
             description = "The name by which a repeated import of one FILE is recognised. Default: the host and the"
-                    + " real path; for a pipe without times, a new name.")
+                    + " real path; a pipe without timestamps gets a new name.")
     private @Nullable String name;
 
     @Mixin

@@ -92,10 +92,10 @@ final class LakeCommand extends CommandGroup {
     @Command(
             name = "repair",
             description = {
-                "Repairs the lake's records in Postgres and its catalog after a restore from an older copy, which raises"
-                        + " the alarm lake-set-back.",
+                "Repairs the lake after Postgres or the catalog was restored from an older copy (alarm lake-set-back).",
                 "Any running storage node does the work for all, and no node needs a restart.",
-                "Names the time from which to restore the archives. If neither is older than the lake, it changes nothing.",
+                "Prints the time from which to restore the archives. Changes nothing if Postgres and the catalog are up"
+                        + " to date.",
                 "The node goes on if this command is interrupted. After a restart of the node, run the command again."
             })
     static final class Repair extends AdminClientCommand {

@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
 /// The program: `openwit COMMAND`. An error is one line on standard error, and the exit code tells its kind.
 @Command(
         name = "openwit",
-        description = "Takes in, logs and stores OpenTelemetry logs, traces and metrics.",
+        description = "A durable ingestion pipeline for logs, traces and metrics.",
         mixinStandardHelpOptions = true,
         versionProvider = Main.Version.class,
         synopsisSubcommandLabel = "COMMAND",

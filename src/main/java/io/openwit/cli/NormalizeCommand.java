@@ -46,7 +46,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "normalize",
         description = {
-            "Shows what the gateway would store of a request. Nothing is written.",
+            "Shows how the gateway would normalise a request. Nothing is written.",
             "Reads OTLP in JSON, or log lines in JSON or plain text, from standard input. Prints the rows that would be"
                     + " stored as OTLP JSON, and on standard error what the rules did, what was corrected or rejected,"
                     + " and which outputs the rows would reach."
@@ -79,7 +79,7 @@ final class NormalizeCommand extends Subcommand {
 
     @Option(names = "--text",
             description = "Reads each line as text, as the HTTP port does for text/plain. This is the default unless"
-                    + " the input begins with a brace, or a line with a JSON object.")
+                    + " the input begins with a brace, or a line begins with a JSON object.")
     private boolean isText;
 
     @Override

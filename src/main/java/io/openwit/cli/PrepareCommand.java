@@ -18,8 +18,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "prepare",
         description = {
-            "Makes the AOT cache, with which a node starts sooner and reaches its speed sooner.",
-            "Does nothing if the cache is up to date. A clone and the demo make it by themselves."
+            "Builds the AOT cache, which makes a node start and warm up faster.",
+            "Does nothing if the cache is up to date. A git checkout and the demo build it automatically."
         })
 final class PrepareCommand extends Subcommand {
     private static final Duration STOP_LIMIT = Duration.ofMinutes(2);

@@ -30,12 +30,12 @@ final class QueryCommand extends AdminClientCommand {
             names = "--format",
             paramLabel = "FORMAT",
             defaultValue = "table",
-            description = "table (cuts values at 60 characters in a terminal), vertical (a line for each column),"
-                    + " csv, spreadsheet (CSV in which no text is a formula) or json (one array of objects)."
-                    + " Default: ${DEFAULT-VALUE}")
+            description = "table (cuts values at 60 characters in a terminal), vertical (a line for each column), csv,"
+                    + " spreadsheet (CSV with formulas escaped) or json (one array of objects). Default:"
+                    + " ${DEFAULT-VALUE}")
     private Format format;
 
-    @Option(names = "--strict", description = "Fails where the answer would have a warning.")
+    @Option(names = "--strict", description = "Treats warnings as errors.")
     private boolean isStrict;
 
     @Parameters(paramLabel = "SQL", description = "One SELECT statement.")

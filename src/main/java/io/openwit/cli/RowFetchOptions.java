@@ -36,8 +36,8 @@ final class RowFetchOptions {
 
     @Option(
             names = "--left-out",
-            description = "With --output: only the rows that it has not sent. They are noted, so a second call sends"
-                    + " nothing. Its signals and tenants apply, and its select does not.")
+            description = "With --output: backfills the rows that the output has not sent; a second run sends nothing."
+                    + " The keys signals and tenants apply, but select does not.")
     private boolean leftOut;
 
     @Option(names = "--where", paramLabel = "CONDITION",
@@ -108,7 +108,7 @@ final class RowFetchOptions {
                         + " repeat the command later");
             }
             if (trace != null && !fetcher.result().hasMatches()) {
-                command.tell("missing: the archive has no such row of this trace in that time");
+                command.tell("missing: the archive has no matching row of this trace in that time range");
                 return false;
             }
             return counts.complete() && fetcher.result().unknown().isEmpty();
@@ -140,7 +140,7 @@ final class RowFetchOptions {
             throw CommandException.usage("--where has a mistake: " + mistakes.firstEntry().getValue());
         }
         if (!mistakes.isEmpty()) {
-            command.say("--where fits only " + conditions.keySet().stream().map(Signal::label).toList());
+            command.say("--where applies only to " + conditions.keySet().stream().map(Signal::label).toList());
         }
         return conditions;
     }
@@ -148,15 +148,15 @@ final class RowFetchOptions {
     private void print(Subcommand command, OutputConfig output, ArchivedRowFetcher.Result result) {
         command.say((isDryRun ? "would send " : "found ") + result.rows() + " rows, " + result.bytes()
                 + " bytes, for output " + output.name()
-                + (leftOut ? "; it has " + result.sentBefore() + " more rows already" : ""));
+                + (leftOut ? "; " + result.sentBefore() + " rows were already sent" : ""));
         if (result.rejectedBefore() > 0) {
             command.say("not sent: " + result.rejectedBefore() + " rows that went to the dead letters, or were in"
                     + " requests of which the backend has rejected a part");
         }
         result.ahead().ifPresent(rows -> command.say(
-                "not sent: " + rows + ", because the output has not passed them yet; repeat the command later"));
+                "not sent: " + rows + ", because the output has not processed them yet; repeat the command later"));
         result.unknown().forEach(rows -> command.tell("missing: no record says what the output has sent of " + rows
-                + "; they are not sent. A restore of that time with --all-rows sends them, also those that the"
-                + " backend has"));
+                + "; they are not sent. A restore of that time range with --all-rows sends them, including those that"
+                + " the backend already has"));
     }
 }

@@ -44,8 +44,8 @@ import picocli.CommandLine.Option;
         name = "run",
         description = {
             "Runs a node. Prints one line when its ports are open: ready grpc=HOST:PORT http=… bulk=… flight=… admin=…",
-            "SIGTERM stops it in order, with exit code 0, or 143 in the first moments of its JVM.",
-            "SIGHUP makes it read its tokens, rules, certificates and files of headers again."
+            "SIGTERM stops it gracefully with exit code 0, or 143 while the JVM is starting.",
+            "SIGHUP reloads its tokens, rules, certificates and header files."
         })
 public final class RunCommand extends Subcommand {
     private static final Logger LOG = Logger.getLogger(RunCommand.class.getName());
@@ -78,9 +78,9 @@ public final class RunCommand extends Subcommand {
 
     @Option(
             names = "--isolated",
-            description = "For a restored backup: connects to nothing, whatever the configuration says. No output,"
-                    + " bucket, catalog, Kafka, cluster, external Postgres, remote storage or export of spans. The WAL"
-                    + " keeps what is not yet delivered to them for a later start without this option.")
+            description = "For a restored backup: the node connects to no output, bucket, catalog, Kafka, cluster,"
+                    + " external Postgres, remote storage or tracing endpoint. The WAL keeps their backlog for a later"
+                    + " start without this option.")
     private boolean isIsolated;
 
     /// The script `openwit` asks for the heap before it starts a JVM that has options of the user.

@@ -21,11 +21,11 @@ import picocli.CommandLine.Option;
 @Command(
         name = "tail",
         description = {
-            "Prints rows as a node with a WAL accepts them, until it is interrupted or its pipe is closed.",
+            "Prints rows live as an ingest node accepts them, until interrupted or the pipe closes.",
             "A line has the row's time in UTC, tenant, service, severity or signal, text and attributes. Duplicates"
                     + " are marked; a batch that has only duplicates is one line.",
-            "The node never waits for this command. If rows come faster than it may show them, the command skips"
-                    + " some and says so on standard error. It waits for a node that restarts."
+            "The node never waits for this command. If rows arrive too fast, the command skips some and says so on"
+                    + " standard error. It reconnects after a restart of the node."
         })
 final class TailCommand extends AdminClientCommand {
     private static final long PAUSE_MILLIS = 200;
@@ -46,8 +46,8 @@ final class TailCommand extends AdminClientCommand {
     private @Nullable String grep;
 
     @Option(names = "--where", paramLabel = "CONDITION",
-            description = "Only rows that meet a condition in SQL, such as \"severity >= 17\". It applies to each"
-                    + " signal that has its columns, and leaves out the others.")
+            description = "Only rows that meet a condition in SQL, such as \"severity >= 17\". Signals that lack its"
+                    + " columns are left out.")
     private @Nullable String where;
 
     @Option(names = "--format", paramLabel = "text|json", defaultValue = "text",

@@ -14,12 +14,11 @@ final class TlsOptions {
     @Option(
             names = "--ca",
             paramLabel = "FILE",
-            description = "With TLS: the CA of the server's certificate, in PEM format. Default: the JVM's trust store"
-                    + " decides.")
+            description = "With TLS: the server's CA certificate, in PEM format. Default: the JVM's trust store.")
     private @Nullable Path authorities;
 
     @Option(names = "--cert", paramLabel = "FILE",
-            description = "With TLS: the certificate to show, in PEM format, if the server asks for one.")
+            description = "With TLS: the client certificate, in PEM format.")
     private @Nullable Path certificate;
 
     @Option(names = "--key", paramLabel = "FILE", description = "The private key of --cert, in PEM format.")

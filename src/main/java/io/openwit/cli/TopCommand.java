@@ -28,7 +28,8 @@ final class TopCommand extends AdminClientCommand {
 
     private static final String LEAVE = "\u001b[?7h\u001b[?25h\u001b[?1049l";
 
-    @Option(names = "--once", description = "Print the figures and end. The default if the output is no terminal.")
+    @Option(names = "--once", description = "Print the figures once and exit. The default if the output is not a"
+            + " terminal.")
     private boolean once;
 
     @Override

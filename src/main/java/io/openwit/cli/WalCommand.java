@@ -136,7 +136,7 @@ final class WalCommand extends CommandGroup {
                 "Prints rows as lines of JSON: batch_id, position, tenant, signal, arrival, row (its number in the"
                         + " batch), duplicate, and otlp: an OTLP/JSON request that has only this row.",
                 "Damage is reported on standard error, and the other rows are printed; the exit code is 1 then. Rows"
-                        + " that the options leave out are not read, and so not checked."
+                        + " that the options leave out are not checked."
             })
     static final class Dump extends Reading {
         private static final int OUT_BYTES = 1 << 16;
@@ -158,7 +158,7 @@ final class WalCommand extends CommandGroup {
         @Option(names = "--to", paramLabel = "POSITION", description = "Only batches before this position.")
         private long to = Long.MAX_VALUE;
 
-        @Option(names = "--limit", paramLabel = "N", description = "The number of rows at most.")
+        @Option(names = "--limit", paramLabel = "N", description = "The maximum number of rows.")
         private long limit = Long.MAX_VALUE;
 
         @Option(names = "--duplicates",

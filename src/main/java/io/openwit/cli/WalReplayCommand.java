@@ -44,8 +44,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "replay",
         description = {
-            "Sends the batches that a lost node has not yet delivered to storage, each with its own id, or to one"
-                    + " output.",
+            "Sends a lost node's undelivered batches to storage, with their original ids, or to one output.",
             "DIR may be a copy that lacks files, and is never changed. Storage drops the batches that it already has,"
                     + " so the command may be interrupted and repeated. An OTLP backend stores them again,"
                     + " unless --state"
@@ -66,7 +65,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             paramLabel = "[NAME=]grpc://HOST:PORT",
             description = "An Arrow Flight server, such as a storage node; grpc+tls://HOST:PORT uses TLS. If the node"
                     + " had several storage nodes, repeat the option with the values of handoff.flight.endpoints. A"
-                    + " single server that is none of them gets all batches. Default: ${DEFAULT-VALUE}")
+                    + " single server that is not in that list gets all batches. Default: ${DEFAULT-VALUE}")
     private List<String> endpoints;
 
     @Mixin
@@ -76,8 +75,8 @@ final class WalReplayCommand extends WalCommand.Reading {
     private OutputResendOptions outputOptions = new OutputResendOptions();
 
     @Option(names = "--state", paramLabel = "FILE",
-            description = "A file that keeps the answers until everything was sent, so that an interrupted replay"
-                    + " continues. Default: the next replay sends all batches again.")
+            description = "A progress file, so that an interrupted replay can resume. Default: the next replay sends"
+                    + " all batches again.")
     private @Nullable Path state;
 
     private final SystemClocks clocks = new SystemClocks();

@@ -29,14 +29,14 @@ public final class AdminSettings {
                     + " tenants; read again when it changes");
     public static final ConfigKey<List<String>> ADMIN_ALLOWED_HOSTS = SECTION.key(
             "admin.allowed_hosts", list(TEXT), List.of(),
-            "names, without a port, by which browsers may reach the admin address without TLS, besides addresses,"
+            "host names, without a port, that browsers may use for the admin address without TLS, besides IP addresses,"
                     + " localhost and node.id; other programs may use any name");
     public static final TlsConfigKeys ADMIN_TLS =
             TlsConfigKeys.ofServer(SECTION, "admin.tls", "the admin address", TlsConfigKeys.AS_TENANT);
     public static final ConfigKey<Boolean> PROBES_ENABLED = SECTION.key(
             "admin.probes.enabled", BOOLEAN, false,
-            "whether a port of its own answers /health/live and /health/ready from the beginning of the start: in plain"
-                    + " HTTP, without a token and without details");
+            "whether a separate port answers /health/live and /health/ready, even during startup: in plain HTTP,"
+                    + " without a token or details");
     public static final ConfigKey<String> PROBES_BIND = SECTION.key(
             "admin.probes.bind", TEXT, "0.0.0.0", "address to listen on for probes");
     public static final ConfigKey<Integer> PROBES_PORT = SECTION.key(

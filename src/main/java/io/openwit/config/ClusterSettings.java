@@ -33,17 +33,17 @@ public final class ClusterSettings {
             "waiting requests at which an ingest node gets no new work, until it has half as many; 0 for no limit");
     public static final ConfigKey<Integer> MEMORY_PERCENT = SECTION.key(
             "control_plane.monitoring.thresholds.memory_usage_percent", integer(1, 100), 85,
-            "percentage of a buffer, its WAL or its disk in use at which an ingest node gets no new work, until it uses"
-                    + " 15 points less");
+            "an ingest node gets no new work once its buffer, WAL or disk is this many percent full, until usage falls"
+                    + " by 15 points");
 
     public static final ConfigKey<Optional<HostPort>> GOSSIP_LISTEN = SECTION.key(
             "networking.gossip.listen_addr", optional(HOST_PORT), Optional.empty(),
-            "address on which this node talks to the others, over UDP; with seeds it is 127.0.0.1:7946 by default; without"
-                    + " seeds the node belongs to no cluster by default");
+            "address on which this node talks to the others, over UDP; by default 127.0.0.1:7946 with seeds; with"
+                    + " neither key, the node joins no cluster");
     public static final ConfigKey<List<HostPort>> GOSSIP_SEEDS = SECTION.key(
             "networking.gossip.seeds", list(HOST_PORT), List.of(),
-            "nodes that a new node asks for all others, such as [n1.example:7946, n2.example:7946]; all addresses of a"
-                    + " name are asked");
+            "nodes through which a new node joins the cluster, such as [n1.example:7946, n2.example:7946]; all"
+                    + " addresses of a name are asked");
     public static final ConfigKey<Optional<Path>> GOSSIP_SECRET = SECTION.key(
             "networking.gossip.secret_file", optional(PATH), Optional.empty(),
             "file with the secret that all nodes share; read again when it changes; required unless"

@@ -22,8 +22,8 @@ public final class GatewaySettings {
                     + " larger request is split over several batches");
     public static final ConfigKey<Integer> BATCH_TIMEOUT_MS = BATCHING.key(
             "ingestion.batching.batch_timeout_ms", integer(1, 60_000), 200,
-            "a batch closes at the latest this many milliseconds after its first row; a small batch waits for further"
-                    + " requests for a twentieth of this time at most");
+            "maximum milliseconds from a batch's first row until it closes; a small batch waits at most a twentieth of"
+                    + " this for more requests");
 
     public static final ConfigKeySection BUFFER = new ConfigKeySection();
 

@@ -111,7 +111,7 @@ class ConsoleTest {
                 browser.saveScreenshot("empty");
 
                 log(lonely, "", Map.of("message", "waits"));
-                browser.sees(".card.bad", "Handoff");
+                browser.sees(".card.bad", "Arrow Flight");
                 browser.sees(".verdict.bad", "storage");
                 browser.sees(".alarm", "down for repair");
                 String twoLines = "(text => (text.textContent = 'a\\nb', text.innerText))"
@@ -119,11 +119,11 @@ class ConsoleTest {
                 assertThat(browser.run("evaluate", twoLines).asText()).isEqualTo("a\nb");
                 browser.saveScreenshot("outage");
                 browser.clicks(".card.bad");
-                assertThat(browser.sees("tr", "failing")).contains("Handoff");
+                assertThat(browser.sees("tr", "failing")).contains("Arrow Flight");
                 browser.saveScreenshot("outage-backlog");
 
                 storage.react((id, answers) -> answers.answer(id));
-                browser.sees("tr:has-text('Handoff')", "up to date");
+                browser.sees("tr:has-text('Arrow Flight')", "up to date");
                 browser.run("open", "about:blank");
             }
         }
@@ -148,7 +148,7 @@ class ConsoleTest {
                 List.of("handoff", "archive", "output:vendor").forEach(follower -> capping.awaitDone(follower, LIMIT));
 
                 browser.run("open", capping.url("admin", "/") + "#/cost?output=vendor");
-                assertThat(browser.sees(".panel", "Being capped")).contains("<img src=* onerror=* *");
+                assertThat(browser.sees(".panel", "Being rate-limited")).contains("<img src=* onerror=* *");
                 browser.sees(".note", "would leave out 1 error");
                 saveInBothThemes("cost");
                 browser.run("fill", "textarea", "min_severity: FATAL");

@@ -213,7 +213,8 @@ class ArchiveInBucketTest {
 
             assertThat(List.of(fromDisk, fromBucket)).allMatch(ended -> ended.code() == 0);
             assertThat(texts(backend)).hasSize(4 * ROWS).doesNotHaveDuplicates();
-            assertThat(fromBucket.out()).contains("found 0 rows", "it has " + 4 * ROWS, "has not uploaded yet");
+            assertThat(fromBucket.out())
+                    .contains("found 0 rows", "; " + 4 * ROWS + " rows were already sent", "has not uploaded yet");
         }
     }
 

@@ -51,6 +51,11 @@ class DemoTest {
         assertThat(demo.waitFor(100, TimeUnit.SECONDS)).isTrue();
         assertThat(demo.exitValue()).as(out + Files.readString(directory.resolve("demo.err"))).isZero();
         assertThat(out).contains("logs").contains("traces").contains("metrics").contains("select");
+        assertThat(out).containsSubsequence(
+                option.equals("--kafka") ? "  Kafka, gRPC, HTTP" : "  gRPC, HTTP", "gateway",
+                "ingest node with deduplication", "short-term WAL", "Arrow Flight", "storage",
+                "long-term WAL (archive)", "Postgres");
+        assertThat(out).doesNotContain("bulk gRPC");
         assertThat(out).containsPattern("an output got [1-9][\\d,]+ of [\\d,]+ spans");
         assertThat(out.contains("kafka: ")).isEqualTo(option.equals("--kafka"));
     }

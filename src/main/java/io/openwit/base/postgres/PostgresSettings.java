@@ -27,7 +27,7 @@ public final class PostgresSettings {
             "metastore.postgres.password_file", optional(PATH), Optional.empty(),
             "file with the password, if the connection string has none; read again for each new connection");
     public static final ConfigKey<Integer> POSTGRES_CONNECTIONS = SECTION.key(
-            "metastore.postgres.max_connections", integer(1, 100), 4, "connections to Postgres at most");
+            "metastore.postgres.max_connections", integer(1, 100), 4, "maximum connections to Postgres");
     public static final ConfigKey<Optional<Boolean>> POSTGRES_EMBEDDED = SECTION.key(
             "metastore.postgres.embedded", optional(BOOLEAN), Optional.empty(),
             "whether to run an embedded Postgres in node.data_dir/postgres; only for role standalone, where it is"

@@ -50,7 +50,7 @@ public final class ProcessSettings {
     public static final ConfigKey<Optional<Path>> TRACING_AUTHORITIES = OPERATION.key(
             "observability.tracing.ca_path", optional(PATH), Optional.empty(),
             "PEM file with the CAs that sign the certificate of the tracing endpoint; read again when it changes; by"
-                    + " default the JVM's trust store decides");
+                    + " default the JVM's trust store");
 
     public static final ConfigKey<Integer> SHUTDOWN_DELAY_MS = OPERATION.key(
             "shutdown.delay_ms", integer(0, 3_600_000), 0,
@@ -58,12 +58,12 @@ public final class ProcessSettings {
                     + " balancers can remove it first");
     public static final ConfigKey<Integer> SHUTDOWN_MS = OPERATION.key(
             "shutdown.timeout_ms", integer(0, 3_600_000), 20_000,
-            "milliseconds after shutdown.delay_ms in which a stop answers the requests in flight and delivers the"
-                    + " backlog of the WAL; closing the files may take 5 s more");
+            "milliseconds after shutdown.delay_ms for a stopping node to answer requests in flight and deliver its"
+                    + " backlog; closing the files may take 5 s more");
     public static final ConfigKey<Integer> SHUTDOWN_STALL_MS = OPERATION.key(
             "shutdown.stall_ms", integer(0, 3_600_000), 3_000,
-            "a stop gives up on storage, an output, Postgres or an ingest node that makes no progress for this many"
-                    + " milliseconds; the next start continues from the WAL");
+            "a stopping node gives up on storage, an output, Postgres or an ingest node that makes no progress for this"
+                    + " many milliseconds; the next start continues from the WAL");
 
     /// `observability.log_format`.
     public enum LogFormat {

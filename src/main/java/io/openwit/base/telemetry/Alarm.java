@@ -15,7 +15,7 @@ public enum Alarm {
     ARCHIVE_BUCKET_FAILING("archive-bucket-failing", WARNING,
             "The copy of the archive at `archive.url` cannot be written, is more than five minutes behind, or keeps"
                     + " expired days. Batches wait in the node's own archive, and clients are not affected.",
-            "Bring back the bucket, or correct the rights of the node's keys. The node catches up by itself."),
+            "Bring back the bucket, or correct the node's access rights. The node catches up by itself."),
     ARCHIVE_CANNOT_READ("archive-cannot-read", WARNING,
             "A batch of the WAL cannot be opened, so it is archived with its duplicate rows.",
             "Run `./openwit archive verify DIR`, and check the disk."),
@@ -66,8 +66,8 @@ public enum Alarm {
             "A changed file with a certificate, a key or CAs has a mistake. The previous content stays in use.",
             "Correct the file that the alarm names."),
     CERTIFICATE_USAGE("certificate-usage", WARNING,
-            "This node shows a certificate as a client, but the certificate is not meant for clients. Nodes that ask"
-                    + " for a certificate reject it.",
+            "This node presents a client certificate that is not valid for client authentication. Nodes that ask for a"
+                    + " certificate reject it.",
             "Put a certificate with the usage `clientAuth` into the file that the alarm names."),
     CLIENTS_THROTTLED("clients-throttled", WARNING,
             "For 10 seconds or more, clients have been throttled because the gateway's buffer is full or the disk of"
@@ -84,8 +84,8 @@ public enum Alarm {
     CLOCK_SUSPECT("clock-suspect", WARNING,
             "At the start, the clock was more than a day from the last arrival in the WAL. Nothing is deleted or"
                     + " rejected for its age while the alarm is active.",
-            "Nothing if the node was merely stopped: the alarm ends after ten minutes with a steady clock, and"
-                    + " without batches that seem more than a day old. Otherwise act as for `clock-jumped`."),
+            "If the node was only stopped, wait. The alarm ends after ten minutes with a steady clock and no batch that"
+                    + " seems over a day old. Otherwise act as for `clock-jumped`."),
     CONFIG_FILE("config-file", WARNING,
             "The configuration file has changed and has a mistake, or the node cannot change its outputs. The previous"
                     + " rules and outputs stay in use.",
@@ -175,8 +175,8 @@ public enum Alarm {
             "Run `./openwit deadletter redrive`, move the files elsewhere, or raise `deadletter.max_bytes`. See"
                     + " docs/dead-letters.md."),
     KAFKA_PARTITION_STALLED("kafka-partition-stalled", CRITICAL,
-            "For a minute, a partition has neither advanced nor been known to be at its end. The alarm names the"
-                    + " partition and the cause.",
+            "A partition has not advanced for a minute, and may have unread records. The alarm names the partition and"
+                    + " the cause.",
             "Check that the partition has a leader, and that the node can reach the address which this broker"
                     + " advertises. End a transaction that hangs, or raise a quota that pauses the partition. If no"
                     + " member has the partition, restart the nodes of the group."),
@@ -211,9 +211,9 @@ public enum Alarm {
                     + " object, put that back from a version or a copy of the bucket."),
     LAKE_FILE_DAMAGED("lake-file-damaged", CRITICAL,
             "A query or a merge has found a file of the lake missing or damaged. Queries that need it fail.",
-            "Put the object back from a version or a copy of the bucket. The alarm of a query ends when a query has"
-                    + " read it, or when queries have not needed it for a day. That of a merge ends with a restart, or"
-                    + " when the file has left its table. See docs/recovery.md#the-lake."),
+            "Put the object back from a version or a copy of the bucket. If a query raised the alarm, it ends once a"
+                    + " query reads the file, or none has needed it for a day. If a merge raised it, it ends at a"
+                    + " restart, or when the file leaves its table. See docs/recovery.md#the-lake."),
     LAKE_MAINTENANCE_FAILED("lake-maintenance-failed", WARNING,
             "A task that merges or deletes files of the lake has failed twice, and the node tries again. No row is"
                     + " lost, but queries get slower and the bucket grows.",
@@ -233,11 +233,11 @@ public enum Alarm {
             "Run `./openwit lake repair`. If the alarm names another installation, stop one of the two, and give it"
                     + " another `lake.warehouse` or `lake.namespace`. See docs/recovery.md#the-lake."),
     LAKE_TENANT_DAYS_FAILED("lake-tenant-days-failed", WARNING,
-            "Days that single tenants have dropped cannot be removed from a table of the lake, and the node tries"
-                    + " again each minute. Their rows stay meanwhile.",
+            "The expired days of individual tenants cannot be removed from a lake table, and the node tries again each"
+                    + " minute. Their rows stay meanwhile.",
             "Bring back Postgres, the bucket or the catalog, or run the statement that the alarm names."),
     LOG_SET_BACK("log-set-back", WARNING,
-            "Postgres knows more of this node's WAL than the WAL has: the data directory was restored from an old"
+            "Postgres records batches beyond the end of this node's WAL: the data directory was restored from an old"
                     + " copy.",
             "If storage lacks later batches, `wal-rows-lost` or `storage-rows-lost` counts their rows. A restart"
                     + " ends this alarm."),
@@ -282,10 +282,11 @@ public enum Alarm {
                     + " deadletter set-aside ID --output NAME` moves it out of the way. See"
                     + " docs/troubleshooting.md#an-output-is-stuck."),
     DERIVE_OVERFLOW("derive-overflow", WARNING,
-            "The derived series have reached a limit, or rows have values that are too long. Rows without a series"
-                    + " count in one with `otel.metric.overflow=true`, which keeps their service and status.",
+            "Derived metrics have reached a cardinality limit, or rows have values that are too long. Further rows"
+                    + " count in a series with `otel.metric.overflow=true`, which keeps their service and status.",
             "Give the service that the alarm names fewer span names, remove the named attribute from `by`, or raise"
-                    + " `derive.max_series`. If that attribute is `service.name`, clients invent names of services."),
+                    + " `derive.max_series`. If that attribute is `service.name`, clients send too many service"
+                    + " names."),
     DERIVE_FAILING("derive-failing", WARNING,
             "The node cannot read the WAL for the derived metrics, or cannot save their counts. The WAL keeps the rows"
                     + " until they are counted.",
@@ -304,8 +305,8 @@ public enum Alarm {
     OUTPUT_GAP("output-gap", WARNING,
             "An output has skipped batches, found them damaged in the WAL, or was removed before it had sent them. The"
                     + " archive has them until their day expires.",
-            "Send them with the `./openwit archive restore` that the alarm shows, or delete the files that record them."
-                    + " The node fills damaged batches from a copy of the WAL by itself. See"
+            "Backfill them with the `./openwit archive restore` that the alarm shows, or delete the files that record"
+                    + " them. With a WAL copy, the node resends damaged batches by itself. See"
                     + " docs/recovery.md#rows-that-an-output-skipped."),
     OUTPUT_HEADERS_FILE("output-headers-file", WARNING,
             "The `otlp.headers_file` of an output has changed and has a mistake. The previous headers stay in use.",
@@ -327,8 +328,8 @@ public enum Alarm {
                     + " loss, delete the file in `DATA_DIR/losses/outputs` that it names. See"
                     + " docs/recovery.md#a-lost-disk."),
     PARSE_ZONE("parse-zone", WARNING,
-            "An entry of `normalisation.parse` reads times without a zone as UTC, and they lie a whole zone away from"
-                    + " the observed times of their records. These rows probably get a wrong time.",
+            "An entry of `normalisation.parse` reads timestamps without a zone as UTC, but they differ from the"
+                    + " observed times by a time zone offset. These rows probably get a wrong time.",
             "Give the entry that the alarm names a `zone`, which may be `UTC`."),
     POSTGRES_INCOMPLETE("postgres-incomplete", WARNING,
             "Postgres lacks batches that the WAL has already dropped, usually because Postgres was restored from an"
@@ -342,8 +343,8 @@ public enum Alarm {
                     + " Postgres later.",
             "Start Postgres, repair the network, or run the statements that the alarm names."),
     RESTART_NEEDED("restart-needed", WARNING,
-            "The configuration file has changed keys that a running node does not take over. Only the rules for rows,"
-                    + " the outputs and `derive` follow the file.",
+            "Changed keys in the configuration file need a restart. A running node reloads only rules, outputs and"
+                    + " `derive`.",
             "Restart the node, or undo the change of the keys that the alarm names."),
     RULE_SLOW("rule-slow", WARNING,
             "Within the last five minutes, a pattern or an expression has taken most of a worker's time for some"
@@ -370,11 +371,11 @@ public enum Alarm {
             "Storage could not sync a staging file to disk. The process ends with exit code 3.",
             "Repair the disk, and start the node again."),
     STORAGE_DISK_FILLING("storage-disk-filling", WARNING,
-            "Storage holds 80 % of the room that its volume leaves it, or will fill the volume within seven days.",
+            "Storage uses 80 % of the space available to it, or will fill the volume within seven days.",
             "Enlarge the volume. Without a lake, you may instead set or lower `days` or `max_bytes` in"
                     + " `storage_node.retention`. See docs/storage.md#retention."),
     STORAGE_DROPPED_EARLY("storage-dropped-early", WARNING,
-            "A size limit has dropped rows that their tenant's days would keep. The alarm ends on the third day after"
+            "A size limit has dropped rows before their retention period ended. The alarm ends on the third day after"
                     + " the last such drop.",
             "Raise `max_bytes` or lower `days` in `storage_node.retention`, or give the tenant that has grown a quota."
                     + " See docs/storage.md#retention."),
@@ -411,8 +412,8 @@ public enum Alarm {
     STORAGE_SET_BACK("storage-set-back", CRITICAL,
             "Storage lacks batches that it has acknowledged, because it was restored from an older copy or started"
                     + " empty.",
-            "Act as `storage-rows-lost` on each ingest node says. This alarm ends when the batches are back, and at a"
-                    + " restart of storage."),
+            "Follow the alarm `storage-rows-lost` on each ingest node. This alarm ends when the batches are back, or"
+                    + " when storage restarts."),
     STORAGE_SLOW("storage-slow", WARNING,
             "With `per_stream`, storage has not ended a stream for 5 minutes, although the connection is alive.",
             "Restart storage if it hangs."),
@@ -428,8 +429,8 @@ public enum Alarm {
                     + " several tenants send, the largest is throttled when the WAL is about half full.",
             "Start storage, or repair the network."),
     STORAGE_WORK_SET_ASIDE("storage-work-set-aside", WARNING,
-            "Processes have died during the conversion or merge that the alarm names. After two deaths the work gets"
-                    + " a last attempt; after three it is left out.",
+            "The node has crashed during the conversion or merge that the alarm names. After two crashes the node tries"
+                    + " once more; after three it skips that work.",
             "Give the node more memory, delete the file that the alarm names, and restart the node."),
     STORAGE_WRITE_FAILED("storage-write-failed", WARNING,
             "Storage cannot write, and accepts no batches until it can. They wait in the WAL.",
@@ -449,13 +450,12 @@ public enum Alarm {
     WAL_COPY_FAILING("wal-copy-failing", CRITICAL,
             "The store at `processing.wal.copy.url` has not taken an object for 2 seconds. The node acknowledges"
                     + " nothing, and clients are throttled.",
-            "Bring back the bucket, or correct the rights of the node's keys. The node goes on by itself. To accept"
-                    + " rows with one copy meanwhile, start the node without the key. See"
-                    + " docs/backup.md#the-wal-copy."),
+            "Bring back the bucket, or correct the node's access rights. The node goes on by itself. To accept rows"
+                    + " without the WAL copy meanwhile, restart without that key. See docs/backup.md#the-wal-copy."),
     WAL_COPY_NOT_SWEPT("wal-copy-not-swept", WARNING,
             "Objects at `processing.wal.copy.url` cannot be listed or deleted. They pile up, and the batches of a"
                     + " lost WAL may wait among them.",
-            "Bring back the bucket, or give the node's keys the rights to list and delete."),
+            "Bring back the bucket, or allow the node to list and delete objects."),
     WAL_COPY_RECOVERY_FAILING("wal-copy-recovery-failing", CRITICAL,
             "Acknowledged rows of an earlier start, or of a damaged part of the WAL, are only at"
                     + " `processing.wal.copy.url`, and cannot be read or sent. They stay there, and the node tries"
@@ -470,10 +470,9 @@ public enum Alarm {
     WAL_DAMAGED("wal-damaged", CRITICAL,
             "A part of the WAL is damaged, and its batches are skipped. The rest is delivered.",
             "Read the files `damage-*.txt` that the alarm names, and run `./openwit wal verify DIR`. `./openwit archive"
-                    + " restore`, once for each storage node, sends what the archive has. Then remove those files,"
-                    + " and restart the node. With"
-                    + " `processing.wal.copy.url`, the node sends the skipped batches from the copy by itself, and the"
-                    + " alarm says whether it has filled them. See docs/recovery.md."),
+                    + " restore`, once for each storage node, sends what the archive has. Then remove those files, and"
+                    + " restart the node. With `processing.wal.copy.url`, the node sends the skipped batches from the"
+                    + " copy by itself, and the alarm shows the result. See docs/recovery.md."),
     WAL_END_MISSING("wal-end-missing", CRITICAL,
             "The WAL ends before a position that one of its readers had reached: its last segment is missing or was"
                     + " never synced to disk.",
@@ -483,7 +482,7 @@ public enum Alarm {
             "The WAL has no room for a batch, because of `processing.wal.max_bytes`, a full volume, or the share of one"
                     + " of several tenants. Clients are throttled; nothing is lost.",
             "Free space on the volume, or repair the WAL reader that the alarm names: usually storage or an output is"
-                    + " unreachable or slow. If the alarm calls that output up to date, raise"
+                    + " unreachable or slow. If the alarm says that the output is up to date, raise"
                     + " `processing.wal.max_bytes` or shorten `select.keep_traces.wait`. `openwit_rows_refused_total`"
                     + " names the tenants. See docs/troubleshooting.md#the-disk-is-full."),
     WAL_KEEPER_FAILING("wal-keeper-failing", CRITICAL,

@@ -35,7 +35,7 @@ public final class LakeMetrics extends Metrics.Part {
             new Label("result", "`cached` or `downloaded`"));
     public final Counter peerCalls = all.counter(
             "openwit_lake_peer_calls_total", "calls",
-            "Calls of queries for the staged rows of another storage node",
+            "Calls that fetch staged rows from another storage node for a query",
             new Label("result", "`answered`, or `silent` if the query went on without the node"));
     public final Counter peerBytes = all.counter(
             "openwit_lake_peer_bytes_total", "bytes", "Staged rows that queries have got from other storage nodes");
@@ -77,7 +77,7 @@ public final class LakeMetrics extends Metrics.Part {
             "Days of a table that may have files to merge", TABLE);
     public final Gauge rememberedFiles = all.gauge(
             "openwit_lake_merge_remembered_files", "files",
-            "Files of which the merge remembers the size of the metadata, the damage or the other writer", TABLE);
+            "Files for which merging has cached a metadata size, damage, or a foreign writer", TABLE);
     public final Counter expiredSnapshots = all.counter(
             "openwit_lake_expired_snapshots_total", "snapshots",
             "Snapshots that this node has expired", TABLE);

@@ -171,7 +171,7 @@ public final class Metrics {
             "Connections that the OTLP/gRPC port has closed at its limit, to admit new ones");
     public final Counter requestsNotUnderstood = counter(
             "openwit_requests_not_understood_total", "requests",
-            "Requests that were answered as accepted although no row was found in their content",
+            "Accepted requests in whose content no row was found",
             TENANT, SIGNAL, SOURCE);
     public final Counter bytesReceived = counter(
             "openwit_bytes_received_total", "bytes",
@@ -196,8 +196,8 @@ public final class Metrics {
             "Rows appended to the WAL, without duplicates");
     public final Gauge walBytes = gauge(
             "openwit_wal_bytes", "bytes",
-            "Bytes of the WAL whose rows a reader still needs, and `processing.wal.max_bytes`; clients are throttled"
-                    + " about a segment before the limit",
+            "WAL bytes that a reader still needs (`used`), and `processing.wal.max_bytes` (`limit`); clients are"
+                    + " throttled about a segment before the limit",
             new Label("state", "`used` or `limit`"));
     public final Counter walBytesWritten = counter(
             "openwit_wal_bytes_written_total", "bytes",
@@ -273,7 +273,8 @@ public final class Metrics {
             new Label("key", "the first key that leaves a row out: `signals`, `tenants`, or one below `select`"));
     public final Gauge outputCapGroups = gauge(
             "openwit_output_cap_groups", "groups",
-            "Groups that select.cap counts in; the limit is 65,536, and one tenant gets about half", OUTPUT);
+            "Groups that the rate limit select.cap tracks; the limit is 65,536, and one tenant gets about"
+                    + " half", OUTPUT);
     public final Gauge keptTraces = gauge(
             "openwit_output_kept_traces", "traces",
             "Kept and dropped traces that an output has in memory; the limit is 1,572,864", OUTPUT);
@@ -398,7 +399,7 @@ public final class Metrics {
             NODE);
     public final Counter reroutes = counter(
             "openwit_reroutes_total", "batches",
-            "Batches that went to an ingest node other than the one that would recognise their duplicates, by reason",
+            "Batches rerouted away from the ingest node that would recognise their duplicates, by reason",
             new Label("reason", "`node_out` (that node takes no work), `no_answer` or `no_room`"));
     public final Counter questions = counter(
             "openwit_former_owner_questions_total", "requests",
@@ -406,7 +407,7 @@ public final class Metrics {
             new Label("result", "`answered`, or `unanswered`: retries of that node's rows are then stored again"));
     public final Counter rowsFoundElsewhere = counter(
             "openwit_former_owner_rows_total", "rows",
-            "Rows that an ingest node other than their own has recognised as duplicates");
+            "Duplicate rows that a former owner of their resource has recognised");
     public final Gauge routedNodes = gauge(
             "openwit_routed_nodes", "nodes",
             "Ingest nodes to which this gateway sends new rows");
@@ -425,7 +426,7 @@ public final class Metrics {
 
     public final Gauge memoryLimitBytes = gauge(
             "openwit_memory_limit_bytes", "bytes",
-            "Memory that the plan of the process gives to each of its parts",
+            "Memory budget of each part of the process",
             new Label(
                     "part",
                     "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql`, `lake`, `dedup`, `aot`"
@@ -448,7 +449,7 @@ public final class Metrics {
                             + " `erasure_ordered` or `erasure_finished`"));
     public final Counter auditDropped = counter(
             "openwit_audit_dropped_total", "events",
-            "Events without a line of their own in the audit file, because of a flood");
+            "Events left out of the audit file because of a flood");
 
     public final Gauge nodesHealthy = gauge(
             "openwit_nodes_healthy_total", "nodes",
@@ -464,7 +465,7 @@ public final class Metrics {
             "1 while this node leads the control plane, otherwise 0");
     public final Gauge nodesLeftOut = gauge(
             "openwit_nodes_left_out", "nodes",
-            "Nodes that get no new work by the plan of the control plane; only its leader has this metric",
+            "Nodes to which the control plane gives no new work; only its leader has this metric",
             new Label("reason", "`draining` or `overloaded`"));
 
     public final Counter storageBatches = counter(
@@ -491,14 +492,15 @@ public final class Metrics {
             "Rows on the disk that are not yet in Parquet files");
     public final Gauge storagePendingBatches = gauge(
             "openwit_storage_pending_batches", "batches",
-            "Batches on the disk that are not yet in Parquet files; each counts as 4 rows more in the limit for rows");
+            "Batches on the disk that are not yet in Parquet files; each adds 4 rows towards the limit for pending"
+                    + " rows");
     public final Gauge storagePendingSeconds = gauge(
             "openwit_storage_pending_seconds", "seconds",
             "Age of the oldest staging file that is not yet in Parquet files");
     public final LakeMetrics lake = new LakeMetrics(this);
     public final Gauge storageCopiesInMemory = gauge(
             "openwit_storage_copies_in_memory_bytes", "bytes",
-            "Copies of rows not yet in Parquet that queries read from memory, because the disk is full");
+            "Staged rows copied to memory for queries, because the disk is full");
     public final Gauge storageParquetFiles = gauge(
             "openwit_storage_parquet_files", "files",
             "Parquet files on the disk of storage that queries read; those of a lake are not counted");
@@ -594,7 +596,7 @@ public final class Metrics {
         memory("jvm_memory_used_bytes", "Memory of the JVM in use", MemoryUsage::getUsed);
         memory("jvm_memory_committed_bytes", "Memory that the JVM has taken from the system",
                 MemoryUsage::getCommitted);
-        memory("jvm_memory_max_bytes", "Most memory that the JVM may take; -1 without a limit", MemoryUsage::getMax);
+        memory("jvm_memory_max_bytes", "Maximum memory of the JVM; -1 without a limit", MemoryUsage::getMax);
         collections("jvm_gc_collection_seconds", "Time in garbage collections");
         figure("jvm_threads_current", "threads", "Threads of the JVM, without virtual ones",
                 () -> ManagementFactory.getThreadMXBean().getThreadCount());

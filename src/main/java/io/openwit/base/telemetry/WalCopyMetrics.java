@@ -18,7 +18,7 @@ public final class WalCopyMetrics extends Metrics.Part {
             "openwit_wal_copy_objects", "objects",
             "Objects of all starts of this node in the copy of the WAL, at the last listing");
     public final Gauge objectBytes = all.gauge(
-            "openwit_wal_copy_object_bytes", "bytes", "Size of these objects");
+            "openwit_wal_copy_object_bytes", "bytes", "Size of this node's objects in the WAL copy");
     public final Counter replayedRows = all.counter(
             "openwit_wal_copy_replayed_rows_total", "rows",
             "Rows that this node has sent from the copy of a lost WAL, counted for each recipient; storage"

@@ -33,8 +33,8 @@ public record TlsConfigKeys(
         return new TlsConfigKeys(
                 usesTls(keys, section + ".enabled", "whether " + server + " uses TLS"),
                 keys.key(section + ".cert_path", optional(PATH), Optional.empty(),
-                        "PEM file with the certificate of " + server + ", and those that signed it; read again when it"
-                                + " changes; by default tls.cert_path"),
+                        "PEM file with the certificate of " + server + " and its chain; read again when it changes; by"
+                                + " default tls.cert_path"),
                 keys.key(section + ".key_path", optional(PATH), Optional.empty(),
                         "PEM file with the private key of " + section + ".cert_path; read again when it changes"),
                 keys.key(section + ".client_ca_path", optional(PATH), Optional.empty(),
@@ -48,8 +48,7 @@ public record TlsConfigKeys(
     public static ConfigKey<Optional<Path>> clientCertificate(ConfigKeySection keys, String name, String client) {
         return keys.key(name, optional(PATH), Optional.empty(),
                 "PEM file with the certificate that " + client
-                        + " shows if it is asked for one; it can replace the token; without a token, by default"
-                        + " tls.cert_path");
+                        + " presents as a client; it can replace the token; without a token, by default tls.cert_path");
     }
 
     public static ConfigKey<Optional<Path>> clientKey(ConfigKeySection keys, String name, String certificate) {

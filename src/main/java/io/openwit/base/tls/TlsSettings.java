@@ -19,14 +19,14 @@ public final class TlsSettings {
                     + " storage too; the keys of a single port or connection override this section");
     public static final ConfigKey<Optional<Path>> TLS_CERTIFICATE = SECTION.key(
             "tls.cert_path", optional(PATH), Optional.empty(),
-            "PEM file with the node's certificate, and those that signed it; read again when it changes");
+            "PEM file with the node's certificate chain; read again when it changes");
     public static final ConfigKey<Optional<Path>> TLS_KEY = SECTION.key(
             "tls.key_path", optional(PATH), Optional.empty(),
             "PEM file with the private key of tls.cert_path; read again when it changes");
     public static final ConfigKey<Optional<Path>> TLS_SERVER_AUTHORITIES = SECTION.key(
             "tls.ca_path", optional(PATH), Optional.empty(),
-            "PEM file with the CAs by which this node verifies the nodes that it calls; it lets no client in; by"
-                    + " default the JVM's trust store decides");
+            "PEM file with the CAs that verify the nodes that this node calls; not used for client certificates; by"
+                    + " default the JVM's trust store");
     public static final ConfigKey<Optional<Path>> TLS_TENANT_AUTHORITIES = SECTION.key(
             "tls.client_ca_path", optional(PATH), Optional.empty(),
             "PEM file with the CAs of client certificates at the OTLP ports and the admin address, but not at the ports"

@@ -18,7 +18,7 @@ public final class TokenOptions {
     private @Nullable Path file;
 
     @Option(names = "--token", paramLabel = "T",
-            description = "The token itself. Other users of the machine can see it in the list of processes.")
+            description = "The token itself. Other users can see it in the process list.")
     private @Nullable String token;
 
     /// The token from `--token-file`. The file is read only once, because it may be a pipe.

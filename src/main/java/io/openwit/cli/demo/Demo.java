@@ -44,6 +44,16 @@ public record Demo(
     public static final String SAMPLING =
             "signals: [traces], select: {sample: 0.1, keep_traces: {spans: status_code = 2, wait: 1s}}";
 
+    /// The stages that the rows pass, as the README names them. Bulk gRPC is absent, because one process has both the
+    /// gateway and the ingest node.
+    private static final String STAGES = """
+              %s -> gateway -> ingest node with deduplication -> short-term WAL
+              short-term WAL -> Arrow Flight -> storage
+              short-term WAL -> long-term WAL (archive)
+              short-term WAL -> Postgres (batch ids and WAL offsets)
+              short-term WAL -> an output with tail sampling\
+            """;
+
     private static final int PARTITIONS = 2;
     private static final int ROWS_PER_REQUEST = 200;
     private static final int GRPC_CONNECTIONS = 2;
@@ -112,7 +122,8 @@ public record Demo(
                 broker.create("otlp_" + signal.label() + "_" + TenantId.DEFAULT, PARTITIONS);
             }
         }
-        say("starting a node: gateway, WAL, storage and Postgres in one process …");
+        say("starting a node with these stages …");
+        say(STAGES, broker == null ? "gRPC, HTTP" : "Kafka, gRPC, HTTP");
         node.start();
         say("%s   (%.1f s)", node.readyLine(), (System.nanoTime() - begun) / 1e9);
         try (AdminClient admin = new AdminClient(
@@ -124,8 +135,8 @@ public record Demo(
             List<LoadGeneratorReport> warmUp =
                     send(options -> options.maxRequests(WARM_UP_REQUESTS).duration(STORED_LIMIT), false);
             double rowsPerSecond = sustainedRate(warmUp);
-            say("sending %,.0f logs, spans and points a second for %d s over %s, %.0f %% of the requests over gRPC"
-                    + " and HTTP twice",
+            say("sending %,.0f logs, spans and points a second for %d s over %s; %.0f %% of the gRPC and HTTP"
+                    + " requests are sent twice",
                     rowsPerSecond,
                     traffic.toSeconds(),
                     broker == null ? "gRPC and HTTP" : "gRPC, HTTP and Kafka",

@@ -41,7 +41,7 @@ final class DemoCost {
                         + largest.dimension().replace('_', ' ') + " " + largest.key() + " has "
                         + UnitFormat.percent(largest.share()) + " of them",
                 String.format(Locale.ROOT,
-                        "openwit archive restore --left-out can send that output the other %,d spans",
+                        "openwit archive restore --left-out can backfill the other %,d spans",
                         spans - report.sent().orElseThrow().rows()));
     }
 }

@@ -18,7 +18,7 @@ public final class CostText {
 
     public static List<String> lines(CostReport report) {
         if (report.total().rows() == 0) {
-            return List.of("no rows have arrived in this time; --from sets another");
+            return List.of("no rows have arrived in this time range; change it with --from");
         }
         List<String> lines = new ArrayList<>();
         lines.add(sizeOf(report.total()) + " as uncompressed OTLP, from " + report.from().orElseThrow() + " to "
@@ -30,22 +30,30 @@ public final class CostText {
             lines.add("the output would send " + shareOf(report.wouldSend().get(), report));
             lines.add("it has sent " + shareOf(report.sent().orElseThrow(), report) + report.sentUnknown()
                     .filter(unknown -> unknown.rows() > 0)
-                    .map(unknown -> String.format(Locale.ROOT, "; its record lacks %,d rows", unknown.rows()))
+                    .map(unknown -> String.format(Locale.ROOT, "; it is unknown whether it has sent %,d more"
+                            + " rows", unknown.rows()))
                     .orElse(""));
             lines.add(String.format(Locale.ROOT, "it would leave out %,d error logs and failed spans",
                     report.errorsLeftOut().orElseThrow().rows()));
             table("errors left out", report.errorsLeftOutBy().orElseThrow(), CostText::keyOf, lines);
         }
         if (!report.suggestions().isEmpty()) {
-            lines.addAll(List.of("", "to try in select; the savings overlap"));
+            lines.addAll(List.of("", "suggestions for select; the savings overlap"));
         }
         for (Suggestion entry : report.suggestions()) {
-            lines.add(String.format(Locale.ROOT, "  # %s: saves ~%s (%s), with %,d errors", entry.title(),
-                    sizeOf(new Total(entry.rows(), entry.bytes())), UnitFormat.percent(entry.share()), entry.errors()));
+            lines.add(String.format(Locale.ROOT, "  # %s: saves ~%s (%s), %s", entry.title(),
+                    sizeOf(new Total(entry.rows(), entry.bytes())), UnitFormat.percent(entry.share()),
+                    droppedErrors(entry.errors())));
             entry.yaml().lines().forEach(line -> lines.add("  " + line));
         }
         lines.addAll(report.notes());
         return lines;
+    }
+
+    private static String droppedErrors(long errors) {
+        return errors == 0
+                ? "and drops no errors"
+                : String.format(Locale.ROOT, "but drops %,d %s", errors, errors == 1 ? "error" : "errors");
     }
 
     private static void table(String title, List<Line> largest, Function<Line, String> label, List<String> into) {

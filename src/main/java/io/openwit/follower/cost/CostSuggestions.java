@@ -73,7 +73,7 @@ final class CostSuggestions {
             List<ValueExpression> by = Stream.of("service_name", "log_pattern(body)")
                     .map(key -> ValueExpression.ofKey(Signal.LOGS, key)).toList();
             RowCap cap = new RowCap(Signal.LOGS, Optional.empty(), by, 100);
-            offer.accept(List.of("cap repeated log lines", "cap: [" + cap + "]"), List.of(cap));
+            offer.accept(List.of("rate-limit repeated log lines", "cap: [" + cap + "]"), List.of(cap));
         }
         if (present.keptTraces().isEmpty() && !keys.contains("sample")) {
             Map<Signal, Condition> keeping = Map.of(

@@ -53,19 +53,19 @@ public final class DeriveSettings {
             "time between two points of a derived series; read again when the file changes");
     public static final ConfigKey<Temporality> TEMPORALITY = SECTION.key(
             "derive.temporality", choice(Temporality.class), Temporality.CUMULATIVE,
-            "whether a derived point has all rows of its series, or those since the point before it; read again when"
-                    + " the file changes");
+            "whether a derived point counts all rows of its series, or only those since the previous point; read again"
+                    + " when the file changes");
 
     public static final ConfigKey<Integer> MAX_SERIES = SECTION.key(
             "derive.max_series", integer(1, 200_000), 20_000,
-            "derived series, which tenants and services share fairly; further rows count in series with"
-                    + " otel.metric.overflow=true; read again when the file changes");
+            "cardinality limit for derived series, shared fairly by tenants and services; further rows count in series"
+                    + " with otel.metric.overflow=true; read again when the file changes");
     public static final ConfigKey<Optional<DerivedMetric>> SPANS = SECTION.key(
             "derive.spans",
             optional(new ConfigValueType<>(
                     "{by, buckets_ms, adjusted}", DeriveSettings::spans, DerivedMetric::written, false)),
             Optional.empty(),
-            "makes " + DerivedMetric.CALLS + " and " + DerivedMetric.DURATION + " of all spans; {} turns it on,"
+            "derives " + DerivedMetric.CALLS + " and " + DerivedMetric.DURATION + " from all spans; {} turns it on,"
                     + " {by: [http.route]} adds attributes, columns or expressions, and {adjusted: true} weighs"
                     + " sampled spans; read again when the file changes");
     public static final ConfigKey<List<DerivedMetric>> COUNTS = SECTION.key(
@@ -73,7 +73,7 @@ public final class DeriveSettings {
             new ConfigValueType<>("a list of {name, signal, where, by}", DeriveSettings::counts,
                     all -> all.stream().map(DerivedMetric::written).collect(joining(", ", "[", "]")), false),
             List.of(),
-            "sums of the rows that meet a condition, such as [{name: log.errors, signal: logs, where: \"severity >="
+            "counts the rows that meet a condition, such as [{name: log.errors, signal: logs, where: \"severity >="
                     + " 17\", by: [exception.type]}]; read again when the file changes");
 
     /// `derive.temporality`.

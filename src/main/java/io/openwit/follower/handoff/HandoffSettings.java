@@ -29,8 +29,8 @@ public final class HandoffSettings {
 
     public static final ConfigKey<Boolean> HANDOFF_ENABLED = SECTION.key(
             "handoff.enabled", BOOLEAN, true,
-            "whether batches go to storage; with false, the node has no storage inside and no server of handoff.flight,"
-                    + " and sends its rows to the outputs alone");
+            "whether batches go to storage; with false, the node uses neither local nor remote storage, and sends rows"
+                    + " only to the outputs");
     public static final ConfigKey<Optional<String>> FLIGHT_ENDPOINT = SECTION.key(
             "handoff.flight.endpoint", optional(TEXT), Optional.empty(),
             "the Flight server that gets the batches, such as grpc://host:9401; a new server also gets the batches that"
@@ -64,7 +64,7 @@ public final class HandoffSettings {
             "lz4: Arrow's LZ4_FRAME; none: for servers without Arrow's codecs");
     public static final ConfigKey<Duration> FLIGHT_GIVE_UP_AFTER = SECTION.key(
             "handoff.flight.give_up_after", DURATION_TEXT, Duration.ofHours(24),
-            "a rejected batch is sent again for this long, with growing pauses; then it waits for `openwit deadletter"
+            "a rejected batch is sent again for this long, with backoff; then it waits for `openwit deadletter"
                     + " redrive`");
 
     private HandoffSettings() {}

@@ -56,8 +56,7 @@ public final class OutputEntryKeys {
 
     public static final ConfigKey<String> NAME = ENTRY.key(
             "name", OutputKeyTypes.NAME, "",
-            "required; names the output in metrics, alarms and commands, and its position in the WAL is kept under"
-                    + " this name");
+            "required; identifies the output in metrics, alarms and commands, and identifies its WAL position");
 
     public static final ConfigKey<Optional<OtlpOutputEndpoint>> OTLP_ENDPOINT = ENTRY.key(
             "otlp.endpoint", optional(OutputKeyTypes.OTLP_ADDRESS), Optional.empty(),
@@ -123,28 +122,29 @@ public final class OutputEntryKeys {
     public static final Map<Signal, ConfigKey<Optional<Condition>>> WHERE = conditions();
     public static final ConfigKey<Double> SAMPLE = ENTRY.key(
             "select.sample", decimal(0, 1), 1.0,
-            "share of the traces whose spans and log records are sent, whatever their severity or status, chosen as"
-                    + " select.sample_by says; metrics and log records without a trace id are all sent; a span leaves"
-                    + " with a threshold in its tracestate, by which a backend can scale its counts; with"
-                    + " select.keep_traces, the share of the traces that are not kept, and 0 by default");
+            "share of traces to send, with their spans and log records, regardless of severity or status; metrics, and"
+                    + " log records without a trace id, are not sampled; spans get a threshold in their tracestate, so"
+                    + " a backend can scale its counts; with select.keep_traces, it applies to the remaining traces and"
+                    + " defaults to 0");
     public static final ConfigKey<TraceSampler.By> SAMPLE_BY = ENTRY.key(
             "select.sample_by", choice(TraceSampler.By.class), TraceSampler.By.TRACE_ID,
             "how select.sample chooses; trace_id: by the last 7 bytes of the trace id, as in OpenTelemetry's consistent"
-                    + " probability sampling; hash: by a hash of the whole id, which also gives the share if an SDK or"
-                    + " a Collector has sampled before");
+                    + " probability sampling; hash: by a hash of the whole id, which keeps the share right after"
+                    + " sampling by an SDK or a Collector");
     public static final ConfigKey<Optional<Condition>> KEEP_SPANS = ENTRY.key(
             "select.keep_traces.spans", optional(OutputKeyTypes.condition(Signal.TRACES)), Optional.empty(),
-            "a trace is sent whole if one of its spans meets this condition in SQL");
+            "tail sampling: a trace is sent whole if one of its spans meets this condition in SQL");
     public static final ConfigKey<Optional<Condition>> KEEP_LOGS = ENTRY.key(
             "select.keep_traces.logs", optional(OutputKeyTypes.condition(Signal.LOGS)), Optional.empty(),
-            "a trace is sent whole if one of its log records meets this condition in SQL");
+            "tail sampling: a trace is sent whole if one of its log records meets this condition in SQL");
     public static final ConfigKey<Duration> KEEP_WAIT = ENTRY.key(
             "select.keep_traces.wait", time(Duration.ofSeconds(1), Duration.ofMinutes(15)), Duration.ofSeconds(30),
-            "how long rows wait in the WAL for a later row that makes their trace kept");
+            "how long rows wait in the WAL for the tail sampling decision");
 
     public static final ConfigKey<Optional<Integer>> KEEP_PER_MINUTE = ENTRY.key(
             "select.keep_traces.per_minute", optional(OutputKeyTypes.PER_MINUTE), Optional.empty(),
-            "how many traces each service can make kept in a minute, on each node; the others fall to select.sample");
+            "at most this many traces a minute are kept for each service on each node; select.sample applies to the"
+                    + " rest");
     public static final ConfigKey<Optional<Condition>> DROP_SPANS = ENTRY.key(
             "select.drop_traces.spans", optional(OutputKeyTypes.condition(Signal.TRACES)), Optional.empty(),
             "all spans and logs of a trace are left out if one of its spans meets this condition in SQL, unless"
@@ -152,7 +152,7 @@ public final class OutputEntryKeys {
 
     public static final ConfigKey<Optional<Condition>> DROP_LOGS = ENTRY.key(
             "select.drop_traces.logs", optional(OutputKeyTypes.condition(Signal.LOGS)), Optional.empty(),
-            "the same if one of its log records meets this condition in SQL");
+            "like select.drop_traces.spans, but the condition applies to log records");
 
     public static final ConfigKey<Duration> DROP_WAIT = ENTRY.key(
             "select.drop_traces.wait", KEEP_WAIT.type(), KEEP_WAIT.defaultValue(),
@@ -160,8 +160,8 @@ public final class OutputEntryKeys {
 
     public static final ConfigKey<List<RowCap>> CAP = ENTRY.key(
             "select.cap", OutputKeyTypes.CAPS, List.of(),
-            "lets through the first rows of each group in each minute, on each node, such as [{signal: logs, by:"
-                    + " [service_name, log_pattern(body)], per_minute: 100}]; an entry may have a where");
+            "rate limit: each node sends only the first per_minute rows of each group in a minute, such as [{signal:"
+                    + " logs, by: [service_name, log_pattern(body)], per_minute: 100}]; an entry may have a where");
     public static final ConfigKey<OnLag> ON_LAG = ENTRY.key(
             "on_lag", choice(OnLag.class), OnLag.BACKPRESSURE,
             "backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap:"
@@ -209,12 +209,12 @@ public final class OutputEntryKeys {
                                 "whether the backend uses TLS; by default if its endpoint begins with " + secureSchemes
                                         + "; the node's section tls does not apply to outputs"),
                         ENTRY.key(section + ".cert_path", optional(PATH), Optional.empty(),
-                                "PEM file with the certificate that the output shows if it is asked for one"),
+                                "PEM file with the output's client certificate"),
                         ENTRY.key(section + ".key_path", optional(PATH), Optional.empty(),
                                 "PEM file with the private key of " + section + ".cert_path"),
                         ENTRY.key(section + ".ca_path", optional(PATH), Optional.empty(),
                                 "PEM file with the CAs that sign the certificate of the backend; by default the JVM's"
-                                        + " trust store decides")));
+                                        + " trust store")));
     }
 
     private static <T> ConfigKey<T> asForTheHandoff(ConfigKey<T> key) {

@@ -130,7 +130,7 @@ public final class SentRecord {
             throw new IOException(file.place() + ": " + FailureText.of(e), e);
         }
         if (content.isDamaged && content.owner.map(this::isOwn).orElse(true)) {
-            damages.accept(file.place() + ": the later notes on sent rows cannot be read");
+            damages.accept(file.place() + ": the rest of the record of sent rows cannot be read");
         }
         return content.owner.filter(this::isOwn).map(_ -> content);
     }

@@ -55,13 +55,13 @@ public final class RowRuleSettings {
                     + " reject: the row is rejected");
     public static final ConfigKey<Duration> MAX_PAST = SECTION.key(
             "validation.time.max_past", DURATION_TEXT, Duration.ofDays(3650),
-            "a time further than this before the arrival of its row is cleared and counted; the row is rejected if it"
-                    + " has no other time; this is meant for absurd times, so keep it far above"
+            "a timestamp more than this before the row's arrival is cleared and counted; the row is rejected if it has"
+                    + " no other time; this is meant for absurd times, so keep it far above"
                     + " storage_node.retention.days");
     public static final ConfigKey<Duration> MAX_FUTURE = SECTION.key(
             "validation.time.max_future", DURATION_TEXT, Duration.ofDays(7),
-            "a time further than this after the arrival of its row is cleared and counted; the row is rejected if it"
-                    + " has no other time");
+            "a timestamp more than this after the row's arrival is cleared and counted; the row is rejected if it has"
+                    + " no other time");
 
     public static final ConfigKey<List<TenantAttributeSchema>> SCHEMAS = SECTION.key(
             "validation.schemas", ValidationSchemaReader.TYPE, List.of(),
@@ -70,24 +70,24 @@ public final class RowRuleSettings {
                     + " tenants; read again when the file changes");
     public static final ConfigKey<OnConflict> TYPE_CONFLICTS = SECTION.key(
             "validation.type_conflicts", choice(OnConflict.class), OnConflict.COUNT,
-            "for rows without a schema whose attribute has another type than before: count keeps and counts the row,"
+            "applies when an attribute changes its type in rows without a schema: count keeps and counts the row,"
                     + " reject rejects it; read again when the file changes");
 
     public static final ConfigKey<List<ParseRule>> PARSE = SECTION.key(
             "normalisation.parse", RowShapingReader.PARSE, List.of(),
             "turns the fields in the body of a log into columns and attributes, such as [{where: \"service_name ="
                     + " 'shop'\", format: json}]; format is json, logfmt, text, a list of these, or auto for all three,"
-                    + " and a pattern with named groups can take its place; zone, such as Europe/Berlin, is that of"
-                    + " times that name none; the first entry that matches applies; read again when the file changes");
+                    + " or give a pattern with named groups instead; zone, such as Europe/Berlin, applies to timestamps"
+                    + " without one; the first entry that matches applies; read again when the file changes");
     public static final ConfigKey<List<DiscardRule>> DISCARD = SECTION.key(
             "normalisation.discard", RowShapingReader.DISCARD, List.of(),
             "rows that are acknowledged and counted, but neither stored nor sent, such as [{name: debug, signal: logs,"
                     + " where: \"severity between 1 and 8\"}]; read again when the file changes");
     public static final ConfigKey<List<SetRule>> SET = SECTION.key(
             "normalisation.set", RowShapingReader.SET, List.of(),
-            "texts that rows or their resources get as attributes, such as [{resource: {deployment.environment.name:"
-                    + " prod}}]; {sql: EXPRESSION} computes a text; an existing value stays unless overwrite is"
-                    + " true; columns replaces name or severity_text; read again when the file changes");
+            "sets string attributes on rows or their resources, such as [{resource: {deployment.environment.name:"
+                    + " prod}}]; {sql: EXPRESSION} returns a string; an existing value stays unless overwrite is true;"
+                    + " columns replaces name or severity_text; read again when the file changes");
 
     public static final ConfigKey<List<String>> DROP = SECTION.key(
             "normalisation.drop", list(ATTRIBUTE_KEY), List.of(),
@@ -97,15 +97,15 @@ public final class RowRuleSettings {
             "keys of attributes whose value becomes its hash, such as [user.email]; read again when the file changes");
     public static final ConfigKey<Boolean> NESTED = SECTION.key(
             "normalisation.nested", BOOLEAN, false,
-            "whether drop and hash also reach into nested values, into a body that is a map, and into texts with"
-                    + " JSON; read again when the file changes");
+            "whether drop and hash also reach into nested values, into a body that is a map, and into JSON strings;"
+                    + " read again when the file changes");
     public static final ConfigKey<Optional<Path>> HASH_KEY_FILE = SECTION.key(
             "normalisation.hash_key_file", ConfigValueType.optional(ConfigValueType.PATH), Optional.empty(),
             "file with a secret of at least 16 bytes, the same on all gateways; with it a hash is an HMAC-SHA256, and"
                     + " without it a SHA-256; read again when the configuration file changes");
     public static final ConfigKey<List<SensitiveKind>> REDACT_FIND = SECTION.key(
             "normalisation.redact.find", list(choice(SensitiveKind.class)), List.of(),
-            "kinds of values that are replaced in all texts of rows; read again when the file changes");
+            "kinds of values to redact in all strings of a row; read again when the file changes");
     public static final ConfigKey<String> REDACT_PATTERNS = SECTION.key(
             "normalisation.redact.patterns.<name>", PATTERN, "",
             "further kinds in the syntax of RE2, such as {order: 'ORD-[0-9]{8}'}; read again when the file changes");

@@ -28,7 +28,7 @@ public final class GrpcSettings {
             "size of the largest message after decompression; a larger one gets RESOURCE_EXHAUSTED");
     public static final ConfigKey<Integer> GRPC_MAX_CONNECTIONS = SECTION.key(
             "ingestion.grpc.max_connections", integer(16, 1_000_000), 16_384,
-            "open connections; beyond it each new one evicts another one, if possible an idle one");
+            "maximum open connections; beyond it a new connection evicts another, preferably an idle one");
     public static final TlsConfigKeys GRPC_TLS =
             TlsConfigKeys.ofServer(SECTION, "ingestion.grpc.tls", "the OTLP/gRPC port", TlsConfigKeys.AS_TENANT);
 

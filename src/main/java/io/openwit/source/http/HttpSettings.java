@@ -25,7 +25,7 @@ public final class HttpSettings {
             "port for OTLP over HTTP; 0 picks a free port");
     public static final ConfigKey<Integer> HTTP_MAX_REQUESTS = SECTION.key(
             "ingestion.http.max_concurrent_requests", integer(1, 100_000), 1024,
-            "requests in flight at most; further ones get 503 with Retry-After");
+            "maximum requests in flight; further ones get 503 with Retry-After");
     public static final ConfigKey<Integer> HTTP_TIMEOUT_MS = SECTION.key(
             "ingestion.http.request_timeout_ms", integer(100, 3_600_000), 30_000,
             "milliseconds for a whole body to arrive; a slower client gets 503 with Retry-After");

@@ -33,11 +33,11 @@ public final class LakeSettings {
             "seconds between two commits to a table; other engines see rows only after their commit");
     public static final ConfigKey<Long> LAKE_QUERY_CACHE = SECTION.key(
             "lake.query_cache_bytes", size(MIB, 1024 * TIB), 4 * GIB,
-            "room on the disk of storage for the files of the lake that queries read; a query that needs more fails");
+            "local disk cache for the lake files that queries read; a query that needs more fails");
     public static final ConfigKey<LakeMaintenanceMode> LAKE_MAINTENANCE = SECTION.key(
             "lake.maintenance", choice(LakeMaintenanceMode.class), LakeMaintenanceMode.INTERNAL,
             "internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog"
-                    + " or another engine does, and the node only drops old days");
+                    + " or another engine does that, and the node only drops old days");
     public static final ConfigKey<Optional<String>> LAKE_ADVERTISE = SECTION.key(
             "lake.advertise_address", optional(TEXT), Optional.empty(),
             "HOST or HOST:PORT at which the queries of other storage nodes reach this one; by default the host of"

@@ -35,12 +35,12 @@ public final class IngestSettings {
             "seconds for which a row's fingerprint is remembered; time while the node is stopped does not count");
     public static final ConfigKey<Optional<Integer>> DEDUP_MAX_ENTRIES = DEDUP.key(
             "processing.dedup.max_entries", optional(integer(1024, 1 << 28)), Optional.empty(),
-            "row fingerprints that are remembered at most; beyond it the oldest are forgotten early, and counted; by"
-                    + " default as many as fit into memory.max_memory_gb, up to 8,388,608");
+            "maximum row fingerprints; beyond it the oldest are evicted early, and counted; by default as many as fit"
+                    + " into memory.max_memory_gb, up to 8,388,608");
     public static final ConfigKey<Optional<Integer>> DEDUP_MAX_REQUESTS = DEDUP.key(
             "processing.dedup.max_requests", optional(integer(1024, 1 << 28)), Optional.empty(),
-            "fingerprints of requests that are remembered at most; through a gateway or in a cluster, a request takes"
-                    + " up to one for each resource; by default half as many as those of rows");
+            "maximum request fingerprints; through a gateway or in a cluster, a request takes up to one for each"
+                    + " resource; by default half as many as for rows");
     public static final ConfigKey<Integer> DEDUP_REQUEST_WINDOW_SECONDS = DEDUP.key(
             "processing.dedup.request_window_seconds", integer(1, 604_800), 3600,
             "seconds for which a request's fingerprint is remembered; time while the node is stopped does not count");
@@ -55,10 +55,10 @@ public final class IngestSettings {
             "whether rows are synced to disk before the answer; with false, a power cut loses acknowledged rows");
     public static final ConfigKey<Optional<ObjectUrl>> WAL_COPY_URL = WAL.key(
             "processing.wal.copy.url", optional(OBJECT_URL), Optional.empty(),
-            "s3://BUCKET/PATH or file:///PATH; with it, the node copies its WAL there, and each answer waits for that");
+            "s3://BUCKET/PATH or file:///PATH; if set, the node copies its WAL there before it acknowledges rows");
     public static final ConfigKey<Integer> WAL_COPY_KEEP_SECONDS = WAL.key(
             "processing.wal.copy.keep_seconds", integer(1, 86_400), 600,
-            "how long the copy keeps a batch after storage and all outputs have answered it");
+            "how long the copy keeps a batch after storage and all outputs have acknowledged it");
     public static final ConfigKey<Long> WAL_SEGMENT_BYTES = WAL.key(
             "processing.wal.segment_bytes", size(4 * MIB, GIB), 128 * MIB,
             "bytes of one file of a busy WAL; a multiple of 4096");

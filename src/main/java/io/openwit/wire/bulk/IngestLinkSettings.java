@@ -25,7 +25,7 @@ public final class IngestLinkSettings {
                     + " (networking.gossip) needs none, and then uses all ingest nodes of the cluster");
     public static final ConfigKey<Optional<Path>> GATEWAY_TOKEN_FILE = SECTION.key(
             "gateway.token_file", optional(PATH), Optional.empty(),
-            "file with the token that a gateway or a standalone node shows to the other ingest nodes");
+            "file with the token that a gateway or a standalone node sends to the other ingest nodes");
     public static final TlsConfigKeys GATEWAY_TLS = new TlsConfigKeys(
             TlsConfigKeys.usesTls(SECTION, "gateway.tls.enabled",
                     "whether the gateway reaches the ingest nodes with TLS"),

@@ -90,7 +90,7 @@ class CostScanTest {
         assertThat(report.by().get("signal").stream().mapToLong(CostReport.Line::bytes).sum())
                 .isEqualTo(report.total().bytes());
         assertThat(Ended.openwit(data, "cost", data.toString()).out())
-                .contains("~", "values of user", "to try in select")
+                .contains("~", "values of user", "suggestions for select")
                 .doesNotContain("\u001b", "\u202e", "\u0085");
     }
 

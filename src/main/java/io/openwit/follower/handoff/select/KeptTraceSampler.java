@@ -21,7 +21,7 @@ import java.util.function.LongPredicate;
 /// @param keeping a trace is kept if one of its rows meets the condition of its signal; empty if the output only
 ///     drops traces
 /// @param waitTime the rows of a trace may arrive so long before the one that makes it kept
-/// @param perMinute how many traces each service can make kept in a minute; empty for any number
+/// @param perMinute the most traces that are kept for each service in a minute; empty for no limit
 /// @param isKept belongs to the thread that sends
 public record KeptTraceSampler(
         Map<Signal, Condition> keeping, Duration waitTime, TraceSampler others, Optional<Integer> perMinute,
