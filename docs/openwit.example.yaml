@@ -399,6 +399,9 @@ outputs: []
 #     # rate limit: each node sends only the first per_minute rows of each group in a minute, such as [{signal: logs,
 #     # by: [service_name, log_pattern(body)], per_minute: 100}]; an entry may have a where
 #     cap: ""
+#     # attributes that the output removes from logs and spans, and from their resources, scopes, events and links, such
+#     # as [log.file.path, "process.*"]; keys are those after normalisation; conditions still see the attributes
+#     omit: ""
 #   # backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap: the
 #   # output skips batches and records which
 #   on_lag: backpressure

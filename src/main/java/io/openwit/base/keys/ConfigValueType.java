@@ -55,6 +55,9 @@ public record ConfigValueType<T>(String form, Reader<T> reader, Function<T, Stri
             text -> text.isEmpty() ? DefaultNodeName.NODE_ID : new NodeId(text),
             NodeId::value);
 
+    public static final ConfigValueType<String> ATTRIBUTE_KEY = ofText(
+            "a key, or the beginning of keys with one * at its end, such as internal.*", text -> text, text -> text)
+            .where(text -> !text.isEmpty() && text.matches("[^*]*\\*?"));
     public static final ConfigValueType<Path> PATH = ofText("a path", Path::of, Path::toString);
 
     public static final ConfigValueType<URI> HTTP_URL =

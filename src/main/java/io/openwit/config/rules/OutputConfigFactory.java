@@ -120,7 +120,8 @@ public final class OutputConfigFactory {
             conditions.add(new TraceSampler(entry.get(SAMPLE), entry.get(SAMPLE_BY)));
         }
         conditions.addAll(entry.get(OutputEntryKeys.CAP));
-        return new OutputRowSelection(Set.copyOf(entry.get(SIGNALS)), Set.copyOf(entry.get(TENANTS)), conditions);
+        return new OutputRowSelection(Set.copyOf(entry.get(SIGNALS)), Set.copyOf(entry.get(TENANTS)), conditions)
+                .omitting(entry.get(OutputEntryKeys.OMIT));
     }
 
     /// The entries that apply to this node. One file often serves all roles.

@@ -37,12 +37,12 @@ public final class DeadLetterResender implements Resend.Listener {
 
     /// Sends dead letters and returns when all are answered. The connection cannot be used afterwards.
     ///
+    /// @param selection the recipient's; only its `omit` applies, because a dead letter has only selected rows
     /// @throws IOException the endpoint failed or is silent, or a disk failed; dead letters without an answer stay
-    public static Result of(Resender delivery, BatchDeadLetterStore deadLetters, List<BatchDeadLetter> chosen)
-            throws IOException, InterruptedException {
+    public static Result of(Resender delivery, OutputRowSelection selection, BatchDeadLetterStore deadLetters,
+            List<BatchDeadLetter> chosen) throws IOException, InterruptedException {
         DeadLetterResender redrive = new DeadLetterResender(deadLetters);
-        // A dead letter has only selected rows, so none is left out when it is sent again.
-        ResendTarget to = new ResendTarget(OutputRowSelection.ALL, () -> delivery);
+        ResendTarget to = new ResendTarget(selection.withAllRows(), () -> delivery);
         new Resend(Optional.empty(), redrive).run(resend -> {
             for (BatchDeadLetter deadLetter : chosen) {
                 redrive.offer(deadLetter.batch(), to, resend);

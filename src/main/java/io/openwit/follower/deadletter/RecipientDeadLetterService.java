@@ -13,6 +13,7 @@ import io.openwit.base.process.TaskThread;
 import io.openwit.base.process.Wiring;
 import io.openwit.follower.FollowerService;
 import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.metastore.DeadLetteredBatch;
 import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
@@ -65,7 +66,8 @@ public final class RecipientDeadLetterService implements FollowerService {
     public RecipientDeadLetters openForStorage(RedriveTarget route) throws IOException {
         BatchDeadLetterStore deadLetters =
                 new BatchDeadLetterStore(disk, wiring.deadLetters(), maxBytes, wiring.telemetry());
-        kinds.addFirst(new RecipientDeadLetters(Optional.empty(), deadLetters, route, wiring.clocks()));
+        kinds.addFirst(
+                new RecipientDeadLetters(Optional.empty(), deadLetters, route, OutputRowSelection.ALL, wiring.clocks()));
         return kinds.getFirst();
     }
 
@@ -77,12 +79,12 @@ public final class RecipientDeadLetterService implements FollowerService {
     }
 
     /// The result has no room before [#outputsAre].
-    public RecipientDeadLetters open(String output, FollowerCursor cursor, Path directory, RedriveTarget route)
-            throws IOException {
+    public RecipientDeadLetters open(String output, FollowerCursor cursor, Path directory, RedriveTarget route,
+            OutputRowSelection selection) throws IOException {
         close(output); // a failed change of the outputs may have opened them
         BatchDeadLetterStore deadLetters =
                 new BatchDeadLetterStore(disk, directory, 0, cursor.name(), wiring.telemetry());
-        kinds.add(new RecipientDeadLetters(Optional.of(output), deadLetters, route, wiring.clocks()));
+        kinds.add(new RecipientDeadLetters(Optional.of(output), deadLetters, route, selection, wiring.clocks()));
         return kinds.getLast();
     }
 

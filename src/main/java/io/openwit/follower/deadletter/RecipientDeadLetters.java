@@ -13,6 +13,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.otlp.OtlpResender;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.metastore.DeadLetteredBatch;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,6 +42,7 @@ public final class RecipientDeadLetters {
     private final List<Handoff> handoffs = new CopyOnWriteArrayList<>();
     private final BatchDeadLetterStore deadLetters;
     private final RedriveTarget route;
+    private final OutputRowSelection selection;
     private final Clocks clocks;
     private final Optional<TimedRedrive> timed;
 
@@ -51,14 +53,15 @@ public final class RecipientDeadLetters {
     private volatile boolean isStopped;
 
     public RecipientDeadLetters(Optional<String> output, BatchDeadLetterStore deadLetters, RedriveTarget route,
-            Clocks clocks) {
+            OutputRowSelection selection, Clocks clocks) {
         this.deadLetters = deadLetters;
         this.route = route;
+        this.selection = selection;
         this.clocks = clocks;
         this.output = output;
         openedAt = Instant.ofEpochSecond(0, clocks.wallNanos());
         timed = route instanceof RedriveTarget.Flight flight
-                ? Optional.of(new TimedRedrive(deadLetters, flight, sending, clocks))
+                ? Optional.of(new TimedRedrive(deadLetters, flight, selection, sending, clocks))
                 : Optional.empty();
     }
 
@@ -145,7 +148,7 @@ public final class RecipientDeadLetters {
         List<String> reasons = new ArrayList<>();
         for (Map.Entry<HandoffConfig, List<BatchDeadLetter>> of : byEndpoint.entrySet()) {
             try (Resender delivery = new FlightResender(of.getKey(), clocks)) {
-                reasons.addAll(DeadLetterResender.of(delivery, deadLetters, of.getValue()).refused());
+                reasons.addAll(DeadLetterResender.of(delivery, selection, deadLetters, of.getValue()).refused());
             } catch (IOException e) {
                 reasons.addFirst(String.valueOf(e.getMessage()));
             }
@@ -162,7 +165,7 @@ public final class RecipientDeadLetters {
                 delivery.abort();
             }
             try {
-                reasons.addAll(DeadLetterResender.of(delivery, deadLetters, chosen).refused());
+                reasons.addAll(DeadLetterResender.of(delivery, selection, deadLetters, chosen).refused());
             } catch (IOException e) {
                 reasons.add(e.getMessage() + "; the rows that were not taken stay in the dead letters");
             }

@@ -7,6 +7,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.stepper.OnDemandStepper;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -47,6 +48,7 @@ public final class TimedRedrive implements OnDemandStepper {
 
     private final BatchDeadLetterStore deadLetters;
     private final RedriveTarget.Flight route;
+    private final OutputRowSelection selection;
     private final Semaphore sending;
     private final Clocks clocks;
 
@@ -61,10 +63,11 @@ public final class TimedRedrive implements OnDemandStepper {
     private volatile @Nullable FlightResender current;
 
     /// @param sending one permit, held while dead letters are sent, also by an operator's redrive
-    public TimedRedrive(BatchDeadLetterStore deadLetters, RedriveTarget.Flight route, Semaphore sending,
-            Clocks clocks) {
+    public TimedRedrive(BatchDeadLetterStore deadLetters, RedriveTarget.Flight route, OutputRowSelection selection,
+            Semaphore sending, Clocks clocks) {
         this.deadLetters = deadLetters;
         this.route = route;
+        this.selection = selection;
         this.sending = sending;
         this.clocks = clocks;
         restUntilNanos = clocks.monotonicNanos();
@@ -119,7 +122,7 @@ public final class TimedRedrive implements OnDemandStepper {
             if (stopped) {
                 return;
             }
-            if (!DeadLetterResender.of(delivery, deadLetters, List.of(deadLetter)).stored().isEmpty()) {
+            if (!DeadLetterResender.of(delivery, selection, deadLetters, List.of(deadLetter)).stored().isEmpty()) {
                 route.onTaken().accept(deadLetter);
                 LOG.info("dead letter was taken: batch=" + deadLetter.batch() + " endpoint=" + config.endpoint());
             }

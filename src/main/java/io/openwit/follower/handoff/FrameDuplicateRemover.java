@@ -4,7 +4,6 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.select.RowChoice;
 import io.openwit.follower.handoff.select.RowChooser;
-import io.openwit.follower.handoff.select.SampledSpans;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
@@ -14,7 +13,6 @@ import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
-import java.util.Map;
 
 /// Removes duplicates from the rows of a frame. Rows without duplicates keep their sealed bytes; the others are sealed
 /// again. Owned by one thread.
@@ -45,9 +43,7 @@ public final class FrameDuplicateRemover {
     public SelectedRows of(Signal signal, ByteBuffer sealed, BitSet wanted, RowChooser selection)
             throws MalformedBatchException {
         DecodedBatchRows opened = selection.looksAtRows(signal) ? decoder.open(signal, sealed) : null;
-        RowChoice choice = opened == null
-                ? new RowChoice(wanted, Map.of(), SampledSpans.NONE, new BitSet())
-                : selection.choose(opened, wanted);
+        RowChoice choice = opened == null ? RowChoice.of(wanted) : selection.choose(opened, wanted);
         int count = wanted.cardinality();
         if (count == 0) {
             return new SelectedRows(ByteBuffer.allocate(0), 0, choice.leftOut());

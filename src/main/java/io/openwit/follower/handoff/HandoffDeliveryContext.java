@@ -152,7 +152,7 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
                 }
                 RowChoice first = batch.choice;
                 wanted.and(first.rows());
-                return new RowChoice(wanted, first.leftOut(), first.sampled(), first.lastBeforeCap());
+                return first.withRows(wanted);
             }
         };
     }

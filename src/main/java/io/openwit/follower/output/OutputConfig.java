@@ -79,10 +79,11 @@ public record OutputConfig(
     }
 
     /// A short key for the answers of a restore or a replay. It changes with the address, the selected rows and `work`.
+    /// It does not change with `select.omit`, because a repeated command would then send the same rows again.
     public String keyOf(OutputRowSelection selected, String work) {
         String text = String.join(
                 " ", address() + paths(), sorted(selected.signals()), sorted(selected.tenants()),
-                selected.conditions().toString(), work);
+                selected.rowConditions().toString(), work);
         return HexFormat.of().toHexDigits(UUID.nameUUIDFromBytes(text.getBytes(UTF_8)).getLeastSignificantBits());
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.follower.output;
 
+import static io.openwit.base.keys.ConfigValueType.ATTRIBUTE_KEY;
 import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
 import static io.openwit.base.keys.ConfigValueType.GIB;
 import static io.openwit.base.keys.ConfigValueType.KIB;
@@ -162,6 +163,11 @@ public final class OutputEntryKeys {
             "select.cap", OutputKeyTypes.CAPS, List.of(),
             "rate limit: each node sends only the first per_minute rows of each group in a minute, such as [{signal:"
                     + " logs, by: [service_name, log_pattern(body)], per_minute: 100}]; an entry may have a where");
+    public static final ConfigKey<List<String>> OMIT = ENTRY.key(
+            "select.omit", OutputKeyTypes.someOf(ATTRIBUTE_KEY), List.of(),
+            "attributes that the output removes from logs and spans, and from their resources, scopes, events and"
+                    + " links, such as [log.file.path, \"process.*\"]; keys are those after normalisation; conditions"
+                    + " still see the attributes");
     public static final ConfigKey<OnLag> ON_LAG = ENTRY.key(
             "on_lag", choice(OnLag.class), OnLag.BACKPRESSURE,
             "backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap:"

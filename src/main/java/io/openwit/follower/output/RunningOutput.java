@@ -112,7 +112,7 @@ final class RunningOutput {
                 RedriveTarget.Otlp route = new RedriveTarget.Otlp(patience -> new OtlpResender(
                         current.get(), clients.get(), patience, wiring.clocks(), wiring.random())
                         .countingFor(recipient));
-                refused = context.deadLetters.open(name(), follower, directory.letters(), route);
+                refused = context.deadLetters.open(name(), follower, directory.letters(), route, config.selection());
                 connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
                 HandoffDeliveryContext<OtlpDelivery> delivery = deliveryContext();
                 OutputProgressFile progress = new OutputProgressFile(context.disk, directory.progress());
@@ -120,7 +120,8 @@ final class RunningOutput {
             }
             case OutputConfig.Backend.Flight(HandoffConfig configured) -> {
                 HandoffConfig flight = configured.forOutput(prepared.tls);
-                refused = context.deadLetters.open(name(), follower, directory.letters(), route(flight));
+                refused = context.deadLetters.open(
+                        name(), follower, directory.letters(), route(flight), config.selection());
                 connector = () -> new FlightResender(flight, wiring.clocks());
                 HandoffDeliveryContext<FlightDelivery> delivery = deliveryContext();
                 SenderEpochAnnouncement start = new SenderEpochAnnouncement(context.node.node(), context.node.epoch());

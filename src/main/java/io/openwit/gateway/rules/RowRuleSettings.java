@@ -1,5 +1,6 @@
 package io.openwit.gateway.rules;
 
+import static io.openwit.base.keys.ConfigValueType.ATTRIBUTE_KEY;
 import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
 import static io.openwit.base.keys.ConfigValueType.DURATION_TEXT;
 import static io.openwit.base.keys.ConfigValueType.MIB;
@@ -31,9 +32,6 @@ import java.util.concurrent.TimeUnit;
 public final class RowRuleSettings {
     public static final ConfigKeySection SECTION = new ConfigKeySection();
 
-    private static final ConfigValueType<String> ATTRIBUTE_KEY = ConfigValueType.ofText(
-            "a key, or the beginning of keys with one * at its end, such as internal.*", text -> text, text -> text)
-            .where(text -> !text.isEmpty() && text.matches("[^*]*\\*?"));
     private static final ConfigValueType<String> NEW_KEY =
             ConfigValueType.ofText("the new name of the key", text -> text, text -> text)
                     .where(text -> !text.isEmpty());

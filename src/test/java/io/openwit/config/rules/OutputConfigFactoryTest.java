@@ -225,6 +225,18 @@ class OutputConfigFactoryTest {
     }
 
     @Test
+    void omittedKeysChangeTheSelectionButNotTheKeyOfARestore() throws Exception {
+        List<OutputConfig> outputs = OutputConfigFactory.of(read("""
+                outputs:
+                  - {name: a, otlp: {endpoint: https://a}, select: {min_severity: WARN}}
+                  - {name: b, otlp: {endpoint: https://a}, select: {min_severity: WARN, omit: [log.file.path]}}
+                """));
+
+        assertThat(outputs).map(OutputConfig::selection).doesNotHaveDuplicates();
+        assertThat(outputs.stream().map(output -> output.keyOf(output.selection(), "")).distinct()).hasSize(1);
+    }
+
+    @Test
     void credentialsInTheUrlBecomeBasicAuthentication() throws Exception {
         OtlpBackendConfig endpoint = endpoint("endpoint: https://Aladdin:open%20sesame@b/otlp");
 
@@ -318,6 +330,8 @@ class OutputConfigFactoryTest {
             flight.endpoint: b, signals: [spans]                           | must be logs or traces or metrics
             flight.endpoint: b, tenants: [a/b]                             | must be a tenant's name
             flight.endpoint: b, select: {min_severity: LOUD}               | must be TRACE, DEBUG
+            flight.endpoint: b, select: {omit: []}                         | select.omit is empty
+            flight.endpoint: b, select: {omit: [a*b]}                      | with one * at its end
             flight.endpoint: b, select: {sample: 10}                       | must be a number, 0.0 to 1.0
             flight.endpoint: b, select: {exclude: {url.path: []}}          | select.exclude.url.path is empty
             flight.endpoint: b, select: {exclude: [url.path]}              | select.exclude is a section

@@ -16,6 +16,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.UsualWays;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -63,7 +64,7 @@ class TimedRedriveTest {
         letters = new BatchDeadLetterStore(new FileSystemDisk(), dir, 10 << 20, telemetry);
         HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.port()));
         RedriveTarget.Flight route = new RedriveTarget.Flight(_ -> config, Duration.ofHours(5), _ -> {});
-        redrive = new TimedRedrive(letters, route, sending, clocks);
+        redrive = new TimedRedrive(letters, route, OutputRowSelection.ALL, sending, clocks);
         redrive.step();
     }
 

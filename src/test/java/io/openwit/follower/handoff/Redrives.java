@@ -4,6 +4,7 @@ import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.Clocks;
 import io.openwit.follower.deadletter.DeadLetterResender;
 import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.select.OutputRowSelection;
 import java.io.IOException;
 
 /// Sends dead letters to a Flight endpoint, as an operator's redrive does.
@@ -13,7 +14,7 @@ public final class Redrives {
     public static DeadLetterResender.Result all(HandoffConfig config, BatchDeadLetterStore letters, Clocks clocks)
             throws IOException, InterruptedException {
         try (Resender resender = new FlightResender(config, clocks)) {
-            return DeadLetterResender.of(resender, letters, letters.all());
+            return DeadLetterResender.of(resender, OutputRowSelection.ALL, letters, letters.all());
         }
     }
 }

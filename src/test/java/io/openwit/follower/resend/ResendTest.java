@@ -333,7 +333,8 @@ class ResendTest {
                     resend.run(new LostNodeWalCopy(store, bucket(), Runnable::run).toStorage(endpoints)).complete();
                 case LETTERS -> {
                     try (Resender connection = to.connector().connect()) {
-                        List<String> refused = DeadLetterResender.of(connection, letters, letters.all()).refused();
+                        List<String> refused = DeadLetterResender
+                                .of(connection, OutputRowSelection.ALL, letters, letters.all()).refused();
                         lines.addAll(refused);
                         yield refused.isEmpty();
                     }

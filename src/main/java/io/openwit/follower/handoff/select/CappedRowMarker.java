@@ -1,10 +1,7 @@
 package io.openwit.follower.handoff.select;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 
-import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.bytes.IntArrayList;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.columnar.read.DecodedColumn.Kind;
@@ -28,9 +25,9 @@ final class CappedRowMarker {
         }
         DecodedColumn map = rows.column("attributes");
         DecodedColumn types = rows.column("attributes_types");
-        TextCopy keys = new TextCopy(map.keys());
-        TextCopy values = new TextCopy(map.mapValues());
-        TextCopy letters = new TextCopy(types);
+        TextColumnCopy keys = new TextColumnCopy(map.keys());
+        TextColumnCopy values = new TextColumnCopy(map.mapValues());
+        TextColumnCopy letters = new TextColumnCopy(types);
         int[] offsets = new int[rows.rows() + 1];
         for (int row = 0; row < rows.rows(); row++) {
             int place = marked.get(row) ? placeOfKey(map, row) : -1;
@@ -49,9 +46,9 @@ final class CappedRowMarker {
             } else {
                 letters.add(withLetter(types, row, map.end(row) - map.first(row), place - map.first(row)));
             }
-            offsets[row + 1] = keys.count;
+            offsets[row + 1] = keys.count();
         }
-        DecodedColumn entries = DecodedColumn.nested(map.elements().name(), Kind.STRUCT, keys.count, NO_NULLS,
+        DecodedColumn entries = DecodedColumn.nested(map.elements().name(), Kind.STRUCT, keys.count(), NO_NULLS,
                 DecodedColumn.NO_OFFSETS, List.of(keys.column(), values.column()));
         return rows.with(DecodedColumn.nested(map.name(), Kind.MAP, rows.rows(), NO_NULLS, offsets, List.of(entries)))
                 .with(letters.column());
@@ -77,44 +74,5 @@ final class CappedRowMarker {
         return new StringBuilder(types.isNull(row) ? "s".repeat(entries) : types.text(row)).insert(place, 'b')
                 .toString()
                 .getBytes(UTF_8);
-    }
-
-    /// A column with values of another one, and new ones. It extends the dictionary, and so expands nothing.
-    private static final class TextCopy {
-        private final DecodedColumn source;
-        private final Bytes texts = new Bytes(0);
-        private final IntArrayList offsets = new IntArrayList(1);
-        private final Bytes indices = new Bytes(0);
-        private final BitSet present = new BitSet();
-        private int count;
-
-        TextCopy(DecodedColumn source) {
-            this.source = source;
-            offsets.put(0);
-            DecodedColumn known = requireNonNull(source.dictionary());
-            for (int index = 0; index < known.count(); index++) {
-                texts.put(known.bytes(), known.from(index), known.length(index));
-                offsets.put(texts.size());
-            }
-        }
-
-        void copy(int at) {
-            indices.putInt(source.isNull(at) ? 0 : source.dictionaryIndex(at));
-            present.set(count++, !source.isNull(at));
-        }
-
-        void add(byte[] text) {
-            indices.putInt(offsets.size - 1);
-            present.set(count++);
-            texts.put(text, 0, text.length);
-            offsets.put(texts.size());
-        }
-
-        DecodedColumn column() {
-            String name = source.name();
-            return DecodedColumn.indices(
-                    name, count, Arrays.copyOf(present.toByteArray(), count / Byte.SIZE + 1), indices.array(),
-                    DecodedColumn.sized(name, Kind.TEXT, offsets.size - 1, NO_NULLS, texts.array(), offsets.array));
-        }
     }
 }

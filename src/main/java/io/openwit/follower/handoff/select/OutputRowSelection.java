@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /// The rows that an output gets: its keys `signals`, `tenants` and `select`. Immutable.
 ///
@@ -86,6 +87,24 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants,
         return conditions.stream().filter(RowCap.class::isInstance).map(RowCap.class::cast).toList();
     }
 
+    /// The keys of `select.omit`.
+    public OmittedAttributes omitted() {
+        return conditions.stream().filter(OmittedAttributes.class::isInstance).map(OmittedAttributes.class::cast)
+                .findAny().orElse(OmittedAttributes.NONE);
+    }
+
+    /// The same selection with further keys in `select.omit`.
+    public OutputRowSelection omitting(List<String> keys) {
+        List<String> all = Stream.concat(omitted().keys().stream(), keys.stream()).distinct().toList();
+        return all.isEmpty() ? this : new OutputRowSelection(signals, tenants,
+                Stream.concat(rowConditions().stream(), Stream.of(new OmittedAttributes(all))).toList());
+    }
+
+    /// The conditions that decide which rows are sent: all but `select.omit`.
+    public List<RowCondition> rowConditions() {
+        return conditions.stream().filter(each -> !(each instanceof OmittedAttributes)).toList();
+    }
+
     @Override
     public boolean looksAtRows(Signal signal) {
         return conditions.stream().anyMatch(condition -> condition.appliesTo(signal));
@@ -95,7 +114,8 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants,
     public RowChoice choose(DecodedBatchRows rows, BitSet wanted) {
         Map<String, Integer> leftOut = narrow(rows, wanted);
         return new RowChoice(wanted, leftOut, sampledAmong(rows, wanted),
-                keptTraces().map(kept -> kept.lastBeforeCap(rows, wanted)).orElseGet(BitSet::new));
+                keptTraces().map(kept -> kept.lastBeforeCap(rows, wanted)).orElseGet(BitSet::new),
+                omitted().appliesTo(rows.signal()) ? omitted() : OmittedAttributes.NONE);
     }
 
     /// Clears the bits of the rows that `select` leaves out.
@@ -136,8 +156,8 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants,
                 .toList());
     }
 
-    /// The same signals and tenants, without `select`.
+    /// The same signals and tenants, with no other key of `select` than `omit`.
     public OutputRowSelection withAllRows() {
-        return new OutputRowSelection(signals, tenants);
+        return new OutputRowSelection(signals, tenants).omitting(omitted().keys());
     }
 }

@@ -11,7 +11,7 @@ import java.util.function.IntPredicate;
 /// The result of `toString` is hashed into the stored identity of an output, so that text must never change.
 public sealed interface RowCondition
         permits MinSeverityCondition, ServiceNameCondition, ExcludedValueCondition, TraceSampler, WhereCondition,
-        KeptTraceSampler, DroppedTraceFilter, RowCap {
+        KeptTraceSampler, DroppedTraceFilter, RowCap, OmittedAttributes {
     /// The name of the key below `select`.
     String key();
 

@@ -13,6 +13,7 @@ import io.openwit.admin.PageFields;
 import io.openwit.admin.api.BatchDeadLetterService;
 import io.openwit.admin.api.RejectedBatchPrinter;
 import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -22,6 +23,8 @@ import io.openwit.follower.deadletter.RedriveTarget;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.wire.otlp.OtlpRequests;
+import io.openwit.wire.otlp.Reading;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -73,6 +76,27 @@ class OtlpRedriveTest {
         assertThat(taken).containsExactlyInAnyOrder("a", "b", "c", "d");
         assertThat(output.letters.all()).isEmpty();
         assertThat(output.counted("sent")).isEqualTo(4);
+    }
+
+    @Test
+    void aRedriveAndTheRunningOutputOmitKeysThatWereListedAfterTheRejection() throws Exception {
+        Batch batch = new Reading(Signal.LOGS).read(OtlpRequests.logs(OtlpRequests.log()
+                .setBody(OtlpRequests.text("<old>")).addAttributes(OtlpRequests.entry("path", "<omitted>")).build()))
+                .seal();
+        output.wal.append(batch);
+        output.drain(_ -> INVALID);
+        assertThat(output.refused()).contains("omitted");
+
+        output.selection = OutputRowSelection.ALL.omitting(List.of("path"));
+        output.start();
+        output.wal.append(new Reading(Signal.LOGS).read(OtlpRequests.logs(OtlpRequests.log()
+                .setBody(OtlpRequests.text("<new>")).addAttributes(OtlpRequests.entry("path", "<omitted>")).build()))
+                .seal());
+        output.drain(_ -> TAKEN);
+        redrive(output.letters.all(), _ -> TAKEN);
+
+        assertThat(output.taken).contains("new").doesNotContain("omitted");
+        assertThat(taken).contains("old").doesNotContain("omitted");
     }
 
     @Test
@@ -143,7 +167,7 @@ class OtlpRedriveTest {
     void aTenantReachesOnlyItsOwnDeadLettersOfAnOutput() throws Exception {
         BatchDeadLetterService kind = new BatchDeadLetterService(
                 new RecipientDeadLetters(Optional.of("out"), output.letters, new RedriveTarget.Closed("closed"),
-                        output.clocks),
+                        OutputRowSelection.ALL, output.clocks),
                 new RejectedBatchPrinter());
         AdminCaller owner = new AdminCaller(Optional.of(TenantId.DEFAULT));
         AdminCaller other = new AdminCaller(Optional.of(new TenantId("other")));
@@ -195,7 +219,7 @@ class OtlpRedriveTest {
                 new OtlpResender(endpoint, client, PATIENCE, hurried, new SplittableRandom(1))) {
             resender.countingFor(
                     new HandoffRecipient.Output("out", "", OutputRowSelection.ALL, output.telemetry.metrics()));
-            return DeadLetterResender.of(resender, output.letters, chosen);
+            return DeadLetterResender.of(resender, output.selection, output.letters, chosen);
         }
     }
 }
