@@ -215,6 +215,9 @@ public final class Metrics {
     public final Counter archiveBytesWritten = counter(
             "openwit_archive_bytes_written_total", "bytes",
             "Bytes written to the archive");
+    public final Gauge archiveReachSeconds = gauge(
+            "openwit_archive_reach_seconds", "seconds",
+            "How far back the archive on the node's disk reaches, by time of arrival; 0 while it is empty");
     public final Counter archiveBytesScrubbed = counter(
             "openwit_archive_bytes_scrubbed_total", "bytes",
             "Bytes of the archive that were checked in the background");

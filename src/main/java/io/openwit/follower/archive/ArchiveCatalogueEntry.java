@@ -102,4 +102,13 @@ public sealed interface ArchiveCatalogueEntry {
             return -1;
         }
     }
+
+    /// The size limit has evicted the files of earlier entries whose batches all arrived before this time. They are
+    /// deleted, possibly a little later.
+    record Evicted(int file, long beforeNanos) implements ArchiveCatalogueEntry {}
+
+    /// Stands for adjacent entries of evicted files, which were removed when the catalogue was rewritten.
+    ///
+    /// @param end the mark after the last of them, so that the marks of all later entries stay the same
+    record Trimmed(int file, ArchiveCatalogueTailReader.Mark end) implements ArchiveCatalogueEntry {}
 }

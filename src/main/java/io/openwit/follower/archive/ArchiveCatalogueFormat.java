@@ -10,9 +10,12 @@ import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Begun;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Ended;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Evicted;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.LeftOut;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Merged;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.TenantErased;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Trimmed;
+import io.openwit.follower.archive.ArchiveCatalogueTailReader.Mark;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// type 5, merged    signal u8 │ schemaBytes u64 │ tenantBytes u8 │ tenant │ nameBytes u16 │ name │ length u64 │
 ///                   sources u8 │ the file of each u32
 /// type 6, erased    tenantBytes u8 │ tenant; the file is 0xFFFFFFFF
+/// type 7, evicted   before i64; the file is 0xFFFFFFFF
+/// type 8, trimmed   bytes u64 │ digest u64; the file is 0xFFFFFFFF
 /// ```
 ///
 /// An entry is written only after the data that it describes has been forced. This class holds no file.
@@ -48,6 +53,8 @@ final class ArchiveCatalogueFormat {
     private static final byte LEFT_OUT = 4;
     private static final byte MERGED = 5;
     private static final byte ERASED = 6;
+    private static final byte EVICTED = 7;
+    private static final byte TRIMMED = 8;
 
     private ArchiveCatalogueFormat() {}
 
@@ -83,6 +90,9 @@ final class ArchiveCatalogueFormat {
             case Ended ended -> out.put(ENDED).putInt(ended.file()).putLong(ended.length());
             case LeftOut gap -> out.put(LEFT_OUT).putInt(gap.file()).putLong(gap.first()).putLong(gap.end());
             case TenantErased erased -> putTenant(out.put(ERASED).putInt(erased.file()), erased.tenant());
+            case Evicted evicted -> out.put(EVICTED).putInt(evicted.file()).putLong(evicted.beforeNanos());
+            case Trimmed(int file, Mark end) ->
+                out.put(TRIMMED).putInt(file).putLong(end.bytes()).putLong(end.digest());
         }
         int length = out.position() - start - PREFIX_BYTES;
         out.putInt(start, length);
@@ -142,6 +152,8 @@ final class ArchiveCatalogueFormat {
                     case ENDED -> new Ended(file, in.getLong());
                     case LEFT_OUT -> new LeftOut(file, in.getLong(), in.getLong());
                     case ERASED -> new TenantErased(tenant(in));
+                    case EVICTED -> new Evicted(file, in.getLong());
+                    case TRIMMED -> new Trimmed(file, new Mark(in.getLong(), in.getLong()));
                     default -> null;
                 };
         in.position(entry == null ? start : start + PREFIX_BYTES + length);

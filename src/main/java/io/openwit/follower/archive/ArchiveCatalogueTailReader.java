@@ -6,6 +6,7 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Trimmed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -18,10 +19,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Follows the catalogue of one day while the archive writes, merges and erases. It says where the batches after a
-/// [Mark] are, and keeps only the day's files in memory. It changes nothing.
+/// Follows the catalogue of one day while the archive writes, merges, erases and evicts. It says where the batches
+/// after a [Mark] are, and keeps only the day's files in memory. It changes nothing.
 ///
 /// If the catalogue does not begin with the entries that the mark covers, as after a rebuild, the day begins again.
+/// An eviction rewrites the catalogue too, but marks stay valid: see [Trimmed].
 ///
 /// Owned by one thread.
 public final class ArchiveCatalogueTailReader {
@@ -41,6 +43,12 @@ public final class ArchiveCatalogueTailReader {
     private Mark scanned = Mark.START;
     private boolean hasMetDone;
 
+    /// Where [#done], [#scanned], [#early] and the end of the last slice are in the file.
+    private long doneOffset;
+    private long scannedOffset;
+    private long earlyOffset;
+    private long sliceEndOffset;
+
     /// The last mark before which all batches have arrived before [#wantedFromNanos], and whether the entries that
     /// were scanned since then are so early too.
     private Mark early = Mark.START;
@@ -54,16 +62,27 @@ public final class ArchiveCatalogueTailReader {
 
     /// A place between two entries.
     ///
-    /// @param bytes length of the catalogue before it
+    /// @param bytes length of the catalogue before it, with the entries that evictions have removed
     /// @param digest of the entries before it
     public record Mark(long bytes, long digest) {
         public static final Mark START = new Mark(0, 0);
+
+        /// The mark after the next entry.
+        ///
+        /// @param encoded receives the entry's bytes, and has their length as its position afterwards
+        Mark after(ArchiveCatalogueEntry entry, ByteBuffer encoded) {
+            ArchiveCatalogueFormat.write(entry, encoded.clear());
+            long start = Math.max(bytes, ArchiveCatalogueFormat.MAGIC.length);
+            return entry instanceof Trimmed trimmed
+                    ? trimmed.end()
+                    : new Mark(start + encoded.position(), digest * MIXER + encoded.getLong(0));
+        }
     }
 
     /// A batch, and where its note begins at present.
     public record Located(TenantId tenant, Signal signal, Archived entry, Path file, long offset) {}
 
-    /// The batches between two marks, without those of erased tenants.
+    /// The batches between two marks, without those that were erased or evicted.
     ///
     /// @param missingRows rows that are left out, because their file is missing or too short
     /// @param bytes of all batches between the marks; likewise `rows`
@@ -104,8 +123,8 @@ public final class ArchiveCatalogueTailReader {
                 scan(file, limit);
             }
             // Without a note, the last entry may be incomplete.
-            isDamaged = limit - scanned.bytes > (isNoted ? ArchiveCatalogueFormat.MAGIC.length
-                    : ArchiveCatalogueFormat.MAX_ENTRY_BYTES);
+            isDamaged = limit - scannedOffset > (isNoted ? ArchiveCatalogueFormat.MAGIC.length
+                    : ArchiveCatalogueFormat.MAX_ENTRY_BYTES) && !dayState.isOutdated(disk);
         } catch (NoSuchFileException _) {
             forget(); // the day is just being begun or deleted, or the scrub reports the damage
         }
@@ -118,12 +137,15 @@ public final class ArchiveCatalogueTailReader {
         isEarly = true;
         refresh();
         done = early;
+        doneOffset = earlyOffset;
         hasMetDone = true;
         isEarly = false;
     }
 
     private void forget() {
         early = Mark.START;
+        earlyOffset = 0;
+        doneOffset = 0;
         files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
         scanned = Mark.START;
         hasMetDone = false;
@@ -132,26 +154,30 @@ public final class ArchiveCatalogueTailReader {
     }
 
     private void scan(DiskFile file, long limit) throws IOException {
-        files.readOn(file, limit, (entry, offset) -> {
-            if (offset >= done.bytes && entry instanceof Archived batch) {
-                oldestNanos = bytesLeft == 0 ? batch.arrivalNanos() : oldestNanos;
+        scannedOffset = files.readOn(file, limit, (entry, offset) -> {
+            if (scanned.bytes >= done.bytes && entry instanceof Archived batch) {
+                oldestNanos = bytesLeft == 0 ? batch.arrivalNanos() : Math.min(oldestNanos, batch.arrivalNanos());
                 bytesLeft += batch.length();
                 rowsLeft += batch.rows();
                 // A damaged catalogue can leave the mark within a joined batch.
-                hasMetDone &= offset > done.bytes || !batch.isJoined();
+                hasMetDone &= scanned.bytes > done.bytes || !batch.isJoined();
             }
             if (isEarly && entry instanceof Archived batch) {
                 isEarly = batch.arrivalNanos() < wantedFromNanos;
-                early = isEarly && !batch.isJoined() ? scanned : early;
+                if (isEarly && !batch.isJoined()) {
+                    early = scanned;
+                    earlyOffset = offset;
+                }
             }
-            scanned = after(scanned, entry, offset);
-            hasMetDone |= scanned.equals(done);
+            if (entry instanceof Trimmed(_, Mark end) && scanned.bytes < done.bytes && done.bytes < end.bytes) {
+                done = end; // the mark was among the evicted batches
+            }
+            scanned = scanned.after(entry, encoded);
+            if (scanned.equals(done)) {
+                hasMetDone = true;
+                doneOffset = offset + encoded.position();
+            }
         });
-    }
-
-    private Mark after(Mark before, ArchiveCatalogueEntry entry, long offset) {
-        ArchiveCatalogueFormat.write(entry, encoded.clear());
-        return new Mark(offset + encoded.position(), before.digest * MIXER + encoded.getLong(0));
     }
 
     /// Whether [#refresh] has found entries after the mark.
@@ -164,41 +190,44 @@ public final class ArchiveCatalogueTailReader {
     /// @param maxBytes of the batches; a single batch may be larger
     /// @throws IOException also if the files have changed since [#refresh]; call that again
     public Slice next(long maxBytes) throws IOException {
+        Optional<Slice> slice = read(maxBytes).filter(read -> read.missingRows == 0);
+        if (slice.isEmpty()) {
+            // Merges, erasures and evictions write their entry before they delete files, and retention renames a day.
+            Mark start = done;
+            refresh();
+            slice = done.bytes >= start.bytes && hasMore() && disk.exists(dir) ? read(maxBytes) : Optional.empty();
+        }
+        return slice.orElseThrow(() -> new IOException(catalogue() + " has changed, or is damaged at " + doneOffset));
+    }
+
+    /// @return empty if the catalogue is not the one that was scanned
+    private Optional<Slice> read(long maxBytes) throws IOException {
         List<ArchiveCatalogueEntry> entries = new ArrayList<>();
         try (DiskFile file = disk.openForReading(catalogue())) {
             // A slice never ends among the members of a joined batch.
             long members = (long) JoinedBatchHeader.MAX_MEMBERS * ArchiveCatalogueFormat.MAX_ENTRY_BYTES;
-            long limit = Math.min(scanned.bytes, done.bytes + MAX_SLICE_CATALOGUE_BYTES + members);
-            ArchiveCatalogueReader.read(file, done.bytes, limit, (entry, _) -> entries.add(entry));
+            long limit = Math.min(scannedOffset, doneOffset + MAX_SLICE_CATALOGUE_BYTES + members);
+            ArchiveCatalogueReader.read(file, doneOffset, limit, (entry, _) -> entries.add(entry));
             if (entries.isEmpty() || !files.isContinuedBy(file)) {
                 forget();
-                throw new IOException(catalogue() + " has changed, or is damaged at " + done.bytes);
+                return Optional.empty();
             }
         }
-        Slice slice = slice(entries, maxBytes);
-        if (slice.missingRows > 0) {
-            // Merges and erasures write their entry before they delete files, and retention renames the whole day.
-            Mark start = done;
-            refresh();
-            slice = slice(entries, maxBytes);
-            if (!done.equals(start) || !hasMore() || !disk.exists(dir)) {
-                throw new IOException(catalogue() + " has changed");
-            }
-        }
-        return slice;
+        return Optional.of(slice(entries, maxBytes));
     }
 
     private Slice slice(List<ArchiveCatalogueEntry> entries, long maxBytes) throws IOException {
         List<Located> batches = new ArrayList<>();
         Map<Path, Long> sizes = new HashMap<>();
         Mark end = done;
+        sliceEndOffset = Math.max(doneOffset, ArchiveCatalogueFormat.MAGIC.length);
         long missingRows = 0;
         long bytes = 0;
         long rows = 0;
         for (ArchiveCatalogueEntry entry : entries) {
             if (entry instanceof Archived batch) {
                 boolean isFull = bytes > 0 && bytes + batch.length() > maxBytes
-                        || end.bytes - done.bytes >= MAX_SLICE_CATALOGUE_BYTES;
+                        || sliceEndOffset - doneOffset >= MAX_SLICE_CATALOGUE_BYTES;
                 if (isFull && !batch.isJoined()) {
                     break;
                 }
@@ -211,7 +240,8 @@ public final class ArchiveCatalogueTailReader {
                     missingRows += batch.rows();
                 }
             }
-            end = after(end, entry, Math.max(end.bytes, ArchiveCatalogueFormat.MAGIC.length));
+            end = end.after(entry, encoded);
+            sliceEndOffset += encoded.position();
         }
         return new Slice(batches, missingRows, end, bytes, rows);
     }
@@ -236,6 +266,7 @@ public final class ArchiveCatalogueTailReader {
     /// Moves the mark to the end of the last slice.
     public void pass(Slice slice) {
         done = slice.end;
+        doneOffset = sliceEndOffset;
         hasMetDone = true;
         bytesLeft -= slice.bytes;
         rowsLeft -= slice.rows;

@@ -9,9 +9,11 @@ import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Begun;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Ended;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Evicted;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.LeftOut;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Merged;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.TenantErased;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Trimmed;
 import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,7 +43,7 @@ final class ArchiveDayCatalogue {
 
     private final Predicate<Key> withBatches;
     private final Map<Integer, Listed> files = new TreeMap<>();
-    /// The files that were merged or erased, by number.
+    /// The files that were merged, erased or evicted, by number.
     private final Map<Integer, Listed> gone = new HashMap<>();
     private int nextFile;
 
@@ -70,6 +72,8 @@ final class ArchiveDayCatalogue {
         long rows;
         long minTimeNanos = Long.MAX_VALUE;
         long maxTimeNanos = Long.MIN_VALUE;
+        long minArrivalNanos = Long.MAX_VALUE;
+        long maxArrivalNanos = Long.MIN_VALUE;
 
         /// The first and the last batch; null if there is none.
         @Nullable
@@ -97,6 +101,8 @@ final class ArchiveDayCatalogue {
             rows += batch.rows();
             minTimeNanos = Math.min(minTimeNanos, batch.minTimeNanos());
             maxTimeNanos = Math.max(maxTimeNanos, batch.maxTimeNanos());
+            minArrivalNanos = Math.min(minArrivalNanos, batch.arrivalNanos());
+            maxArrivalNanos = Math.max(maxArrivalNanos, batch.arrivalNanos());
             first = first == null ? batch : first;
             last = batch;
             if (withBatches) {
@@ -110,6 +116,8 @@ final class ArchiveDayCatalogue {
             rows += other.rows;
             minTimeNanos = Math.min(minTimeNanos, other.minTimeNanos);
             maxTimeNanos = Math.max(maxTimeNanos, other.maxTimeNanos);
+            minArrivalNanos = Math.min(minArrivalNanos, other.minArrivalNanos);
+            maxArrivalNanos = Math.max(maxArrivalNanos, other.maxArrivalNanos);
             first = first == null ? other.first : first;
             last = other.last == null ? last : other.last;
         }
@@ -222,13 +230,18 @@ final class ArchiveDayCatalogue {
                     listed.ended = true;
                 }
             }
-            case LeftOut _ -> {
-                // A gap is recorded in a file of its own.
+            case LeftOut _, Trimmed _ -> {
+                // These describe no file.
             }
             case Merged merged -> merge(merged);
-            case TenantErased(TenantId tenant) ->
-                filesOf(tenant).forEach(listed -> gone.put(listed.file, files.remove(listed.file)));
+            case TenantErased(TenantId tenant) -> withdraw(filesOf(tenant));
+            case Evicted(_, long beforeNanos) ->
+                withdraw(files.values().stream().filter(listed -> listed.maxArrivalNanos < beforeNanos).toList());
         }
+    }
+
+    private void withdraw(List<Listed> withdrawn) {
+        withdrawn.forEach(listed -> gone.put(listed.file, files.remove(listed.file)));
     }
 
     private Listed listed(int file, TenantId tenant, Signal signal, String name, long schemaBytes) {
@@ -270,7 +283,18 @@ final class ArchiveDayCatalogue {
         return files.values();
     }
 
-    /// Follows a batch through the merges; empty if it was erased.
+    /// Whether the batches of the file with this number were erased or evicted.
+    boolean isWithdrawn(int number) {
+        Listed file = gone.get(number);
+        return file != null && (file.mergedInto == null || isWithdrawn(file.mergedInto.file));
+    }
+
+    /// The files that were erased or evicted. They may not be deleted yet.
+    List<Path> withdrawnFiles(Path dir) {
+        return gone.values().stream().filter(file -> isWithdrawn(file.file)).map(file -> file.path(dir)).toList();
+    }
+
+    /// Follows a batch through the merges; empty if it was erased or evicted.
     Optional<ArchiveCatalogueTailReader.Located> locate(Path dir, Archived batch) {
         Listed file = files.getOrDefault(batch.file(), gone.get(batch.file()));
         long offset = batch.offset();
@@ -338,7 +362,7 @@ final class ArchiveDayCatalogue {
         }
     }
 
-    /// Files that were merged into others, or erased.
+    /// Files that were merged into others, erased or evicted.
     Collection<Path> obsoleteFiles(Path dir) {
         Set<Path> paths = new HashSet<>();
         gone.values().forEach(source -> paths.add(source.path(dir)));

@@ -20,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -41,6 +42,11 @@ public final class ArchiveReader {
     /// are more.
     private static final long MOST_BATCHES = 1_000_000;
 
+    /// Begins the name of the empty file that records [#deletedBefore]. The time is in the name, so that a full volume
+    /// can record it too. The second prefix says that the size limit was the cause.
+    static final String EXPIRED_BEFORE = "expired-before-";
+    static final String EVICTED_BEFORE = "evicted-before-";
+
     private final Disk disk;
     private final Path dir;
     private final long mostBatches;
@@ -59,9 +65,17 @@ public final class ArchiveReader {
 
         boolean whole(ArchiveDayCatalogue.Read read, Disk disk) throws IOException {
             if (open) {
-                return read.wholeBytes() >= sure;
+                return read.wholeBytes() >= sure || read.wholeBytes() > 0 && isOutdated(disk);
             }
             return read.whole() ? !read.catalogue().isCutShort(disk, dir) : read.tornMerge(disk, dir);
+        }
+
+        /// Whether an eviction has shortened the catalogue since the note was read, so that [#sure] does not apply.
+        boolean isOutdated(Disk disk) throws IOException {
+            LocalDate date = requireNonNull(ArchiveDayPaths.dateOf(String.valueOf(dir.getFileName())));
+            ArchiveReader reader = new ArchiveReader(disk, requireNonNull(dir.getParent()));
+            ArchiveCheckpoint now = ArchiveCheckpoint.of(reader.state());
+            return sure > 0 && (now.day() == null || date.equals(now.day()) && now.catalogueBytes() < sure);
         }
     }
 
@@ -89,6 +103,20 @@ public final class ArchiveReader {
     /// The days in the archive, oldest first.
     public List<LocalDate> days() throws IOException {
         return ArchiveDayPaths.days(disk, dir);
+    }
+
+    /// The time of arrival before which retention has deleted or evicted rows, in ns since 1970; empty if it is not
+    /// known to have deleted any. It has kept every batch that arrived at this time or later, and maybe some others.
+    ///
+    /// The time is durable before a file is deleted. So a reader that asks after its work learns of all that it missed.
+    public OptionalLong deletedBefore() throws IOException {
+        return timeAfter("(" + EXPIRED_BEFORE + "|" + EVICTED_BEFORE + ")");
+    }
+
+    /// The latest time in the names that begin with this regular expression.
+    OptionalLong timeAfter(String prefix) throws IOException {
+        return disk.listIfExists(dir).stream().filter(name -> name.matches(prefix + "[0-8]?\\d{1,18}"))
+                .mapToLong(name -> Long.parseLong(name.replaceFirst(prefix, ""))).max();
     }
 
     /// The size of all files in the archive. Reads no catalogue.
@@ -259,6 +287,7 @@ public final class ArchiveReader {
             return List.of();
         }
         Set<Path> known = new HashSet<>();
+        known.addAll(read.catalogue().withdrawnFiles(dayState.dir()));
         read.catalogue().files().forEach(file -> known.add(file.path(dayState.dir())));
         try {
             return ArchiveDayPaths.streams(disk, dayState.dir()).stream().filter(path -> !known.contains(path))
