@@ -8,6 +8,7 @@ import {remember} from './route.js';
 
 const REFRESH_MILLIS = 5000;
 const LINES = 10;
+const DRAFT_LINES = 12;
 const PERIODS = [
   ['1h', 'last hour'],
   ['24h', 'last day'],
@@ -46,9 +47,9 @@ export function openCost(root, {from = '1h', output = ''}, visit) {
     read(values);
   };
   const refresh = async () => {
-    const {outputs, groups} = await api.get('caps', {}, visit.signal);
+    const {outputs, selects, groups} = await api.get('caps', {}, visit.signal);
     if (!controls.hasChildNodes()) {
-      show(controls, question(submit, {from, output}, outputs, visit.flow.viewer.operator));
+      show(controls, question(submit, {from, output}, outputs, visit.flow.viewer.operator && selects));
     }
     patch(capped, groups.length > 0 && cappedGroups(groups));
   };
@@ -56,16 +57,25 @@ export function openCost(root, {from = '1h', output = ''}, visit) {
   read({from, output});
 }
 
-function question(submit, {from, output}, outputs, mayDraft) {
+/** @param selects the present `select` of each output; false if the viewer may not try a draft */
+function question(submit, {from, output}, outputs, selects) {
+  const outputChoice = choice('output', output, [['', 'none'], ...outputs.map(name => [name, name])]);
+  const box = h('textarea', {name: 'draft', spellcheck: 'false', placeholder: 'min_severity: INFO'});
+  let present = '';
+  const showPresent = () => {
+    present = Object.hasOwn(selects || {}, outputChoice.value) ? selects[outputChoice.value] : '';
+    box.value = present;
+    box.rows = Math.min(DRAFT_LINES, present.split('\n').length + 1);
+  };
+  outputChoice.addEventListener('change', showPresent);
+  showPresent();
+  // Without a draft, the node tries the present selection. So an emptied box becomes an empty section.
+  const draftOf = () => (box.value.trim() === present ? '' : box.value.trim() ? box.value : '{}');
   return form(
-    submit,
+    values => submit({...values, draft: draftOf()}),
     field('Time', choice('from', from, PERIODS)),
-    field('Output', choice('output', output, [['', 'none'], ...outputs.map(name => [name, name])])),
-    mayDraft &&
-      field(
-        'Draft selection',
-        h('textarea', {name: 'draft', rows: 2, spellcheck: 'false', placeholder: 'min_severity: INFO'}),
-      ),
+    field('Output', outputChoice),
+    selects && field('Draft of select', box),
     h('button.primary', 'Count'),
   );
 }
@@ -81,6 +91,7 @@ const cappedGroups = groups =>
         ['Tenant', each => tenantLink(each.tenant)],
         ['Output', each => each.output],
         ['Key', each => each.key],
+        ['In a minute', each => format.count(each.count), 'number'],
         ['Limit a minute', each => format.count(each.per_minute), 'number'],
       ],
       groups,

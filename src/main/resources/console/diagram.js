@@ -82,11 +82,14 @@ export class Diagram {
 
 const isCopy = follower => follower.kind === 'copy';
 
+// An output reads more rows than it sends.
+const rateOf = follower => follower.rows?.sent_per_second ?? follower.rows_per_second;
+
 function followerStage(follower) {
   return {
     id: follower.name,
     title: followerTitle(follower),
-    rate: follower.rows_per_second,
+    rate: rateOf(follower),
     load: follower.load,
     href: link('backlog'),
     isFailing: follower.failing,
@@ -161,7 +164,7 @@ function columnsOf({doors: sources, rates, gateway, wal, followers, storage}) {
 }
 
 function edgesOf({doors: sources, wal, followers}) {
-  const follow = (from, to, follower) => ({from, to, rate: follower.rows_per_second, isFailing: follower.failing});
+  const follow = (from, to, follower) => ({from, to, rate: rateOf(follower), isFailing: follower.failing});
   return [
     ...sources.map(source => ({from: `source:${source.name}`, to: 'gateway', rate: source.rows_per_second})),
     {from: 'gateway', to: 'wal', rate: wal?.rows_per_second},

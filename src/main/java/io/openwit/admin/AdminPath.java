@@ -97,10 +97,11 @@ public enum AdminPath {
                     + " without an archive."),
     CAPS(
             "GET", "/api/caps",
-            "The groups that have exceeded a cap of an output in the last two minutes.",
+            "The groups that have exceeded a cap of an output in the last two minutes, the largest first.",
             AdminAccessLevel.OWNER,
             "",
-            "200 with `outputs` and `groups`. 404 on a node without a WAL."),
+            "200 with `outputs`, `groups`, and for an operator the YAML of each output in `selects`."
+                    + " 404 on a node without a WAL."),
     SENT(
             "POST", "/api/sent",
             "What each output of this node has sent of a trace. Repeat the request until it is done.",

@@ -151,7 +151,9 @@ class ConsoleTest {
                 assertThat(browser.sees(".panel", "Being rate-limited")).contains("<img src=* onerror=* *");
                 browser.sees(".note", "would leave out 1 error");
                 saveInBothThemes("cost");
-                browser.run("fill", "textarea", "min_severity: FATAL");
+                assertThat(browser.run("evaluate", "document.querySelector('textarea').value").asText())
+                        .isEqualTo("cap: [{signal: logs, by: [\"log_pattern(body)\"], per_minute: 1}]");
+                browser.run("fill", "textarea", "select:\n  min_severity: FATAL");
                 browser.clicks("button.primary");
                 browser.sees(".note", "would leave out 2 error");
                 browser.run("open", capping.url("admin", "/") + "#/find?id=" + TRACE);

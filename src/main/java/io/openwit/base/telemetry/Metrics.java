@@ -254,6 +254,12 @@ public final class Metrics {
             new Label("result",
                     "`sent` (the backend has taken them), `left_out` (by `signals`, `tenants` or `select`) or `refused`"
                             + " (dead letters, and rows that a `partial_success` rejects)"));
+    public final Counter outputBytes = counter(
+            "openwit_output_bytes_total", "bytes",
+            "Size of the requests that a backend has taken, without redrives and backfills. For OTLP it is the size"
+                    + " before compression, which `cost` counts too; for Flight it is the size of the Arrow messages,"
+                    + " after `flight.compression`",
+            OUTPUT, SIGNAL);
     public final Counter outputResentRows = counter(
             "openwit_output_resent_rows_total", "rows",
             "Rows that were sent again because their request got no answer; the backend may have them twice",

@@ -147,7 +147,7 @@ public record Demo(
             boolean complete = awaitStored(admin, reports);
             List<Books> books = books(admin, reports);
             print(books, measured);
-            OutputRowCounts spans = OutputRowCounts.of(node.metrics(), output);
+            OutputRowCounts spans = OutputRowCounts.of(node.metrics(), output, null);
             say("an output got %,d of %,d spans: all traces with an error, and a tenth of the others",
                     spans.sent(), spans.sent() + spans.leftOut().getOrDefault("keep_traces", 0L));
             DemoCost.lines(node.config()).forEach(this::say);

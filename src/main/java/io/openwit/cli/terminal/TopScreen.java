@@ -26,6 +26,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -177,7 +178,9 @@ public final class TopScreen {
                     bytes((double) wal.usedBytes()) + " of " + bytes((double) wal.maxBytes()));
         }
         for (FlowPageResponse.FollowerStage follower : flow.followers()) {
-            stage(follower.name(), follower.load(), follower.rowsPerSecond(), backlog(follower));
+            double rate = Optional.ofNullable(follower.rows()).map(OutputRowCounts::sentPerSecond)
+                    .orElse(follower.rowsPerSecond());
+            stage(follower.name(), follower.load(), rate, backlog(follower));
             if (follower.rows() instanceof OutputRowCounts rows && !rows.leftOut().isEmpty()) {
                 wrap("    ", savings(rows), 2);
             }

@@ -32,6 +32,9 @@ public sealed interface HandoffRecipient {
 
     void count(Signal signal, Result result, long rows);
 
+    /// Counts a request or a batch that the recipient has taken.
+    default void countBytes(Signal signal, int bytes) {}
+
     /// @param rows by the key that leaves them out
     default void countLeftOut(Signal signal, Map<String, Integer> rows) {}
 
@@ -96,6 +99,11 @@ public sealed interface HandoffRecipient {
         @Override
         public void count(Signal signal, Result result, long rows) {
             metrics.outputRows.labelValues(name, signal.label(), result.name().toLowerCase(Locale.ROOT)).inc(rows);
+        }
+
+        @Override
+        public void countBytes(Signal signal, int bytes) {
+            metrics.outputBytes.labelValues(name, signal.label()).inc(bytes);
         }
 
         @Override

@@ -17,11 +17,18 @@ import org.jspecify.annotations.Nullable;
 /// and exactly one endpoint. Entries with the same values are equal, wherever they stand. Immutable.
 public final class OutputConfigEntry extends ConfigValues {
     private final String origin;
+    private final String select;
 
     /// @param origin such as `FILE:LINE: outputs[NAME]`
-    OutputConfigEntry(ConfigValues settings, String origin) {
+    OutputConfigEntry(ConfigValues settings, String origin, String select) {
         super(settings);
         this.origin = origin;
+        this.select = select;
+    }
+
+    /// The keys below `select` as YAML, one in each line, with the values of their variables.
+    public String select() {
+        return select;
     }
 
     public String name() {

@@ -12,13 +12,16 @@ import io.openwit.base.keys.YamlValue;
 import io.openwit.base.keys.YamlValue.Field;
 import io.openwit.base.keys.YamlValue.Fields;
 import io.openwit.base.keys.YamlValue.Text;
+import io.openwit.base.keys.YamlWriter;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
@@ -32,6 +35,8 @@ public final class OutputConfigReader {
 
     /// The name of the output of `--forward`.
     private static final String FORWARD = "forward";
+
+    private static final String SELECT = "select";
 
     private static final String EXAMPLE = "{name: vendor, otlp: {endpoint: \"https://otlp.example\"}}";
 
@@ -77,20 +82,23 @@ public final class OutputConfigReader {
         return List.copyOf(all);
     }
 
-    /// An entry without a real backend, whose `select` is a draft. Variables are not read.
+    /// An entry without a real backend, whose `select` is a draft. The draft may begin with `select:`.
+    /// Variables are not read.
     ///
     /// @throws IllegalArgumentException the message has the mistakes, each with its line
     public static OutputConfigEntry ofDraft(String select) {
         List<String> mistakes = new ArrayList<>();
         try {
             YamlValue draft = YamlReader.readWithoutVariables(select);
-            Fields fields = new Fields(
-                    Map.of(
-                            OutputEntryKeys.NAME.name(), new Field(new Text("draft", 0), 0),
-                            OutputEntryKeys.OTLP_ENDPOINT.name(), new Field(new Text("http://draft", 0), 0),
-                            "select", new Field(draft, 1)),
-                    1);
-            return new OutputConfigReader(mistakes::add).entry(fields, line -> "line " + line)
+            Map<String, Field> fields = new LinkedHashMap<>();
+            fields.put(OutputEntryKeys.NAME.name(), new Field(new Text("draft", 0), 0));
+            fields.put(OutputEntryKeys.OTLP_ENDPOINT.name(), new Field(new Text("http://draft", 0), 0));
+            if (draft instanceof Fields(Map<String, Field> keys, _)) {
+                keys.forEach((name, field) -> fields.put(isIn(SELECT, name) ? name : SELECT + "." + name, field));
+            } else {
+                fields.put(SELECT, new Field(draft, 1));
+            }
+            return new OutputConfigReader(mistakes::add).entry(new Fields(fields, 1), line -> "line " + line)
                     .orElseThrow(() -> new IllegalArgumentException(String.join("; ", mistakes)));
         } catch (YamlException e) {
             throw new IllegalArgumentException("line " + e.line() + ": " + e.getMessage(), e);
@@ -113,7 +121,7 @@ public final class OutputConfigReader {
         YamlConfigValuesReader reader =
                 new YamlConfigValuesReader(keys(hasOtlp, hasFlight), mistake -> found.add(mistake.text()));
         reader.read(fields, place);
-        OutputConfigEntry entry = new OutputConfigEntry(reader.settings(), origin);
+        OutputConfigEntry entry = new OutputConfigEntry(reader.settings(), origin, selectOf(fields));
 
         // After another mistake, such as a misspelt key, the endpoint may only seem to be missing.
         if (found.isEmpty()
@@ -143,6 +151,18 @@ public final class OutputConfigReader {
         }
         found.forEach(mistakes);
         return found.isEmpty() ? Optional.of(entry) : Optional.empty();
+    }
+
+    private static String selectOf(Fields entry) {
+        StringJoiner lines = new StringJoiner("\n");
+        entry.values().forEach((name, field) -> {
+            if (name.startsWith(SELECT + ".")) {
+                lines.add(YamlWriter.field(name.substring(SELECT.length() + 1), field.value()));
+            } else if (name.equals(SELECT) && field.value() instanceof Fields(Map<String, Field> keys, _)) {
+                keys.forEach((key, below) -> lines.add(YamlWriter.field(key, below.value())));
+            }
+        });
+        return lines.toString();
     }
 
     /// Whether a section is written, even if it is empty.

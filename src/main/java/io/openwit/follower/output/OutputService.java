@@ -57,8 +57,9 @@ public final class OutputService extends RecipientDeliveryService {
 
     /// An output as the console shows it.
     ///
+    /// @param select as [OutputConfigEntry#select]
     /// @param capped the groups that have exceeded a cap lately
-    public record Open(OutputConfig config, List<CapCounter.Capped> capped) {}
+    public record Open(OutputConfig config, String select, List<CapCounter.Capped> capped) {}
 
     /// Opens the followers. Nothing is sent before [#takeOver].
     ///

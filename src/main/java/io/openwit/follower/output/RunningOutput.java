@@ -188,7 +188,8 @@ final class RunningOutput {
             erasuresSeen = follower.erased().changes();
             counters.forEach(CapCounter::forgetCapped);
         }
-        return new OutputService.Open(config, counters.stream().flatMap(each -> each.capped().stream()).toList());
+        return new OutputService.Open(config, prepared.entry.select(),
+                counters.stream().flatMap(each -> each.capped().stream()).toList());
     }
 
     private void recordGaps() {

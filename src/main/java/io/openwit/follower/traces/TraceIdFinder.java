@@ -105,15 +105,16 @@ final class TraceIdFinder {
             if (counted.has(ofService)) {
                 return;
             }
-            long number = minute.count(minute.groupOfService(service));
+            CapCounter.Group group = minute.groupOfService(service);
+            long number = minute.count(group);
             if (number <= perMinute) {
                 counted.add(ofService, arrivalNanos + MINUTE_NANOS);
                 found.take(id, row);
             }
             if (number == perMinute) {
                 found.take(KeptTraceSampler.idOfLast(id), row);
-            } else if (number == perMinute + 1L) {
-                minute.name(sampler.key(), services.text(row), perMinute);
+            } else if (number > perMinute) {
+                minute.leftOut(group, sampler.key(), () -> services.text(row), perMinute);
             }
         };
     }

@@ -33,6 +33,8 @@ import io.openwit.follower.handoff.select.ServiceNameCondition;
 import io.openwit.follower.handoff.select.TraceSampler;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputConfig.Backend;
+import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.follower.output.OutputConfigReader;
 import io.openwit.follower.output.OutputSettings;
 import java.io.IOException;
 import java.net.URI;
@@ -234,6 +236,31 @@ class OutputConfigFactoryTest {
 
         assertThat(outputs).map(OutputConfig::selection).doesNotHaveDuplicates();
         assertThat(outputs.stream().map(output -> output.keyOf(output.selection(), "")).distinct()).hasSize(1);
+    }
+
+    @Test
+    void theTextOfASelectIsADraftWithTheSameMeaningAlsoBelowItsKey() throws Exception {
+        OutputConfigEntry entry = read("""
+                outputs:
+                  - name: a
+                    otlp: {endpoint: https://a, headers: {Key: s3cret}}
+                    select.sample: 0.25
+                    select:
+                      services: ["pay*", "null", "a, b", "$${x}"]
+                      exclude: {"a: b": [200]}
+                      where:
+                        logs: |
+                          body like '%"é\\\\%'
+                            or severity > 4
+                      cap: [{signal: logs, by: ["log_pattern(body)"], per_minute: 5}]
+                      omit: ["*"]
+                """).get(OutputSettings.OUTPUTS).getFirst();
+
+        assertThat(entry.select()).startsWith("sample: 0.25\nservices: [").doesNotContain(SECRET);
+        assertThat(List.of(entry.select(), "select:\n" + entry.select().indent(2), "select:\n" + entry.select()))
+                .map(draft -> OutputConfigFactory.selection(OutputConfigReader.ofDraft(draft)))
+                .containsOnly(OutputConfigFactory.selection(entry));
+        assertThat(OutputConfigFactory.selection(OutputConfigReader.ofDraft("{}"))).isEqualTo(OutputRowSelection.ALL);
     }
 
     @Test

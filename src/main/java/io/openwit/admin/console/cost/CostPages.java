@@ -26,14 +26,17 @@ import io.openwit.follower.sent.SentRecordOwner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Answers `/api/cost`, `/api/caps` and `/api/sent`. Thread-safe.
@@ -50,9 +53,10 @@ public final class CostPages {
     private final ArchiveScanner costs;
     private final ArchiveScanner traces;
 
-    private record Caps(List<String> outputs, List<CappedGroup> groups) {}
+    /// @param selects the YAML below `select`, by output; empty for a tenant
+    private record Caps(List<String> outputs, Map<String, String> selects, List<CappedGroup> groups) {}
 
-    private record CappedGroup(String output, TenantId tenant, String key, String group, int perMinute) {}
+    private record CappedGroup(String output, TenantId tenant, String key, String group, int perMinute, long count) {}
 
     /// @param threads gives a thread for a name
     public CostPages(
@@ -82,10 +86,13 @@ public final class CostPages {
 
     private Caps caps(AdminRequest request) {
         List<OutputService.Open> seen = outputsOf(request.caller());
-        return new Caps(seen.stream().map(output -> output.config().name()).toList(), seen.stream()
+        Map<String, String> selects = seen.stream().filter(_ -> request.caller().tenant().isEmpty())
+                .collect(Collectors.toMap(output -> output.config().name(), OutputService.Open::select));
+        return new Caps(seen.stream().map(output -> output.config().name()).toList(), selects, seen.stream()
                 .flatMap(output -> output.capped().stream().filter(each -> request.caller().maySee(each.tenant()))
-                        .map(each -> new CappedGroup(
-                                output.config().name(), each.tenant(), each.key(), each.group(), each.perMinute())))
+                        .map(each -> new CappedGroup(output.config().name(), each.tenant(), each.key(), each.group(),
+                                each.perMinute(), each.members())))
+                .sorted(Comparator.comparingLong(each -> -each.count))
                 .toList());
     }
 

@@ -39,6 +39,7 @@ record FlowCounterSnapshot(
                 Map.entry(metrics.quotaRefused, List.of("tenant", "quota")),
                 Map.entry(metrics.loopSeconds, List.of("loop", "state")),
                 Map.entry(metrics.followerRows, List.of("follower")),
+                Map.entry(metrics.outputRows, List.of("output", "result")),
                 Map.entry(metrics.walRows, List.of()),
                 Map.entry(metrics.walBytesWritten, List.of()),
                 Map.entry(metrics.storageRows, List.of()));

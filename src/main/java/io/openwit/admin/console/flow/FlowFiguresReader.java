@@ -80,7 +80,8 @@ final class FlowFiguresReader {
                 trends.computeIfAbsent(name, _ -> new BacklogGrowthMeter()).growth(window.last().nanos(), lagBytes,
                         age),
                 Optional.of(description).filter(own -> own.kind().equals(FollowerDescription.OUTPUT))
-                        .map(own -> OutputRowCounts.of(metrics, own.subject())));
+                        .map(own -> OutputRowCounts.of(metrics, own.subject(),
+                                window.rates(metrics.outputRows, own.subject()).getOrDefault("sent", 0.0))));
     }
 
     private GatewayFlow gateway(CounterRates window) {

@@ -4,17 +4,20 @@ import io.openwit.base.telemetry.Metrics;
 import io.prometheus.metrics.core.metrics.Counter;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// What an output has done with the accepted rows since the start of the node.
 ///
 /// @param accepted the sum of the others; the rows of the backlog are not among them
 /// @param leftOut by the first key of the output that leaves a row out
-public record OutputRowCounts(long accepted, long sent, long rejected, Map<String, Long> leftOut) {
-    public static OutputRowCounts of(Metrics metrics, String output) {
+/// @param sentPerSecond null if it is not known, as in the answer of an earlier release
+public record OutputRowCounts(long accepted, long sent, long rejected, Map<String, Long> leftOut,
+        @Nullable Double sentPerSecond) {
+    public static OutputRowCounts of(Metrics metrics, String output, @Nullable Double sentPerSecond) {
         Map<String, Long> results = sums(metrics.outputRows, output, "result");
         return new OutputRowCounts(
                 results.values().stream().mapToLong(Long::longValue).sum(), results.getOrDefault("sent", 0L),
-                results.getOrDefault("refused", 0L), sums(metrics.outputLeftOutRows, output, "key"));
+                results.getOrDefault("refused", 0L), sums(metrics.outputLeftOutRows, output, "key"), sentPerSecond);
     }
 
     private static Map<String, Long> sums(Counter counter, String output, String label) {

@@ -180,6 +180,9 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
 
     private void answered(TimedFlightPutStream stream, FlightDelivery delivery, long now) {
         stream.sendQueue.recovered();
+        if (delivery.state() instanceof FlightDelivery.InFlight sent) {
+            context.recipient.countBytes(delivery.signal, sent.bytes());
+        }
         stream.answered(delivery, now);
         endTransfer(delivery, "");
         delivery.moveTo(new FlightDelivery.Stored());

@@ -71,6 +71,7 @@ final class OutputTelemetry implements OtlpSender.Observer {
             };
             metrics.outputRequests.labelValues(name, result).inc();
             if (reply instanceof BackendRequestOutcome.Taken answer) {
+                recipient.countBytes(signal, bytes);
                 taken(signal, firstBatch, rows, answer);
             } else {
                 spans.forEach(span -> span.failed(result));

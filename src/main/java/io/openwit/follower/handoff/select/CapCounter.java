@@ -3,11 +3,15 @@ package io.openwit.follower.handoff.select;
 import com.google.common.base.Ascii;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.TenantId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedMap;
+import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Counts the members of groups in each minute of arrival, and remembers which groups have exceeded their cap.
@@ -24,7 +28,7 @@ public final class CapCounter {
     private static final int MAX_SERVICE_GROUPS = 1 << 13;
     private static final long MINUTE_NANOS = 60_000_000_000L;
 
-    /// Capped groups that are named: in all, and of one tenant and cap in a minute.
+    /// Capped groups that are named: in all, and of one tenant and cap in a minute. The largest ones stay.
     private static final int MAX_NAMED = 256;
     private static final int MAX_NAMED_IN_A_MINUTE = 20;
     private static final int MAX_NAME_CHARS = 300;
@@ -36,17 +40,24 @@ public final class CapCounter {
     private int serviceGroups;
     private long latestMinute = Long.MIN_VALUE;
 
-    /// When each group has last exceeded its cap, by the monotonic clock; the oldest first. Guarded by itself.
-    private final SequencedMap<Capped, Long> named = new LinkedHashMap<>();
+    /// Guarded by itself.
+    private final Map<Group, Named> named = new HashMap<>();
 
     /// @param key of `select`
     /// @param group its values; users' text
-    public record Capped(TenantId tenant, String key, String group, int perMinute) {}
+    /// @param members rows or traces, in the fuller one of the latest minutes
+    public record Capped(TenantId tenant, String key, String group, int perMinute, long members) {}
+
+    /// @param nanos when the group was named, by the monotonic clock
+    private record Named(TenantId tenant, String key, String group, int perMinute, long nanos) {}
 
     private record Owner(int cap, TenantId tenant) {}
 
     /// The members of a group in one minute.
     public static final class Group {
+        private static final Comparator<Group> BY_MEMBERS = Comparator.comparingLong(group -> group.members);
+
+        /// [#capped] may read a stale value.
         private long members;
     }
 
@@ -87,12 +98,23 @@ public final class CapCounter {
         }
     }
 
-    /// The groups that have exceeded their cap in the last two minutes. Thread-safe.
+    /// The groups that have exceeded their cap in the last two minutes, the largest first. Thread-safe.
     public List<Capped> capped() {
+        List<Capped> all = new ArrayList<>();
         synchronized (named) {
-            named.values().removeIf(nanos -> clocks.monotonicNanos() - nanos > NAMED_NANOS);
-            return List.copyOf(named.keySet());
+            forgetStale();
+            named.forEach((group, name) -> all
+                    .add(new Capped(name.tenant, name.key, name.group, name.perMinute, group.members)));
         }
+        all.sort(Comparator.comparingLong(each -> -each.members));
+        Set<List<?>> seen = new HashSet<>();
+        all.removeIf(each -> !seen.add(List.of(each.tenant, each.key, each.group, each.perMinute)));
+        return all;
+    }
+
+    private void forgetStale() {
+        long now = clocks.monotonicNanos();
+        named.values().removeIf(name -> now - name.nanos > NAMED_NANOS);
     }
 
     public final class Minute {
@@ -101,7 +123,7 @@ public final class CapCounter {
         private final Map<Long, Group> byValues = new HashMap<>();
         private final Map<Long, Group> byService = new HashMap<>();
         private final Group rest = new Group();
-        private int namedGroups;
+        private final Set<Group> largest = new HashSet<>();
 
         /// Whether a batch has come since the latest minute began.
         private boolean isUsed;
@@ -139,15 +161,25 @@ public final class CapCounter {
             return ++group.members;
         }
 
-        /// Call this for the first member of a group that is left out.
-        public void name(String key, String group, int perMinute) {
-            if (namedGroups++ < MAX_NAMED_IN_A_MINUTE) {
-                String shown = Ascii.truncate(group, MAX_NAME_CHARS, "…");
-                synchronized (named) {
-                    named.putLast(new Capped(tenant, key, shown, perMinute), clocks.monotonicNanos());
-                    if (named.size() > MAX_NAMED) {
-                        named.pollFirstEntry();
-                    }
+        /// Call this for each member that is left out. A group competes for a name whenever their number has doubled.
+        public void leftOut(Group group, String key, Supplier<String> name, int perMinute) {
+            if (Long.bitCount(group.members - perMinute) != 1) {
+                return;
+            }
+            synchronized (named) {
+                if (largest.add(group) && largest.size() > MAX_NAMED_IN_A_MINUTE) {
+                    Group smallest = Collections.min(largest, Group.BY_MEMBERS);
+                    Group leaving = smallest.members < group.members ? smallest : group;
+                    largest.remove(leaving);
+                    named.remove(leaving);
+                }
+                if (largest.contains(group)) {
+                    String shown = Ascii.truncate(name.get(), MAX_NAME_CHARS, "…");
+                    named.put(group, new Named(tenant, key, shown, perMinute, clocks.monotonicNanos()));
+                    forgetStale();
+                }
+                if (named.size() > MAX_NAMED) {
+                    named.remove(Collections.min(named.keySet(), Group.BY_MEMBERS));
                 }
             }
         }

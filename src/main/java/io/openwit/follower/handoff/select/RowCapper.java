@@ -71,15 +71,16 @@ public final class RowCapper {
                 continue;
             }
             CapCounter.Group own = minute.group(hashOf(by, row));
-            long number = minute.count(own != null ? own : minute.groupOfService(services.hash(row)));
+            CapCounter.Group group = own != null ? own : minute.groupOfService(services.hash(row));
+            long number = minute.count(group);
             if (number == cap.perMinute()) {
                 choice.lastBeforeCap().set(row);
             } else if (number > cap.perMinute()) {
                 wanted.clear(row);
                 leftOut++;
-            }
-            if (number == cap.perMinute() + 1L) {
-                minute.name(RowCap.KEY, own != null ? nameOf(cap, by, row) : "further groups of " + services.text(row),
+                int at = row;
+                minute.leftOut(group, RowCap.KEY,
+                        () -> own != null ? nameOf(cap, by, at) : "further groups of " + services.text(at),
                         cap.perMinute());
             }
         }

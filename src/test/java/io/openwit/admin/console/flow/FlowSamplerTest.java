@@ -24,6 +24,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
 import io.openwit.follower.FollowerDescription;
+import io.openwit.follower.output.OutputService;
 import io.openwit.follower.output.StorageHandoffService;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.wal.ManualClocks;
@@ -88,6 +89,23 @@ class FlowSamplerTest {
 
         seconds(20, () -> accept(ACME, 1));
         assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void anOutputHasTheRateOfTheRowsThatItSends() {
+        FollowerDescription output = OutputService.part("vendor", "http://vendor", true);
+        FlowFiguresReader reader = new FlowFiguresReader(
+                new PipelineStages(false, Optional.empty(), () -> List.of(output), false, Map::of, _ -> 0), telemetry);
+        reader.read(0, MemberState.READY);
+        metrics.followerRows.labelValues(output.name()).inc(300);
+        metrics.outputRows.labelValues("vendor", "logs", "sent").inc(60);
+        metrics.outputRows.labelValues("vendor", "traces", "sent").inc(40);
+        metrics.outputRows.labelValues("vendor", "logs", "left_out").inc(200);
+
+        FlowFigures.FollowerFlow flow = reader.read(1_000_000_000L, MemberState.READY).followers().getFirst();
+
+        assertThat(flow.rowsPerSecond()).isEqualTo(300);
+        assertThat(flow.output().orElseThrow().sentPerSecond()).isEqualTo(100);
     }
 
     @Test

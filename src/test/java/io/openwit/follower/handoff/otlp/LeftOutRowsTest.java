@@ -204,6 +204,8 @@ class LeftOutRowsTest {
                 random,
                 output.clocks).run(_ -> {});
 
+        assertThat(output.telemetry.metrics().outputBytes.labelValues("out", "logs").getLongValue())
+                .isEqualTo(bytes[0]);
         assertThat(report.total().rows()).isEqualTo(ends.size()).isGreaterThan(output.taken.size());
         assertThat(List.of(report.wouldSend(), report.sent()))
                 .containsOnly(Optional.of(new CostReport.Total(output.taken.size(), bytes[0])));

@@ -63,6 +63,26 @@ class RowCapperTest {
     }
 
     @Test
+    void cappedGroupsAreListedByTheirRowsAlsoIfTheLargestComesLast() throws Exception {
+        RowCapper capper = capper(cap("body != ''", 1, "body"));
+        for (int group = 0; group < 100; group++) {
+            choose(capper, open("small" + group, "small" + group), ACME, 0);
+        }
+        for (int batch = 0; batch < 50; batch++) {
+            choose(capper, open("medium", "storm", "storm", "storm"), ACME, 0);
+        }
+        for (int tenant = 0; tenant < 300; tenant++) {
+            choose(capper, open("small", "small"), new TenantId("t" + tenant), 0);
+        }
+        choose(capper, open("storm", "storm", "storm", "storm"), ACME, MINUTE);
+
+        List<CapCounter.Capped> capped = capper.counter().capped();
+
+        assertThat(capped).hasSizeLessThanOrEqualTo(256).map(each -> each.group() + " " + each.members())
+                .startsWith("storm 150", "medium 50").doesNotContain("storm 4");
+    }
+
+    @Test
     void theLastRowGetsItsMarkAmongItsAttributesWhateverTheirTypes() throws Exception {
         List<List<KeyValue>> attributes = List.of(
                 List.of(), List.of(entry("a", "x"), entry("z", "y")), List.of(entry("a", number(1)), entry("z", "y")),
