@@ -1,9 +1,12 @@
 package io.openwit.config;
 
+import static io.openwit.base.keys.YamlWriter.scalar;
+import static io.openwit.base.keys.YamlWriter.value;
 import static java.util.stream.Collectors.joining;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.YamlWriter;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.gateway.rules.ValidationSchemaReader;
@@ -12,13 +15,10 @@ import io.openwit.wire.rules.TenantAttributeSchema;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 
 /// Writes the sections `validation` and `normalisation` of a configuration as YAML. A configuration file and a
 /// [DraftRulesReader] read the text back to the same values.
 public final class RowRulesYamlWriter {
-    private static final Pattern PLAIN = Pattern.compile("(?!(?i:null)$)\\w[\\w.-]*");
-
     /// YAML needs a `?` before a key of more than 1,024 characters.
     private static final int MAX_SIMPLE_KEY = 1000;
 
@@ -100,7 +100,7 @@ public final class RowRulesYamlWriter {
         entry(3, "attributes", "");
         new TreeMap<>(entry.schema().attributes())
                 .forEach((key, declared) -> entry(4, key,
-                        ValidationSchemaReader.show(declared, RowRulesYamlWriter::value)));
+                        ValidationSchemaReader.show(declared, YamlWriter::value)));
         entry(3, "unknown", ValidationSchemaReader.label(entry.schema().unknown()));
     }
 
@@ -112,28 +112,5 @@ public final class RowRulesYamlWriter {
                 .append(name.length() > MAX_SIMPLE_KEY ? "? " + name + "\n" + indent : name)
                 .append(value.isEmpty() ? ":" : ": " + value)
                 .append('\n');
-    }
-
-    /// [YamlReader] expands variables in values, but not in keys.
-    private static String value(String text) {
-        return scalar(text.replace("${", "$${"));
-    }
-
-    private static String scalar(String text) {
-        if (PLAIN.matcher(text).matches()) {
-            return text;
-        }
-        return text.codePoints().mapToObj(RowRulesYamlWriter::escaped).collect(joining("", "\"", "\""));
-    }
-
-    private static String escaped(int character) {
-        if (character == '"' || character == '\\') {
-            return "\\" + (char) character;
-        }
-        boolean isReadable = (character >= ' ' && character <= '~') || Character.isLetterOrDigit(character);
-        if (isReadable) {
-            return Character.toString(character);
-        }
-        return String.format(Character.isBmpCodePoint(character) ? "\\u%04x" : "\\U%08x", character);
     }
 }

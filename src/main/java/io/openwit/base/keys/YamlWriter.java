@@ -9,42 +9,50 @@ import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.keys.YamlValue.Text;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Writes values in one line each, so that [YamlReader] reads the same values.
 public final class YamlWriter {
     private static final Pattern PLAIN = Pattern.compile("(?!(?i:null)$)\\w[\\w.-]*");
-    private static final Pattern ESCAPED = Pattern.compile("[\"\\\\\\p{C}\\p{Zl}\\p{Zp}]");
 
     private YamlWriter() {}
 
     /// `NAME: VALUE`.
     public static String field(String name, YamlValue value) {
-        return text(name) + ": " + value(value);
+        return scalar(name) + ": " + line(value);
     }
 
-    /// A text in double quotes. The reader would take an unescaped `${` for a variable.
-    public static String quoted(String text) {
-        return ESCAPED.matcher(text.replace("${", "$${"))
-                .replaceAll(found -> Matcher.quoteReplacement(switch (found.group()) {
-                    case "\"", "\\" -> "\\" + found.group();
-                    default -> "\\U%08x".formatted(found.group().codePointAt(0));
-                })).transform(escaped -> '"' + escaped + '"');
-    }
-
-    private static String value(YamlValue value) {
+    private static String line(YamlValue value) {
         return switch (value) {
             case Empty _ -> "null";
-            case Text(String text, _) -> text(text);
+            case Text(String text, _) -> value(text);
             case Items(List<YamlValue> items, _) ->
-                items.stream().map(YamlWriter::value).collect(joining(", ", "[", "]"));
+                items.stream().map(YamlWriter::line).collect(joining(", ", "[", "]"));
             case Fields(Map<String, Field> fields, _) -> fields.entrySet().stream()
                     .map(each -> field(each.getKey(), each.getValue().value())).collect(joining(", ", "{", "}"));
         };
     }
 
-    private static String text(String text) {
-        return PLAIN.matcher(text).matches() ? text : quoted(text);
+    /// [YamlReader] expands variables in values, but not in keys.
+    public static String value(String text) {
+        return scalar(text.replace("${", "$${"));
+    }
+
+    public static String scalar(String text) {
+        if (PLAIN.matcher(text).matches()) {
+            return text;
+        }
+        return text.codePoints().mapToObj(YamlWriter::escaped).collect(joining("", "\"", "\""));
+    }
+
+    private static String escaped(int character) {
+        if (character == '"' || character == '\\') {
+            return "\\" + (char) character;
+        }
+        boolean isReadable = (character >= ' ' && character <= '~') || Character.isLetterOrDigit(character);
+        if (isReadable) {
+            return Character.toString(character);
+        }
+        return String.format(Character.isBmpCodePoint(character) ? "\\u%04x" : "\\U%08x", character);
     }
 }

@@ -247,7 +247,7 @@ class OutputConfigFactoryTest {
                     select.sample: 0.25
                     select:
                       services: ["pay*", "null", "a, b", "$${x}"]
-                      exclude: {"a: b": [200]}
+                      exclude: {"a: ${b}": [200]}
                       where:
                         logs: |
                           body like '%"é\\\\%'
