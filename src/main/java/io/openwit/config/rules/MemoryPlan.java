@@ -189,6 +189,12 @@ public record MemoryPlan(
                 .getVMOption("MaxHeapSize").getValue());
     }
 
+    /// What a scan for the console may hold of a sent record: half of the quarter of the heap that requests, outputs
+    /// and derived series leave free.
+    public static long consoleNotesBytes(long heapBytes) {
+        return heapBytes / 8;
+    }
+
     /// Whether a heap has room for the outputs beside the requests.
     static boolean holdsOutputs(Config config, long heapBytes) {
         return OutputMemoryEstimate.heapBytes(config) == 0 || heapBesideOutputs(config, heapBytes) >= 0;

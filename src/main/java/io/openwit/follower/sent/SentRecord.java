@@ -25,11 +25,20 @@ import org.jspecify.annotations.Nullable;
 public final class SentRecord {
     private static final Rows UNKNOWN = new Rows(false, false, new BitSet(), new BitSet());
 
+    /// The heap for the notes on one batch, without the bits of its rows.
+    private static final int BATCH_BYTES = 256;
+
+    /// A slot and its two neighbours are loaded at a time.
+    private static final int LOADED_SLOTS = 3;
+
     private final SentRecordOwner output;
     private final List<SentRecordStore> stores;
     private final Predicate<BatchId> isAsked;
     private final Consumer<String> damages;
     private final Map<Place, Map<BatchId, Notes>> loaded = new HashMap<>();
+    private long maxSlotBytes = Long.MAX_VALUE;
+    private long slotBytes;
+    private boolean hasReportedLimit;
 
     /// What has become of the rows of a batch. The caller does not change the sets.
     ///
@@ -84,6 +93,12 @@ public final class SentRecord {
         this.damages = damages;
     }
 
+    /// Limits the heap for the notes of each node. Further batches count as unknown, and `damages` is told.
+    public SentRecord limitedTo(long bytes) {
+        maxSlotBytes = bytes / LOADED_SLOTS;
+        return this;
+    }
+
     public Rows of(BatchId batch, long arrivalNanos) throws IOException {
         Place place = new Place(batch.node(), SentFileName.slotOf(arrivalNanos));
         Map<BatchId, Notes> batches = loaded.get(place);
@@ -105,10 +120,11 @@ public final class SentRecord {
         }
         files.sort(Comparator.comparing(file -> !hasAccount(file.owner.orElseThrow())));
         Map<BatchId, Notes> batches = new HashMap<>();
+        slotBytes = 0;
         for (SentFileFormat.Content file : files) {
             SentRecordOwner owner = file.owner.orElseThrow();
             file.forEach(note -> {
-                if (isAsked.test(note.batch())) {
+                if (isAsked.test(note.batch()) && hasRoomFor(note, batches)) {
                     Notes notes = batches.computeIfAbsent(note.batch(), _ -> new Notes());
                     if (hasAccount(owner) || owner.isRestore() || !notes.isPassedInAccount) {
                         notes.add(note, owner.isRestore(), hasAccount(owner));
@@ -117,6 +133,21 @@ public final class SentRecord {
             });
         }
         return batches;
+    }
+
+    /// A batch gets all its notes or none.
+    private boolean hasRoomFor(SentNote note, Map<BatchId, Notes> batches) {
+        boolean isNew = !batches.containsKey(note.batch());
+        if (isNew && slotBytes >= maxSlotBytes) {
+            if (!hasReportedLimit) {
+                damages.accept("the sent record has more batches than fit in the node's memory, so it is unknown here"
+                        + " whether some rows were sent; `openwit cost` reads the whole record");
+            }
+            hasReportedLimit = true;
+            return false;
+        }
+        slotBytes += (isNew ? BATCH_BYTES : 0) + note.rows().size() / Byte.SIZE;
+        return true;
     }
 
     /// Empty if the file says nothing about this output.

@@ -74,6 +74,22 @@ class SentRecordTest {
     }
 
     @Test
+    void aLimitedRecordHasAllNotesOfItsFirstBatchesAndReportsThatItLacksTheOthers() throws IOException {
+        write(VENDOR, Stream.concat(
+                IntStream.range(0, 1_000).mapToObj(batch -> note(TAKEN, batch, rows(0))),
+                IntStream.range(0, 1_000).mapToObj(batch -> note(PASSED, batch, rows()))).toArray(SentNote[]::new));
+        SentRecord record = new SentRecord(VENDOR, List.of(new SentRecordDirectory(disk, archive, VENDOR, random)),
+                _ -> true, damages::add).limitedTo(3 * 100 * 264);
+
+        for (int batch = 0; batch < 1_000; batch++) {
+            SentRecord.Rows rows = record.of(id(batch), ARRIVAL);
+            assertThat(rows.isPassed()).isEqualTo(batch < 100);
+            assertThat(rows.sent()).isEqualTo(batch < 100 ? rows(0) : rows());
+        }
+        assertThat(damages).singleElement().asString().contains("more batches than fit");
+    }
+
+    @Test
     void theRecordFollowsARenameOrANewKeyAndNotASwapOfNames() throws IOException {
         write(VENDOR, note(TAKEN, 1, rows(0)), note(PASSED, 1, rows()));
         write(new SentRecordOwner("other", "here", "key2", false), note(TAKEN, 1, rows(1)), note(PASSED, 1, rows()));
