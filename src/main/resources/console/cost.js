@@ -21,11 +21,16 @@ const DIMENSIONS = {
   span_name: 'Span name',
   metric: 'Metric',
   attribute_key: 'Attribute key',
+  resource_key: 'Resource key',
 };
 
 export function openCost(root, {from = '1h', output = ''}, visit) {
-  const [controls, capped, figures] = [h(''), h(''), h('.stack')];
-  show(root, heading('Cost', 'What the archive holds, in bytes of uncompressed OTLP.'), controls, capped, figures);
+  const [reach, controls, capped, figures] = [h('span'), h(''), h(''), h('.stack')];
+  const subtitle = ['What the archive holds, in bytes of uncompressed OTLP. ', reach];
+  show(root, heading('Cost', subtitle), controls, capped, figures);
+  visit.onFlow(({archive_reach_seconds: seconds}) =>
+    patch(reach, seconds > 0 && `It reaches back ${format.duration(seconds)}.`),
+  );
   if (!visit.flow.has.wal) {
     show(figures, empty('This node has no archive', 'Open the console of an ingest node.'));
     return;
@@ -75,7 +80,7 @@ function question(submit, {from, output}, outputs, selects) {
     values => submit({...values, draft: draftOf()}),
     field('Time', choice('from', from, PERIODS)),
     field('Output', outputChoice),
-    selects && field('Draft of select', box),
+    selects && field('Draft selection', box),
     h('button.primary', 'Count'),
   );
 }
@@ -103,20 +108,24 @@ function report(cost, output) {
   if (cost.total.rows === 0) {
     return [warnings, empty('No rows in this time range', 'A row is in the archive about a second after its arrival.')];
   }
-  const named = Object.entries(cost.by).filter(([, lines]) => lines.length > 0);
+  // With an output or a draft, the tables break down what it would send.
+  const prefix = cost.would_send_by ? 'Would send: ' : '';
+  const named = Object.entries(cost.would_send_by ?? cost.by).filter(([, lines]) => lines.length > 0);
+  const largest = cost.would_send_largest ?? cost.largest;
+  const kindOf = line => [h('small', DIMENSIONS[line.dimension]), nameOf(line)];
   return [
+    cost.would_send && bill(cost, output),
     warnings,
-    panel(
-      null,
-      h('p.total', h('b', format.bytes(cost.total.bytes)), `in ${format.plural(cost.total.rows, 'row')}`),
-      h('p.muted', `${format.time(cost.from)} to ${format.time(cost.to)}. ~ marks an estimate.`),
-      lineTable('Largest', cost.largest, line => [h('small', DIMENSIONS[line.dimension]), nameOf(line)]),
-    ),
-    cost.would_send && prediction(cost, output),
+    panel(null, !cost.would_send && [total(cost.total), period(cost)], lineTable(`${prefix}Largest`, largest, kindOf)),
     cost.suggestions.length > 0 && suggestions(cost.suggestions),
-    named.map(([dimension, lines]) => panel(null, lineTable(DIMENSIONS[dimension], lines.slice(0, LINES)))),
+    named.map(([dimension, lines]) => panel(null, lineTable(prefix + DIMENSIONS[dimension], lines.slice(0, LINES)))),
   ];
 }
+
+const total = ({bytes, rows}, rest) =>
+  h('p.total', h('b', format.bytes(bytes)), `in ${format.plural(rows, 'row')}`, rest);
+
+const period = ({from, to}) => h('p.muted', `${format.time(from)} to ${format.time(to)}. ~ marks an estimate.`);
 
 function nameOf({key, series, widest_attribute: widest, values}) {
   const width = widest === undefined ? '' : `, ~${format.short(values)} values of ${widest}`;
@@ -140,17 +149,23 @@ const lineTable = (title, lines, label = nameOf) =>
     ),
   );
 
-function prediction(cost, output) {
-  const line = (key, total) => ({key, ...total, share: total.bytes / cost.total.bytes, estimate: cost.read_share < 1});
+function bill(cost, output) {
+  const line = (key, size) => ({key, ...size, share: size.bytes / cost.total.bytes, estimate: cost.read_share < 1});
   const lost = cost.errors_left_out.rows;
   const lines = [
-    line('would send', cost.would_send),
     output && line('has sent', cost.sent),
     output && cost.sent_unknown.rows > 0 && line('not processed yet, or without a record', cost.sent_unknown),
+    line('the node has received', cost.total),
+    line('this selection would send', cost.would_send),
   ];
   return panel(
     output ? `Output ${output}` : 'Draft',
-    lineTable('Selection', lines.filter(Boolean), each => each.key),
+    total(
+      output ? cost.sent : cost.would_send,
+      `${output ? ' were' : ' would be'} sent, of ${format.bytes(cost.total.bytes)} received`,
+    ),
+    period(cost),
+    lineTable('Sent and received', lines.filter(Boolean), each => each.key),
     h(`p.note.${lost ? 'warn' : 'ok'}`, `It would leave out ${format.count(lost)} error logs and failed spans.`),
     lost > 0 && lineTable('Errors left out', cost.errors_left_out_by.slice(0, LINES)),
   );
@@ -168,5 +183,5 @@ const suggestions = entries =>
       ),
       code(yaml),
     ]),
-    h('p.muted', 'The savings overlap. Put an entry into the draft to count exactly.'),
+    h('p.muted', 'The savings overlap. Put one into the draft, and count again.'),
   );

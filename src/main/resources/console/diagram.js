@@ -85,7 +85,7 @@ const isCopy = follower => follower.kind === 'copy';
 // An output reads more rows than it sends.
 const rateOf = follower => follower.rows?.sent_per_second ?? follower.rows_per_second;
 
-function followerStage(follower) {
+function followerStage(follower, reach) {
   return {
     id: follower.name,
     title: followerTitle(follower),
@@ -97,10 +97,12 @@ function followerStage(follower) {
       follower.failing || follower.age_seconds >= BEHIND_SECONDS
         ? `${boundOf(follower)}${format.short(follower.lag_rows)} waiting for ${format.duration(follower.age_seconds)}`
         : 'up to date',
+    note: follower.kind === 'archive' && reach > 0 && `reaches back ${format.duration(reach)}`,
   };
 }
 
-function columnsOf({doors: sources, rates, gateway, wal, followers, storage}) {
+function columnsOf({doors: sources, rates, gateway, wal, followers, storage, archive_reach_seconds: reach}) {
+  const stageOf = follower => followerStage(follower, reach);
   return [
     [
       'Sources',
@@ -140,11 +142,11 @@ function columnsOf({doors: sources, rates, gateway, wal, followers, storage}) {
               detail: `holds ${format.bytes(wal.used_bytes)}`,
             },
             // Answers wait for the copy, so it stands with the WAL.
-            ...followers.filter(isCopy).map(followerStage),
+            ...followers.filter(isCopy).map(stageOf),
           ]
         : [],
     ],
-    ['WAL readers', followers.filter(follower => !isCopy(follower)).map(followerStage)],
+    ['WAL readers', followers.filter(follower => !isCopy(follower)).map(stageOf)],
     [
       'Store',
       storage
@@ -175,13 +177,14 @@ function edgesOf({doors: sources, wal, followers}) {
   ];
 }
 
-function card({id, title, rate, load, detail, href}, level) {
+function card({id, title, rate, load, detail, note, href}, level) {
   return h(
     `a.card.${level}.${rate > 0 ? '' : 'quiet'}`,
     {href, 'data-stage': id},
     h('span.title', title),
     h('span.rate', format.short(rate), h('small', ' rows/s')),
     h('span.detail', detail),
+    note && h('span.detail', note),
     load && loadLine(load),
   );
 }

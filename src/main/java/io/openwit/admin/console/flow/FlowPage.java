@@ -80,7 +80,8 @@ public record FlowPage(FlowSampler sampler, Config config, Instant started, bool
                 flow.alarms().entrySet().stream()
                         .map(alarm -> new FlowPageResponse.Standing(
                                 alarm.getKey(), alarm.getValue(), Alarm.ofName(alarm.getKey()).remedy()))
-                        .toList());
+                        .toList(),
+                sampler.metrics.archiveReachSeconds.get());
     }
 
     private FlowPageResponse.Has has(PipelineStages stages) {

@@ -10,11 +10,13 @@ import org.jspecify.annotations.Nullable;
 /// a tenant, and its load is null before it has run.
 ///
 /// @param doors the sources; named `doors` because it is a released JSON field
+/// @param archiveReachSeconds how far back the archive on the node's disk reaches; 0 without one, or if it is empty
 public record FlowPageResponse(
         String node, String role, String version, String state, boolean ready, String time, String started,
         Asker viewer, Has has, @Nullable String httpUrl, Judgement verdict, @Nullable RowOutcomeCounts balance,
         @Nullable RowRates rates, List<SourceStage> doors, @Nullable GatewayStage gateway, @Nullable WalStage wal,
-        List<FollowerStage> followers, @Nullable StorageStage storage, List<Standing> alarms) {
+        List<FollowerStage> followers, @Nullable StorageStage storage, List<Standing> alarms,
+        double archiveReachSeconds) {
     record Asker(@Nullable String tenant, boolean operator, boolean authenticated) {}
 
     record Has(boolean gateway, boolean wal, boolean storage, boolean batches, boolean kafka, boolean letters) {}

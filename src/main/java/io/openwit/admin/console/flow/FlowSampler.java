@@ -7,6 +7,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.telemetry.ThrottleAlarm;
 import java.io.IOException;
@@ -43,6 +44,7 @@ public final class FlowSampler {
     private static final long STALE_NANOS = 30 * SAMPLE_NANOS;
 
     final PipelineStages stages;
+    final Metrics metrics;
     final FlowHistory history = new FlowHistory(5);
 
     /// Coarser, so that a thousand tenants take less than 4 MB.
@@ -72,6 +74,7 @@ public final class FlowSampler {
         this.stages = stages;
         this.state = state;
         this.clocks = clocks;
+        metrics = telemetry.metrics();
         reader = new FlowFiguresReader(stages, telemetry);
         alarms = new SampledAlarms(clocks, telemetry.alarms());
     }
