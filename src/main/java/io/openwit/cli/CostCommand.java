@@ -2,6 +2,7 @@ package io.openwit.cli;
 
 import io.openwit.admin.AdminPageJson;
 import io.openwit.base.disk.FileSystemDisk;
+import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.process.CommandException;
@@ -10,14 +11,21 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.CostText;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
+import io.openwit.config.ConfigOverrides;
+import io.openwit.config.ConfigReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.cost.CostReport;
 import io.openwit.follower.cost.CostScan;
 import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.follower.output.OutputSettings;
 import io.openwit.follower.traces.OutputSampling;
 import io.openwit.wal.BadSectorTolerantDisk;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +57,8 @@ final class CostCommand extends Subcommand {
     private OutputResendOptions.Configuration configuration = new OutputResendOptions.Configuration();
 
     @Option(names = "--output", paramLabel = "NAME",
-            description = "Estimates what this output would send. --config may be a draft.")
+            description = "Breaks down what this output would send. --config may be a draft. Default: the only output"
+                    + " of the given configuration.")
     private @Nullable String output;
 
     @Option(names = "--forward", paramLabel = "URL", description = "As for run: adds an output named forward.")
@@ -62,18 +71,16 @@ final class CostCommand extends Subcommand {
     public Integer call() throws CommandException, ConfigException {
         ArchiveSelection all = archiveOptions.selection();
         ArchiveSelection part = times.of(all, Optional.of("24h").filter(_ -> all.day().isEmpty()));
-        Optional<CostScan.Output> tried = Optional.empty();
-        if (output != null) {
-            OutputConfig config = configuration.output(output, Optional.ofNullable(forward));
-            tried = Optional.of(new CostScan.Output(config.selection(), config.recordOwner()));
-        }
+        List<String> notes = new ArrayList<>();
+        Optional<CostScan.Output> tried =
+                tried(notes).map(config -> new CostScan.Output(config.selection(), config.recordOwner()));
         CostReport report;
         try (ProgressBar bar = openBar("reading", Unit.ROWS); ObjectStore store = configuration.objects()) {
             ScannedArchive archive =
                     archiveOptions.scanned(new BadSectorTolerantDisk(new FileSystemDisk()), store, Optional.empty());
             report = new CostScan(
                     archive, new CostScan.Request(part, tried, Long.MAX_VALUE, OutputSampling.Context.MAX_IDS),
-                    new SplittableRandom(), new SystemClocks()).run(bar::add);
+                    new SplittableRandom(), new SystemClocks()).run(bar::add).with(List.of(), notes);
         } catch (IOException e) {
             throw archiveOptions.unreadable(e);
         }
@@ -84,5 +91,41 @@ final class CostCommand extends Subcommand {
         out().flush();
         report.missing().forEach(line -> tell("missing: " + line));
         return report.missing().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+    }
+
+    /// The output of `--output`, or else the only one of the given configuration.
+    ///
+    /// @param notes takes what the report does not cover of that configuration
+    private Optional<OutputConfig> tried(List<String> notes) throws CommandException, ConfigException {
+        Optional<String> url = Optional.ofNullable(forward);
+        Optional<OutputConfig> named =
+                output == null ? Optional.empty() : Optional.of(configuration.output(output, url));
+        if (!configuration.isGiven() && url.isEmpty()) {
+            return named;
+        }
+        try {
+            Config config = ConfigReader.read(Optional.<Path>ofNullable(spec.findOption("--config").getValue()),
+                    new ConfigOverrides(System.getenv(), spec.findOption("--set").getValue(), Optional.empty(), url),
+                    System::getenv, _ -> List.of());
+            if (config.written().map(Config.Setting::name)
+                    .anyMatch(key -> key.startsWith("normalisation.") || key.startsWith("derive."))) {
+                notes.add("`normalisation` and `derive` of this configuration are not counted: the archive has the rows"
+                        + " after the rules and with the derived metrics that the node had when they arrived.");
+            }
+            List<String> names = config.get(OutputSettings.OUTPUTS).stream().map(OutputConfigEntry::name).toList();
+            if (named.isEmpty() && names.size() == 1) {
+                notes.add("The figures are those of " + names.getFirst() + ", the only output of this configuration.");
+                return Optional.of(configuration.output(names.getFirst(), url));
+            }
+            if (named.isEmpty()) {
+                notes.add("No `select` is applied: " + (names.isEmpty() ? "this configuration has no output."
+                        : "choose one of " + String.join(", ", names) + " with --output."));
+            }
+        } catch (ConfigException e) {
+            // The configuration may be given only for the keys of a bucket, on a machine without the output's secrets.
+            notes.clear();
+            notes.add("No `select` is applied, because the configuration cannot be used here: " + e.getMessage());
+        }
+        return named;
     }
 }

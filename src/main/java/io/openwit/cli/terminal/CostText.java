@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// Writes a [CostReport] for a terminal. Each key stays on its line, and cannot steer the terminal.
 public final class CostText {
@@ -18,27 +19,22 @@ public final class CostText {
 
     public static List<String> lines(CostReport report) {
         if (report.total().rows() == 0) {
-            return List.of("no rows have arrived in this time range; change it with --from");
+            return Stream.concat(Stream.of("the archive has no rows in this time range; change it with --from"),
+                    report.notes().stream()).toList();
         }
         List<String> lines = new ArrayList<>();
-        lines.add(sizeOf(report.total()) + " as uncompressed OTLP, from " + report.from().orElseThrow() + " to "
-                + report.to().orElseThrow() + "; ~ marks an estimate");
-        table("largest", report.largest(), line -> wordsOf(line.dimension()) + ": " + keyOf(line), lines);
-        report.by().forEach((dimension, largest) -> table("by " + wordsOf(dimension), largest, CostText::keyOf, lines));
-        if (report.wouldSend().isPresent()) {
-            lines.add("");
-            lines.add("the output would send " + shareOf(report.wouldSend().get(), report));
-            lines.add("it has sent " + shareOf(report.sent().orElseThrow(), report) + report.sentUnknown()
-                    .filter(unknown -> unknown.rows() > 0)
-                    .map(unknown -> String.format(Locale.ROOT, "; it is unknown whether it has sent %,d more"
-                            + " rows", unknown.rows()))
-                    .orElse(""));
-            lines.add(String.format(Locale.ROOT, "it would leave out %,d error logs and failed spans",
-                    report.errorsLeftOut().orElseThrow().rows()));
-            table("errors left out", report.errorsLeftOutBy().orElseThrow(), CostText::keyOf, lines);
-        }
+        String received = sizeOf(report.total()) + " as uncompressed OTLP, from " + report.from().orElseThrow() + " to "
+                + report.to().orElseThrow() + "; ~ marks an estimate";
+        lines.addAll(report.wouldSend().isPresent() ? bill(report, received) : List.of(received));
+        lines.addAll(report.notes());
+        report.errorsLeftOutBy().ifPresent(errors -> table("errors left out", errors, CostText::keyOf, lines));
+        String subject = report.wouldSend().isPresent() ? "would send, " : "";
+        table(subject + "largest", report.wouldSendLargest().orElse(report.largest()),
+                line -> wordsOf(line.dimension()) + ": " + keyOf(line), lines);
+        report.wouldSendBy().orElse(report.by())
+                .forEach((name, largest) -> table(subject + "by " + wordsOf(name), largest, CostText::keyOf, lines));
         if (!report.suggestions().isEmpty()) {
-            lines.addAll(List.of("", "suggestions for select; the savings overlap"));
+            lines.addAll(List.of("", "suggestions for select; the savings overlap, so paste one and ask again"));
         }
         for (Suggestion entry : report.suggestions()) {
             lines.add(String.format(Locale.ROOT, "  # %s: saves ~%s (%s), %s", entry.title(),
@@ -46,8 +42,20 @@ public final class CostText {
                     droppedErrors(entry.errors())));
             entry.yaml().lines().forEach(line -> lines.add("  " + line));
         }
-        lines.addAll(report.notes());
         return lines;
+    }
+
+    private static List<String> bill(CostReport report, String received) {
+        String unknown = report.sentUnknown().filter(total -> total.rows() > 0)
+                .map(total -> String.format(Locale.ROOT, "; it is unknown whether it has sent %,d more rows",
+                        total.rows()))
+                .orElse("");
+        return List.of(
+                "the output has sent " + shareOf(report.sent().orElseThrow(), report) + unknown,
+                "the node has received " + received,
+                "with this select, the output would send " + shareOf(report.wouldSend().orElseThrow(), report),
+                String.format(Locale.ROOT, "it would leave out %,d error logs and failed spans",
+                        report.errorsLeftOut().orElseThrow().rows()));
     }
 
     private static String droppedErrors(long errors) {

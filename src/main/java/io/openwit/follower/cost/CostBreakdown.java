@@ -10,7 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Stream;
 
@@ -25,21 +24,19 @@ final class CostBreakdown {
     static final int LINES = 20;
     private static final int LARGEST = 5;
 
-    /// The tags and lengths of a short attribute.
-    private static final int ATTRIBUTE_BYTES = 8;
-
     /// Each level has four severity numbers, from 1.
     private static final List<OperandValue> LEVELS =
             Stream.of("none", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL").map(OperandValue::ofText).toList();
 
     final RowTally total = new RowTally();
-    final LargestKeys patterns = new LargestKeys("log_pattern", MAX_KEYS);
+    private final LargestKeys patterns = new LargestKeys("log_pattern", MAX_KEYS);
     private final LargestKeys signals = new LargestKeys("signal", MAX_KEYS);
     private final LargestKeys services = new LargestKeys("service", MAX_KEYS);
     private final LargestKeys levels = new LargestKeys("level", MAX_KEYS);
     private final LargestKeys spans = new LargestKeys("span_name", MAX_KEYS);
     private final LargestKeys metrics = new LargestKeys("metric", MAX_METRICS);
     private final LargestKeys keys = new LargestKeys("attribute_key", MAX_KEYS);
+    private final LargestKeys resourceKeys = new LargestKeys("resource_key", MAX_KEYS);
 
     void add(MeasuredRows measured) {
         DecodedBatchRows rows = measured.rows();
@@ -57,10 +54,13 @@ final class CostBreakdown {
                 countSeries(measured);
             }
         }
-        DecodedColumn attributes = rows.column("attributes");
-        IntFunction<LargestKeys.Entry> entries = keys.of(attributes.keys());
-        measured.counted().stream().forEach(row -> countKeys(attributes, row, entries));
-        keys.prune();
+        measured.countKeys(keys);
+        measured.countResourceKeys(resourceKeys);
+    }
+
+    long logsWithoutLevel() {
+        LargestKeys.Entry none = levels.find(LEVELS.getFirst().hash());
+        return none == null ? 0 : none.rows;
     }
 
     private void countLevels(MeasuredRows logs) {
@@ -88,22 +88,11 @@ final class CostBreakdown {
         }
     }
 
-    /// A number counts with the length of its digits.
-    private static void countKeys(DecodedColumn map, int row, IntFunction<LargestKeys.Entry> entries) {
-        DecodedColumn names = map.keys();
-        DecodedColumn values = map.mapValues();
-        for (int at = map.first(row); at < map.end(row); at++) {
-            LargestKeys.Entry entry = entries.apply(at);
-            entry.rows++;
-            entry.bytes += ATTRIBUTE_BYTES + names.length(at) + (values.isNull(at) ? 0 : values.length(at));
-        }
-    }
-
     /// @param scale as for [RowTally#total]
     Map<String, List<Line>> lines(double scale) {
         Map<String, List<Line>> by = new LinkedHashMap<>();
-        for (LargestKeys each : List.of(signals, services, levels, patterns, spans, metrics, keys)) {
-            by.put(each.dimension, each.lines(LINES, total, scale, each.equals(keys)));
+        for (LargestKeys each : List.of(signals, services, levels, patterns, spans, metrics, keys, resourceKeys)) {
+            by.put(each.dimension, each.lines(LINES, total, scale, each.equals(keys) || each.equals(resourceKeys)));
         }
         return by;
     }

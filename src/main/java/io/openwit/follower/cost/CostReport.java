@@ -3,30 +3,42 @@ package io.openwit.follower.cost;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The result of `openwit cost`, and a page of the admin port. Bytes are those of uncompressed OTLP.
 ///
 /// @param from the first arrival that was found, and `to` the last; empty without rows
 /// @param readShare of the rows; if it is below 1, all figures are scaled up and so are estimates
+/// @param total all rows that have arrived; `largest` and `by` break them down
 /// @param largest the largest lines of the dimensions that name a kind of row or a key
 /// @param by the largest lines of each dimension
-/// @param wouldSend by the selection of the output; like the next four, empty without an output
+/// @param wouldSend by the selection of the output; like the next six, empty without an output
+/// @param wouldSendLargest as `largest`, and `wouldSendBy` as `by`, for the rows as the output would send them
 /// @param sent what the sent record shows
 /// @param sentUnknown rows about which the record says nothing, or not yet
 /// @param errorsLeftOut error logs and failed spans that the selection would leave out
 /// @param errorsLeftOutBy their log patterns and span names
 /// @param missing what the archive or the record lacks in this time
-/// @param notes why a figure is an estimate
+/// @param notes why a figure is an estimate, and what the figures and the suggestions do not cover
 public record CostReport(
         Optional<String> from, Optional<String> to, double readShare, Total total, List<Line> largest,
-        Map<String, List<Line>> by, Optional<Total> wouldSend, Optional<Total> sent, Optional<Total> sentUnknown,
+        Map<String, List<Line>> by, Optional<Total> wouldSend, Optional<List<Line>> wouldSendLargest,
+        Optional<Map<String, List<Line>>> wouldSendBy, Optional<Total> sent, Optional<Total> sentUnknown,
         Optional<Total> errorsLeftOut, Optional<List<Line>> errorsLeftOutBy, List<Suggestion> suggestions,
         List<String> missing, List<String> notes) {
+
+    /// This report with further suggestions and notes.
+    public CostReport with(List<Suggestion> moreSuggestions, List<String> moreNotes) {
+        return new CostReport(from, to, readShare, total, largest, by, wouldSend, wouldSendLargest, wouldSendBy, sent,
+                sentUnknown, errorsLeftOut, errorsLeftOutBy,
+                Stream.concat(suggestions.stream(), moreSuggestions.stream()).toList(), missing,
+                Stream.concat(notes.stream(), moreNotes.stream()).toList());
+    }
 
     public record Total(long rows, long bytes) {}
 
     /// @param key users' text
-    /// @param share of all bytes
+    /// @param share of all bytes that its table breaks down
     /// @param estimate whether rows and bytes are not exact
     /// @param series of a metric; an estimate
     /// @param widestAttribute the attribute of a metric that has the most values, with an estimate of their number
@@ -34,7 +46,7 @@ public record CostReport(
             String dimension, String key, long rows, long bytes, double share, boolean estimate, Optional<Long> series,
             Optional<String> widestAttribute, Optional<Long> values) {}
 
-    /// An entry for `select`, and about what it alone would save.
+    /// Keys for `select`, and what they would save beside the other keys of the present `select`.
     ///
     /// @param yaml lines without control characters
     /// @param errors error logs and failed spans among the rows

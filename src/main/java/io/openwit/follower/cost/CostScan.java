@@ -2,7 +2,6 @@ package io.openwit.follower.cost;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.ArchiveScan.Joined;
@@ -24,26 +23,26 @@ import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 
-/// Reads a part of an archive once, and makes a [CostReport] of it. Owned by one thread, and used for one run.
+/// Makes a [CostReport] of a part of an archive. A first pass counts the rows, and a second one tries the suggestions
+/// that the counts have led to. Owned by one thread, and used for one run.
 public final class CostScan {
     private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
     private static final int MAX_MISSING_LINES = 20;
 
     private final ScannedArchive archive;
     private final Request request;
+    private final RandomGenerator random;
+    private final Clocks clocks;
+    private final OutputRowSelection selection;
     private final OtlpSizeMeter meter = new OtlpSizeMeter();
-    private final CostBreakdown breakdown = new CostBreakdown();
-    private final CostSuggestions suggestions;
-    private final Optional<Draft> draft;
+    private final SavingCandidates candidates = new SavingCandidates();
     private final Set<String> missing = new LinkedHashSet<>();
     private final LongSummaryStatistics arrivals = new LongSummaryStatistics();
-    private long unreadRows;
+    private boolean lacksTraces;
 
     /// @param output whose selection is tried
     /// @param maxRows beyond so many rows, only evenly spread minutes are read
@@ -53,33 +52,30 @@ public final class CostScan {
     /// @param owner names its sent record
     public record Output(OutputRowSelection selection, SentRecordOwner owner) {}
 
+    private interface RowCounter {
+        void add(Joined joined, DecodedBatchRows rows) throws IOException, MalformedBatchException;
+    }
+
     /// The counts for one output.
     private final class Draft {
-        private final PredictedOutput output;
+        private final PredictedOutput output = newOutput();
         private final SentRecord record;
-        private final RowTally wouldSend = new RowTally();
+        private final CostBreakdown wouldSend = new CostBreakdown();
         private final RowTally sent = new RowTally();
         private final RowTally unknown = new RowTally();
         private final RowTally errorsLeftOut = new RowTally();
-        private final LargestKeys patterns = new LargestKeys("log_pattern", CostBreakdown.MAX_KEYS);
         private final LargestKeys errors = new LargestKeys("error", CostBreakdown.MAX_KEYS);
 
-        Draft(PredictedOutput output, SentRecord record) {
-            this.output = output;
-            this.record = record;
+        Draft(SentRecordOwner owner) {
+            record = new SentRecord(owner, archive.sentRecord(owner, random), _ -> true, CostScan.this::noteMissing);
         }
 
         /// @return the rows that the output would send
         MeasuredRows add(Joined joined, MeasuredRows all) throws IOException, MalformedBatchException {
-            PredictedOutput.Chosen chosen = output.choose(joined, all.rows(), all.counted());
-            MeasuredRows sending =
-                    all.only(chosen.rows(), meter.measure(chosen.outgoing(all.rows()), joined.parts(), chosen.rows()));
-            wouldSend.addAll(sending, chosen.rows());
-            if (joined.signal() == Signal.LOGS) {
-                sending.countByKind(patterns);
-            }
+            MeasuredRows sending = output.measure(joined, all.rows(), output.choose(joined, all.rows()));
+            wouldSend.add(sending);
             BitSet lost = (BitSet) all.errors().clone();
-            lost.andNot(chosen.rows());
+            lost.andNot(sending.counted());
             errorsLeftOut.addAll(all, lost);
             all.only(lost, all.sizes()).countByKind(errors);
             BitSet confirmed = new BitSet();
@@ -90,8 +86,8 @@ public final class CostScan {
                     unknown.addAll(all, part.among(all.counted()));
                 }
             }
-            sent.addAll(confirmed.equals(chosen.rows()) ? sending
-                    : all.only(confirmed, meter.measure(all.rows(), joined.parts(), confirmed)), confirmed);
+            sent.addAll(confirmed.equals(sending.counted()) ? sending
+                    : all.only(confirmed, meter.measure(sending.rows(), joined.parts(), confirmed)), confirmed);
             return sending;
         }
     }
@@ -99,12 +95,14 @@ public final class CostScan {
     public CostScan(ScannedArchive archive, Request request, RandomGenerator random, Clocks clocks) {
         this.archive = archive;
         this.request = request;
-        Function<OutputRowSelection, PredictedOutput> outputs =
-                selection -> new PredictedOutput(selection, request.maxTraces, random, clocks);
-        suggestions =
-                new CostSuggestions(request.output.map(Output::selection).orElse(OutputRowSelection.ALL), outputs);
-        draft = request.output.map(own -> new Draft(outputs.apply(own.selection),
-                new SentRecord(own.owner, archive.sentRecord(own.owner, random), _ -> true, this::noteMissing)));
+        this.random = random;
+        this.clocks = clocks;
+        selection = request.output.map(Output::selection).orElse(OutputRowSelection.ALL);
+    }
+
+    private PredictedOutput newOutput() {
+        return new PredictedOutput(selection, Optional.empty(),
+                own -> new PredictedTraces(own, request.maxTraces, random, clocks), meter, clocks);
     }
 
     private void noteMissing(String line) {
@@ -113,26 +111,22 @@ public final class CostScan {
         }
     }
 
-    /// @param progress takes the number of rows that were just passed
+    /// @param progress takes the number of rows that were just passed, in each pass
     public CostReport run(LongConsumer progress) throws IOException {
         LongPredicate isRead = minutesToRead();
-        List<PredictedTraces> traces = Stream.concat(suggestions.outputs(), draft.stream().map(own -> own.output))
-                .flatMap(output -> output.traces.stream()).toList();
-        try (ArchiveScan scan = new ArchiveScan(archive, request.part, this::noteMissing);
-                TraceLookAhead ahead = new TraceLookAhead(archive, request.part, traces, isRead)) {
-            for (Joined joined = scan.next(); joined != null; joined = scan.next()) {
-                int rows = joined.rows().cardinality();
-                joined.parts().forEach(part -> arrivals.accept(part.batch().arrivalNanos()));
-                if (isRead.test(joined.parts().getFirst().batch().arrivalNanos())) {
-                    ahead.readFor(joined.parts().getLast().batch().arrivalNanos());
-                    add(joined);
-                } else {
-                    unreadRows += rows;
-                }
-                progress.accept(rows);
-            }
+        CostReport counts = count(isRead, progress);
+        if (arrivals.getCount() == 0) {
+            return counts;
         }
-        return report(traces.stream().anyMatch(PredictedTraces::isIncomplete));
+        // A tenant must not see the operator's conditions, which an edit repeats if it replaces them.
+        CostSuggestions suggestions = new CostSuggestions(newOutput(), new SelectEdits(selection, candidates).list()
+                .stream().filter(edit -> !edit.replaces() || request.part.tenant().isEmpty()).toList());
+        // The archive may have grown since the first pass.
+        read(request.part.between(request.part.fromArrivalNanos(), arrivals.getMax() + 1), suggestions.outputs(),
+                isRead, progress, suggestions::add);
+        return counts.with(suggestions.list(candidates.sentBytes(), 1 / counts.readShare()), !lacksTraces ? List.of()
+                : List.of("More than " + request.maxTraces + " traces would be kept or dropped at a time, so the"
+                        + " figures for `keep_traces` and `drop_traces` are rough."));
     }
 
     /// Whole minutes are read, so that caps and traces behave as they do with all rows.
@@ -153,41 +147,80 @@ public final class CostScan {
         return arrivalNanos -> every == 1 || (arrivalNanos / MINUTE_NANOS - first) % every == 0;
     }
 
-    private void add(Joined joined) throws IOException {
-        DecodedBatchRows rows = joined.open(_ -> true);
-        if (rows == null) {
-            return;
+    /// @return the number of rows in the minutes that were not read
+    private long read(ArchiveSelection part, List<PredictedOutput> outputs, LongPredicate isRead, LongConsumer progress,
+            RowCounter counter) throws IOException {
+        List<PredictedTraces> traces = outputs.stream().flatMap(output -> output.traces.stream()).distinct().toList();
+        long unreadRows = 0;
+        try (ArchiveScan scan = new ArchiveScan(archive, part, this::noteMissing);
+                TraceLookAhead ahead = new TraceLookAhead(archive, part, traces, isRead)) {
+            for (Joined joined = scan.next(); joined != null; joined = scan.next()) {
+                int rows = joined.rows().cardinality();
+                joined.parts().forEach(each -> arrivals.accept(each.batch().arrivalNanos()));
+                if (isRead.test(joined.parts().getFirst().batch().arrivalNanos())) {
+                    ahead.readFor(joined);
+                    add(joined, counter);
+                } else {
+                    unreadRows += rows;
+                }
+                progress.accept(rows);
+            }
         }
+        lacksTraces |= traces.stream().anyMatch(PredictedTraces::isIncomplete);
+        return unreadRows;
+    }
+
+    private static void add(Joined joined, RowCounter counter) throws IOException {
+        DecodedBatchRows rows = joined.open(_ -> true);
         try {
-            BitSet counted = joined.rows();
-            MeasuredRows all = MeasuredRows.of(rows, counted, meter.measure(rows, joined.parts(), counted));
-            breakdown.add(all);
-            suggestions.add(joined, draft.isPresent() ? draft.get().add(joined, all) : all);
+            if (rows != null) {
+                counter.add(joined, rows);
+            }
         } catch (MalformedBatchException e) {
             joined.damaged(e);
         }
     }
 
-    private CostReport report(boolean lacksTraces) {
-        RowTally total = breakdown.total;
+    /// The first pass. Its report has no suggestions.
+    private CostReport count(LongPredicate isRead, LongConsumer progress) throws IOException {
+        CostBreakdown received = new CostBreakdown();
+        Optional<Draft> draft = request.output.map(own -> new Draft(own.owner));
+        List<PredictedOutput> outputs = draft.stream().map(own -> own.output).toList();
+        long unreadRows = read(request.part, outputs, isRead, progress, (joined, rows) -> {
+            BitSet counted = joined.rows();
+            MeasuredRows all =
+                    MeasuredRows.of(rows, joined.parts(), counted, meter.measure(rows, joined.parts(), counted));
+            received.add(all);
+            candidates.add(all, draft.isPresent() ? draft.get().add(joined, all) : all);
+        });
+        RowTally total = received.total;
         double scale = unreadRows == 0 ? 1 : 1 + (double) unreadRows / Math.max(1, total.rows);
+        Optional<LongSummaryStatistics> times = Optional.of(arrivals).filter(own -> own.getCount() > 0);
+        Optional<CostBreakdown> wouldSend = draft.map(own -> own.wouldSend);
+        return new CostReport(
+                times.map(own -> ArchiveScan.timeOf(own.getMin())), times.map(own -> ArchiveScan.timeOf(own.getMax())),
+                1 / scale, total.total(scale), received.largest(scale), received.lines(scale),
+                wouldSend.map(own -> own.total.total(scale)), wouldSend.map(own -> own.largest(scale)),
+                wouldSend.map(own -> own.lines(scale)), draft.map(own -> own.sent.total(scale)),
+                draft.map(own -> own.unknown.total(scale)), draft.map(own -> own.errorsLeftOut.total(scale)),
+                draft.map(own -> own.errors.lines(CostBreakdown.LINES, total, scale, false)), List.of(),
+                List.copyOf(missing), notes(wouldSend.orElse(received).logsWithoutLevel(), scale));
+    }
+
+    private List<String> notes(long logsWithoutLevel, double scale) {
         List<String> notes = new ArrayList<>();
         if (scale > 1) {
             notes.add(String.format(Locale.ROOT, "All figures are estimates from %.1f %% of the rows, in evenly spread"
                     + " minutes. `openwit cost` reads all rows.", 100 / scale));
         }
-        if (lacksTraces) {
-            notes.add("More than " + request.maxTraces + " traces would be kept or dropped at a time, so the figures"
-                    + " for `keep_traces` and `drop_traces` are rough.");
+        if (logsWithoutLevel > 0) {
+            notes.add(String.format(Locale.ROOT, "Logs without a level: %,d. They may be errors, so the suggestions"
+                    + " keep them. `normalisation.parse` can read the level from the line.",
+                    Math.round(logsWithoutLevel * scale)));
         }
-        Optional<LongSummaryStatistics> times = Optional.of(arrivals).filter(own -> own.getCount() > 0);
-        return new CostReport(
-                times.map(own -> ArchiveScan.timeOf(own.getMin())), times.map(own -> ArchiveScan.timeOf(own.getMax())),
-                1 / scale, total.total(scale), breakdown.largest(scale), breakdown.lines(scale),
-                draft.map(own -> own.wouldSend.total(scale)), draft.map(own -> own.sent.total(scale)),
-                draft.map(own -> own.unknown.total(scale)), draft.map(own -> own.errorsLeftOut.total(scale)),
-                draft.map(own -> own.errors.lines(CostBreakdown.LINES, total, scale, false)),
-                suggestions.list(draft.map(own -> own.patterns).orElse(breakdown.patterns), scale),
-                List.copyOf(missing), notes);
+        if (!selection.omitted().keys().isEmpty()) {
+            notes.add("The bytes that the output has sent are counted as if it had always had this `omit`.");
+        }
+        return notes;
     }
 }

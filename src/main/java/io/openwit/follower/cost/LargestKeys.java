@@ -30,6 +30,9 @@ final class LargestKeys {
         final String key;
         private final boolean isLate;
 
+        /// Only for the key of an attribute: how often it is written.
+        long values;
+
         /// Only for a metric.
         @Nullable
         SeriesEstimate series;

@@ -1,10 +1,12 @@
 package io.openwit.follower.cost;
 
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.ArchiveScan.Part;
+import io.openwit.follower.archive.scan.OtlpSizeMeter;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.RowCapper;
 import io.openwit.follower.handoff.select.RowChoice;
@@ -17,7 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.random.RandomGenerator;
+import java.util.function.Function;
 
 /// Runs the selection of an output on archived rows, with the code that a running output uses. Owned by one thread.
 final class PredictedOutput {
@@ -26,7 +28,10 @@ final class PredictedOutput {
     /// Empty without `keep_traces` and `drop_traces`.
     final Optional<PredictedTraces> traces;
 
+    private final OutputRowSelection configured;
     private final OutputRowSelection selection;
+    private final Function<OutputRowSelection, PredictedTraces> newTraces;
+    private final OtlpSizeMeter meter;
     private final Clocks clocks;
 
     /// The caps hold for each node.
@@ -36,6 +41,10 @@ final class PredictedOutput {
     ///
     /// @param choices each covers some of them
     record Chosen(BitSet rows, List<RowChoice> choices) {
+        boolean changesRows() {
+            return choices.stream().anyMatch(RowChoice::changesRows);
+        }
+
         DecodedBatchRows outgoing(DecodedBatchRows stored) {
             DecodedBatchRows changed = stored;
             for (RowChoice choice : choices) {
@@ -45,14 +54,34 @@ final class PredictedOutput {
         }
     }
 
-    PredictedOutput(OutputRowSelection configured, int maxTraces, RandomGenerator random, Clocks clocks) {
+    /// @param known the traces of a selection that keeps and drops the same ones, or empty
+    PredictedOutput(OutputRowSelection configured, Optional<PredictedTraces> known,
+            Function<OutputRowSelection, PredictedTraces> newTraces, OtlpSizeMeter meter, Clocks clocks) {
+        this.configured = configured;
+        this.newTraces = newTraces;
+        this.meter = meter;
         this.clocks = clocks;
-        traces = configured.keptTraces().map(_ -> new PredictedTraces(configured, maxTraces, random, clocks));
-        selection = traces.map(PredictedTraces::selection).orElse(configured);
+        traces = known.or(() -> configured.keptTraces().map(_ -> newTraces.apply(configured)));
+        selection = traces.map(own -> configured.knowing(own::isKept)).orElse(configured);
     }
 
-    /// @param among stays unchanged
-    Chosen choose(ArchiveScan.Joined joined, DecodedBatchRows rows, BitSet among) {
+    /// An output with another selection. The two share their traces if they keep and drop the same ones.
+    PredictedOutput with(OutputRowSelection other) {
+        boolean isAlike =
+                other.keptTraces().equals(configured.keptTraces()) && other.dropping().equals(configured.dropping());
+        return new PredictedOutput(other, traces.filter(_ -> isAlike), newTraces, meter, clocks);
+    }
+
+    /// The chosen rows as the backend gets them.
+    MeasuredRows measure(ArchiveScan.Joined joined, DecodedBatchRows stored, Chosen chosen)
+            throws MalformedBatchException {
+        DecodedBatchRows rows = chosen.outgoing(stored);
+        return MeasuredRows.of(rows, joined.parts(), chosen.rows, meter.measure(rows, joined.parts(), chosen.rows));
+    }
+
+    /// Call this once for each batch, because the caps count its rows.
+    Chosen choose(ArchiveScan.Joined joined, DecodedBatchRows rows) {
+        BitSet among = joined.rows();
         Chosen chosen = new Chosen(new BitSet(), new ArrayList<>());
         List<Part> parts = selection.takes(joined.tenant(), joined.signal()) ? joined.parts() : List.of();
         // The batches of one minute are chosen together, because a choice has a cost whatever its size.

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// Reads the archive ahead of a [CostScan], and finds the kept and dropped traces of its selections, as the finder of a
 /// running output does. Owned by one thread.
@@ -30,7 +31,10 @@ final class TraceLookAhead implements Closeable {
     private final LongPredicate isRead;
     private final long aheadNanos;
     private final ArchiveScan scan;
-    private long readToNanos = Long.MIN_VALUE;
+
+    /// The batches that were read but not noted, because they arrived too late for the batch that is judged.
+    private ArchiveScan.@Nullable Joined next;
+    private boolean hasBegun;
 
     /// @param isRead tests the arrival of a batch
     TraceLookAhead(ScannedArchive archive, ArchiveSelection part, List<PredictedTraces> traces, LongPredicate isRead)
@@ -46,15 +50,23 @@ final class TraceLookAhead implements Closeable {
                 LongMath.saturatedAdd(part.toArrivalNanos(), aheadNanos)), _ -> {});
     }
 
-    /// Finds the traces that decide about a batch of this arrival.
-    void readFor(long arrivalNanos) throws IOException {
-        while (!traces.isEmpty() && readToNanos < arrivalNanos + aheadNanos) {
-            ArchiveScan.Joined joined = scan.next();
-            readToNanos = joined == null ? Long.MAX_VALUE : joined.parts().getFirst().batch().arrivalNanos();
-            if (joined != null && isRead.test(readToNanos)) {
-                note(joined);
+    /// Finds the traces that decide about these batches.
+    void readFor(ArchiveScan.Joined judged) throws IOException {
+        traces.forEach(each -> each.forgetBefore(firstArrivalOf(judged)));
+        if (!hasBegun && !traces.isEmpty()) {
+            hasBegun = true;
+            next = scan.next();
+        }
+        long untilNanos = judged.parts().getLast().batch().arrivalNanos() + aheadNanos;
+        for (; next != null && firstArrivalOf(next) < untilNanos; next = scan.next()) {
+            if (isRead.test(firstArrivalOf(next))) {
+                note(next);
             }
         }
+    }
+
+    private static long firstArrivalOf(ArchiveScan.Joined joined) {
+        return joined.parts().getFirst().batch().arrivalNanos();
     }
 
     private void note(ArchiveScan.Joined joined) throws IOException {

@@ -28,12 +28,17 @@ public final class PredictedTraces {
         newFinder = () -> new TraceIdFinder(selection, random, clocks);
         conditions = newFinder.get();
         kept = new KeptTraceSet(maxIds, random);
-        this.selection = selection.knowing(kept::has);
+        this.selection = selection;
     }
 
-    /// It knows the traces that were noted so far.
-    public OutputRowSelection selection() {
-        return selection;
+    /// As [KeptTraceSampler#isKept], for the traces that were noted so far.
+    public boolean isKept(long id) {
+        return kept.has(id);
+    }
+
+    /// Call this with the arrival of the next batch that is judged.
+    public void forgetBefore(long arrivalNanos) {
+        kept.forgetBefore(arrivalNanos);
     }
 
     /// A batch can be judged when the rows up to this long after it are noted.
@@ -48,7 +53,6 @@ public final class PredictedTraces {
 
     /// Takes one batch: the rows from `from` to before `end`.
     public void note(DecodedBatchRows rows, int from, int end, NodeId node, TenantId tenant, long arrivalNanos) {
-        kept.forgetBefore(arrivalNanos - waitNanos());
         finders.computeIfAbsent(node, _ -> newFinder.get()).find(rows, from, end, tenant, arrivalNanos,
                 (id, _) -> isFull |= !kept.add(id, arrivalNanos + KeptTraceGate.KEPT_NANOS));
     }

@@ -1,44 +1,29 @@
 package io.openwit.follower.cost;
 
 import static io.openwit.wire.otlp.OtlpRequests.entry;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
-import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.trace.v1.Span;
-import io.openwit.admin.AdminPageJson;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
-import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.ArchiveWriter;
 import io.openwit.follower.archive.scan.ScannedArchive;
-import io.openwit.follower.handoff.FollowedWal;
-import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;
 import io.openwit.wire.otlp.OtlpRequests;
-import io.openwit.wire.otlp.Reading;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -52,33 +37,24 @@ class CostScanTest {
     @TempDir
     Path data;
 
-    private final TestClocks clocks =
-            new TestClocks(
-                    Instant.now().minusSeconds(3_600).truncatedTo(ChronoUnit.MINUTES).toEpochMilli() * 1_000_000);
     private final Random random = new Random(Effort.SEED);
-
-    private FollowedWal wal;
-    private ArchiveWriter archive;
+    private CostArchive archive;
 
     @BeforeEach
     void open() throws IOException {
-        wal = new FollowedWal(data, clocks);
-        archive = new ArchiveWriter(
-                ArchiveConfig.at(data.resolve("archive"), 1 << 30), wal.follower(ArchiveWriter.NAME, true),
-                new FileSystemDisk(), clocks, random, new Telemetry(clocks, OpenTelemetry.noop()));
+        archive = new CostArchive(data, random);
     }
 
     @AfterEach
     void close() throws IOException {
         archive.close();
-        wal.close();
     }
 
     @Test
     void fivePlantedKindsOfWasteAreTheFiveLargestLines() throws Exception {
         plant();
 
-        CostReport report = cost();
+        CostReport report = archive.cost();
 
         assertThat(report.largest()).map(line -> line.dimension() + ": " + line.key()).containsExactlyInAnyOrder(
                 "level: DEBUG", "span_name: GET /healthz", "log_pattern: " + ODD + " *", "metric: cart.size",
@@ -97,12 +73,10 @@ class CostScanTest {
     @Test
     void eachSuggestionIsADraftThatSavesWhatItSays() throws Exception {
         plant();
-        CostReport report = cost();
+        CostReport report = archive.cost();
 
-        assertThat(report.suggestions()).hasSize(5).allSatisfy(entry -> {
-            Path draft = Files.writeString(data.resolve("draft.yaml"),
-                    "outputs:\n- name: x\n  otlp.endpoint: http://127.0.0.1:1\n  select:\n" + entry.yaml().indent(4));
-            CostReport tried = cost("--config", draft.toString(), "--output", "x");
+        assertThat(report.suggestions()).hasSize(6).allSatisfy(entry -> {
+            CostReport tried = archive.costWith(entry.yaml());
             assertThat(tried.wouldSend().orElseThrow().rows()).as(entry.yaml())
                     .isEqualTo(report.total().rows() - entry.rows());
             assertThat(tried.errorsLeftOut().orElseThrow().rows()).isEqualTo(entry.errors());
@@ -118,7 +92,7 @@ class CostScanTest {
             appendLogs(1_000, n -> log(n < 50 ? "early" : n < 100 ? late : word(), 9));
         }
 
-        assertThat(cost().by().get("log_pattern").subList(0, 2)).extracting("key", "rows", "estimate")
+        assertThat(archive.cost().by().get("log_pattern").subList(0, 2)).extracting("key", "rows", "estimate")
                 .containsExactly(tuple("early", 1_050L, false), tuple("late", 150L, true));
     }
 
@@ -126,11 +100,11 @@ class CostScanTest {
     void beyondItsRowsTheConsoleReadsWholeMinutesAndSaysSo() throws Exception {
         for (int minute = 0; minute < 8; minute++) {
             appendLogs(100, _ -> log("tick", 9));
-            clocks.advanceMillis(57_000);
+            archive.clocks.advanceMillis(57_000);
         }
 
         CostReport report = new CostScan(new ScannedArchive.OnDisk(new FileSystemDisk(), data),
-                new CostScan.Request(ArchiveSelection.ALL, Optional.empty(), 200, 16), random, clocks).run(_ -> {});
+                new CostScan.Request(ArchiveSelection.ALL, Optional.empty(), 200, 16), random, archive.clocks).run(_ -> {});
 
         assertThat(report.readShare()).isEqualTo(0.25);
         assertThat(report.by().get("log_pattern")).extracting("rows", "estimate").containsExactly(tuple(800L, true));
@@ -142,7 +116,7 @@ class CostScanTest {
         appendLogs(1_000, n -> log(ODD + " " + n, 9));
         appendLogs(300, n -> log(n < 150 ? "failed " + n : word(), n < 150 ? 17 : 9));
         appendLogs(30, _ -> log(word(), 9).addAttributes(entry("payload", "x".repeat(2_000))));
-        append(Signal.TRACES, OtlpRequests.traces(IntStream.range(0, 1_000).mapToObj(n -> {
+        archive.append(Signal.TRACES, OtlpRequests.traces(IntStream.range(0, 1_000).mapToObj(n -> {
             byte[] trace = new byte[16];
             random.nextBytes(trace);
             Span.Builder span = OtlpRequests.span().clearAttributes().clearParentSpanId()
@@ -154,7 +128,7 @@ class CostScanTest {
         IntStream.range(0, 1_400).forEach(n -> metric.getGaugeBuilder().addDataPointsBuilder().setAsInt(1)
                 .setTimeUnixNano(OtlpRequests.TIME + n).addAttributes(entry("user", "u" + n % 700))
                 .addAttributes(entry("zone", "a")));
-        append(Signal.METRICS, OtlpRequests.metrics(metric.build()));
+        archive.append(Signal.METRICS, OtlpRequests.metrics(metric.build()));
     }
 
     private String word() {
@@ -167,23 +141,7 @@ class CostScanTest {
     }
 
     private void appendLogs(int count, IntFunction<LogRecord.Builder> logs) throws Exception {
-        append(Signal.LOGS, OtlpRequests.logs(
+        archive.append(Signal.LOGS, OtlpRequests.logs(
                 IntStream.range(0, count).mapToObj(n -> logs.apply(n).build()).toArray(LogRecord[]::new)));
-    }
-
-    private void append(Signal signal, MessageLite request) throws Exception {
-        wal.append(new Reading(signal).read(request).seal());
-        for (int round = 0; round < 3; round++) {
-            archive.step();
-            clocks.advanceMillis(1_000);
-        }
-    }
-
-    private CostReport cost(String... options) throws Exception {
-        Ended ended = Ended.openwit(data,
-                Stream.concat(Stream.of("cost", data.toString(), "--format", "json"), Stream.of(options))
-                        .toArray(String[]::new));
-        assertThat(ended.code()).as(ended.errors()).isZero();
-        return AdminPageJson.read(new ByteArrayInputStream(ended.out().getBytes(UTF_8)), CostReport.class);
     }
 }

@@ -1,0 +1,62 @@
+package io.openwit.follower.cost;
+
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The conditions with which a suggestion spares the rows that may show an error, also rows that `cost` has not seen.
+///
+/// A row is spared if it meets any term of a list. A term with the result null spares no row, so a term that must
+/// spare a row without some value names that case.
+final class ErrorConditions {
+    /// Source: OpenTelemetry semantic conventions for HTTP, the stable name and the former one.
+    private static final String HTTP_STATUS = "attributes['http.response.status_code'], attributes['http.status_code']";
+
+    static final String ERROR_LEVEL = "severity >= 17";
+
+    static final List<String> FAILED_SPAN =
+            List.of("status_code = 2", "exception_type is not null", "coalesce(" + HTTP_STATUS + ") >= 500");
+
+    /// A root span that has answered a probe with success. Python's `http.target` includes the query.
+    static final List<String> PASSED_HEALTH_CHECK = List.of(
+            "parent_span_id is null and coalesce(status_code, 0) != 2",
+            "coalesce(" + HTTP_STATUS + ", '200') < 400",
+            "split_part(split_part(coalesce(attributes['url.path'], attributes['http.target'],"
+                    + " attributes['http.route'], name), '?', 1), '/', -1)\n    in ('health', 'healthz', 'healthcheck',"
+                    + " 'ready', 'readyz', 'readiness', 'live', 'livez', 'liveness', 'ping')");
+
+    /// Many access logs have one level for all requests, and the pattern of a line lacks its status.
+    private static final List<String> FAILURE_IN_LOG = List.of(
+            "coalesce(" + HTTP_STATUS + ", attributes['status'], attributes['status_code'], '') like '5%'",
+            "coalesce(attributes['exception.type'], attributes['error.type'], attributes['error']) is not null",
+            "regexp_matches(body, '(?i)(^|[^\\w.])5\\d\\d\\b|\\b(err|fail|fatal|crit|panic)|exception')");
+
+    /// The highest level that a suggestion leaves out.
+    enum Level {
+        DEBUG(9, "'trace', 'debug'"),
+        INFO(13, "'trace', 'debug', 'info'"),
+        WARN(17, "'trace', 'debug', 'info', 'warn', 'warning'");
+
+        private final int nextSeverity;
+        private final String names;
+
+        Level(int nextSeverity, String names) {
+            this.nextSeverity = nextSeverity;
+            this.names = names;
+        }
+    }
+
+    private ErrorConditions() {}
+
+    /// The logs that are above a level, have no level, or tell of a failure.
+    static List<String> logsAbove(Level level) {
+        return Stream.concat(Stream.of("severity >= " + level.nextSeverity,
+                "coalesce(severity, 0) < 1 and lower(coalesce(severity_text, '')) not in (" + level.names + ")"),
+                FAILURE_IN_LOG.stream()).toList();
+    }
+
+    /// The terms, each on a line of its own.
+    static String anyOf(Stream<String> terms) {
+        return terms.collect(Collectors.joining("\n    or "));
+    }
+}
