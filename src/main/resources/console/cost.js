@@ -162,7 +162,7 @@ function bill(cost, output) {
     output ? `Output ${output}` : 'Draft',
     total(
       output ? cost.sent : cost.would_send,
-      `${output ? ' were' : ' would be'} sent, of ${format.bytes(cost.total.bytes)} received`,
+      `${output ? '' : ' would be'} sent, of ${format.bytes(cost.total.bytes)} received`,
     ),
     period(cost),
     lineTable('Sent and received', lines.filter(Boolean), each => each.key),

@@ -150,6 +150,8 @@ class ConsoleTest {
                 browser.run("open", capping.url("admin", "/") + "#/cost?output=vendor");
                 assertThat(browser.sees(".panel", "Being rate-limited")).contains("<img src=* onerror=* *");
                 browser.sees(".note", "would leave out 1 error");
+                assertThat(browser.sees(".total", "received")).contains("in 1 row");
+                assertThat(browser.sees(".costs", "Would send: Log pattern")).contains("<img src=*");
                 saveInBothThemes("cost");
                 assertThat(browser.run("evaluate", "document.querySelector('textarea').value").asText())
                         .isEqualTo("cap: [{signal: logs, by: [\"log_pattern(body)\"], per_minute: 1}]");

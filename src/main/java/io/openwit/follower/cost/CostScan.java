@@ -50,7 +50,12 @@ public final class CostScan {
     public record Request(ArchiveSelection part, Optional<Output> output, long maxRows, int maxTraces) {}
 
     /// @param owner names its sent record
-    public record Output(OutputRowSelection selection, SentRecordOwner owner) {}
+    /// @param maxNoteBytes of the heap, for the notes of that record
+    public record Output(OutputRowSelection selection, SentRecordOwner owner, long maxNoteBytes) {
+        public Output(OutputRowSelection selection, SentRecordOwner owner) {
+            this(selection, owner, Long.MAX_VALUE);
+        }
+    }
 
     private interface RowCounter {
         void add(Joined joined, DecodedBatchRows rows) throws IOException, MalformedBatchException;
@@ -66,8 +71,9 @@ public final class CostScan {
         private final RowTally errorsLeftOut = new RowTally();
         private final LargestKeys errors = new LargestKeys("error", CostBreakdown.MAX_KEYS);
 
-        Draft(SentRecordOwner owner) {
-            record = new SentRecord(owner, archive.sentRecord(owner, random), _ -> true, CostScan.this::noteMissing);
+        Draft(SentRecordOwner owner, long maxNoteBytes) {
+            record = new SentRecord(owner, archive.sentRecord(owner, random), _ -> true, CostScan.this::noteMissing)
+                    .limitedTo(maxNoteBytes);
         }
 
         /// @return the rows that the output would send
@@ -184,7 +190,7 @@ public final class CostScan {
     /// The first pass. Its report has no suggestions.
     private CostReport count(LongPredicate isRead, LongConsumer progress) throws IOException {
         CostBreakdown received = new CostBreakdown();
-        Optional<Draft> draft = request.output.map(own -> new Draft(own.owner));
+        Optional<Draft> draft = request.output.map(own -> new Draft(own.owner, own.maxNoteBytes));
         List<PredictedOutput> outputs = draft.stream().map(own -> own.output).toList();
         long unreadRows = read(request.part, outputs, isRead, progress, (joined, rows) -> {
             BitSet counted = joined.rows();

@@ -10,6 +10,7 @@ import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.Wiring;
+import io.openwit.config.rules.MemoryPlan;
 import io.openwit.config.rules.OutputConfigFactory;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveSettings;
@@ -123,7 +124,8 @@ public final class CostPages {
         List<RowCondition> conditions = request.body().isBlank() ? present.conditions()
                 : OutputConfigFactory.selection(OutputConfigReader.ofDraft(request.body())).conditions();
         return new CostScan.Output(new OutputRowSelection(present.signals(), present.tenants(), conditions),
-                config.map(OutputConfig::recordOwner).orElse(new SentRecordOwner("", "", "", false)));
+                config.map(OutputConfig::recordOwner).orElse(new SentRecordOwner("", "", "", false)),
+                MemoryPlan.consoleNotesBytes(MemoryPlan.heapOfProcess()));
     }
 
     private ArchiveSelection last(Duration period, Optional<TenantId> tenant) {
