@@ -209,6 +209,16 @@ class LeftOutRowsTest {
         assertThat(report.total().rows()).isEqualTo(ends.size()).isGreaterThan(output.taken.size());
         assertThat(List.of(report.wouldSend(), report.sent()))
                 .containsOnly(Optional.of(new CostReport.Total(output.taken.size(), bytes[0])));
+
+        CostReport limited = new CostScan(new ScannedArchive.OnDisk(disk, data),
+                new CostScan.Request(ArchiveSelection.ALL,
+                        Optional.of(new CostScan.Output(output.selection, CONFIG.recordOwner(), 3_000)), Long.MAX_VALUE,
+                        16),
+                random, output.clocks).run(_ -> {});
+
+        assertThat(limited.wouldSend()).isEqualTo(report.wouldSend());
+        assertThat(limited.sentUnknown().orElseThrow().rows()).isPositive();
+        assertThat(limited.missing()).singleElement().asString().contains("more batches than fit");
     }
 
     private OutputRowSelection drawSelection() {
