@@ -7,7 +7,6 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.follower.archive.ArchiveBatchSource;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveGap;
@@ -15,7 +14,6 @@ import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.CataloguedArchiveFile;
-import io.openwit.follower.archive.bucket.ArchiveBucketBatchSource;
 import io.openwit.follower.archive.bucket.ArchiveBucketReport;
 import io.openwit.wal.BadSectorTolerantDisk;
 import java.io.IOException;
@@ -56,19 +54,18 @@ final class ArchiveCommand extends CommandGroup {
         }
 
         private void print(CataloguedArchiveFile file) {
-            boolean empty = file.batches().isEmpty();
-            Archived first = empty ? null : file.batches().getFirst();
-            Archived last = empty ? null : file.batches().getLast();
+            Archived first = file.first();
+            Archived last = file.last();
             long rowsHere = file.rows();
             out.printf(
                     Locale.ROOT, FORM, file.day(), file.tenant(), file.signal().label(), file.path().getFileName(),
-                    file.batches().size(), rowsHere, file.length(), time(file.minTimeNanos()),
+                    file.batches(), rowsHere, file.length(), time(file.minTimeNanos()),
                     time(file.maxTimeNanos()), first == null ? "-" : time(first.arrivalNanos()),
                     last == null ? "-" : time(last.arrivalNanos()), first == null ? "-" : first.position(),
                     last == null ? "-" : last.position());
             days.add(file.day());
             files++;
-            batches += file.batches().size();
+            batches += file.batches();
             rows += rowsHere;
             bytes += file.length();
         }
@@ -99,7 +96,7 @@ final class ArchiveCommand extends CommandGroup {
         private boolean isWhole = true;
 
         @Override
-        public final Integer call() throws CommandException, ConfigException, InterruptedException {
+        public final Integer call() throws CommandException, ConfigException {
             ArchiveSelection selection = archiveOptions.selection();
             if (!archiveOptions.isBucket() && configuration.isGiven()) {
                 throw CommandException.usage("--config and --set apply only to an archive in a bucket");
@@ -110,11 +107,11 @@ final class ArchiveCommand extends CommandGroup {
                 PrintWriter out = out();
                 if (archiveOptions.isBucket()) {
                     try (ObjectStore store = configuration.objects()) {
-                        new ArchiveBucketReport(out, damage -> noteDamage(ArchiveBucketBatchSource.lineOf(damage)))
+                        new ArchiveBucketReport(out, damage -> noteDamage(damage.line()))
                                 .print(archiveOptions.open(store), selection, verifies, bar::add);
                     }
                 } else {
-                    print(selection, out, bar, damage -> noteDamage(ArchiveBatchSource.lineOf(damage)));
+                    print(selection, out, bar, damage -> noteDamage(damage.line()));
                 }
                 if (verifies && isWhole) {
                     out.println("no damage found");

@@ -5,7 +5,6 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
@@ -13,31 +12,28 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.cli.terminal.ResendProgressPrinter;
-import io.openwit.follower.archive.ArchiveBatchSource;
-import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.RestoreBatchFilter;
-import io.openwit.follower.archive.bucket.ArchiveBucketBatchSource;
+import io.openwit.follower.archive.CataloguedArchiveFile;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.StorageEndpointHistory;
-import io.openwit.follower.output.ArchiveToOutputRestorer;
-import io.openwit.follower.output.ArchiveToOutputRestorer.Request;
 import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.output.RestoreNotes;
-import io.openwit.follower.resend.BatchSource;
+import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendCheckpoint;
-import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
+import io.openwit.follower.restore.ArchiveRestore;
+import io.openwit.follower.restore.ArchiveToOutputRestorer;
+import io.openwit.follower.restore.ArchiveToOutputRestorer.Request;
+import io.openwit.follower.restore.RestoreBatchFilter;
+import io.openwit.follower.restore.RestoreResult;
 import io.openwit.wal.BadSectorTolerantDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +53,9 @@ import picocli.CommandLine.Option;
             "Resends archived batches to a Flight server, with their original ids, or backfills an output.",
             "Storage drops the batches that it already has. If the node had several storage nodes, each gets only its"
                     + " own batches. To resume an interrupted restore, repeat the command. An OTLP backend stores"
-                    + " resent rows twice."
+                    + " resent rows twice.",
+            "Exit code 1 unless the recipient has confirmed all that was asked for, so also if the archive lacks a part"
+                    + " of the time."
         })
 final class ArchiveRestoreCommand extends Subcommand {
     private static final String USUAL_ENDPOINT = "grpc://127.0.0.1:9401";
@@ -106,6 +104,9 @@ final class ArchiveRestoreCommand extends Subcommand {
     @Mixin
     private RowFetchOptions rowOptions = new RowFetchOptions();
 
+    @Option(names = "--dry-run", description = "With --output: prints the rows and bytes, and sends nothing.")
+    private boolean isDryRun;
+
     @Mixin
     private ArchiveSelectionOptions.Times times = new ArchiveSelectionOptions.Times();
 
@@ -124,8 +125,8 @@ final class ArchiveRestoreCommand extends Subcommand {
     public Integer call() throws CommandException, ConfigException, InterruptedException {
         ArchiveSelection selection = times.of(archiveOptions.selection(), Optional.empty());
         Optional<OutputConfig> output = outputOptions.read(spec, true,
-                Stream.concat(Stream.of("--gaps", "--all-rows", "--all-traces"), RowFetchOptions.NAMES.stream())
-                        .toArray(String[]::new));
+                Stream.concat(Stream.of("--gaps", "--all-rows", "--all-traces", "--dry-run"),
+                        RowFetchOptions.NAMES.stream()).toArray(String[]::new));
         if (rowOptions.isGiven() && (gaps || state != null)) {
             throw CommandException
                     .usage("--gaps and --state do not go with " + String.join(", ", RowFetchOptions.NAMES));
@@ -137,20 +138,13 @@ final class ArchiveRestoreCommand extends Subcommand {
                             + " which traces were kept: add --all-traces to send them all, or --left-out"
                             + " to send what the backend lacks");
         }
-        try (ProgressBar bar = openBar("restoring", Unit.ROWS)) {
+        try (ProgressBar bar = openBar("restoring", Unit.ROWS); Closer resources = Closer.create()) {
             ResendProgressPrinter report = new ResendProgressPrinter(ResendProgressPrinter.Source.ARCHIVE,
                     spec.commandLine(), Optional.of(bar), new SystemClocks());
-            Optional<Request> request = output.map(config -> new Request(config, selection, allRows, gaps));
-            boolean hasEverything;
-            if (rowOptions.isGiven()) {
-                hasEverything = fetch(request.orElseThrow(), report);
-            } else if (archiveOptions.isBucket()) {
-                hasEverything = fromBucket(request, selection, report);
-            } else if (request.isPresent()) {
-                hasEverything = toOutput(open(selection, bar), request.get(), report);
-            } else {
-                hasEverything = toStorage(config(), open(selection, bar), selection, report);
-            }
+            ScannedArchive archive = open(selection, bar, resources);
+            boolean hasEverything = output.isPresent()
+                    ? toOutput(archive, output.get(), selection, report, resources)
+                    : toStorage(archive, selection, report);
             return hasEverything ? ExitCode.DONE : ExitCode.FAILED;
         } catch (IOException e) {
             String same = times.absolute(selection);
@@ -160,144 +154,147 @@ final class ArchiveRestoreCommand extends Subcommand {
         }
     }
 
-    private boolean fetch(Request request, ResendProgressPrinter report)
-            throws CommandException, ConfigException, IOException, InterruptedException {
-        try (ObjectStore store = outputOptions.configuration.objects()) {
-            ScannedArchive archive = archiveOptions.scanned(disk, store, outputOptions.configuration.archiveUrl());
-            try (Closer locks = Closer.create()) {
-                rowOptions.lock(disk, archive, request.output(), locks);
-                return rowOptions.fetch(this, archive, request, report);
-            }
-        }
-    }
-
-    private RestoreNotes notesIn(ScannedArchive archive, Request request) throws IOException {
-        return new RestoreNotes(archive, request.output(), clocks, new SecureRandom(), this::warn,
-                Optional.of(this::warn));
-    }
-
-    private ArchiveReader open(ArchiveSelection selection, ProgressBar bar)
-            throws CommandException, IOException {
-        ArchiveReader reader = archiveOptions.open(disk);
-        bar.expect(() -> reader.sum(
-                selection, file -> file.batches().stream().filter(selection::holds).mapToLong(Archived::rows).sum()));
-        return reader;
-    }
-
-    private Path stateOr(Path usual) {
-        return state != null ? state : usual;
-    }
-
-    // --- from a bucket
-
-    private boolean fromBucket(Optional<Request> request, ArchiveSelection selection, ResendProgressPrinter report)
-            throws CommandException, ConfigException, IOException, InterruptedException {
-        if (gaps) {
+    private ScannedArchive open(ArchiveSelection selection, ProgressBar bar, Closer resources)
+            throws CommandException, ConfigException, IOException {
+        if (gaps && archiveOptions.isBucket()) {
             throw CommandException.usage("--gaps needs the data directory of the node, because only that records the"
                     + " rows that its outputs have skipped; select their time with --from and --to");
         }
-        try (ObjectStore store = outputOptions.configuration.objects()) {
-            ArchiveBucketReader reader = archiveOptions.open(store);
-            if (request.isPresent()) {
-                return toOutput(reader, request.get(), report);
-            }
-            HandoffConfig config = config();
-            FlightEndpoint address = config.endpoint();
-            Map<ObjectUrl, RestoreBatchFilter> shares = new LinkedHashMap<>();
-            for (Map.Entry<ObjectUrl, StorageEndpointHistory> node : reader.endpoints().entrySet()) {
-                shares.put(node.getKey(), all ? RestoreBatchFilter.all() : share(node.getValue(), address));
-            }
-            BatchSource source = new ArchiveBucketBatchSource(
-                    reader, selection, node -> Objects.requireNonNull(shares.get(node)),
-                    ResendTarget.storage(config, clocks).checked());
-            Path answers = stateOr(usualState(reader, address.toString()));
-            ResendProgress counts = ArchiveBatchSource.toStorage(source, address, disk, answers, report::resume);
-            shares.forEach((node, filter) -> filter.leftOut()
-                    .forEach(line -> say("left out of " + node.name() + ": " + line)));
-            report.printSum(counts, true);
-            return counts.complete() && shares.values().stream().noneMatch(RestoreBatchFilter::hasLeftOutUnknown);
+        OutputResendOptions.Configuration configuration = outputOptions.configuration;
+        ScannedArchive archive = archiveOptions.isBucket() || rowOptions.isGiven()
+                ? archiveOptions.scanned(disk, resources.register(configuration.objects()), configuration.archiveUrl())
+                : new ScannedArchive.OnDisk(disk, archiveOptions.open(disk), Optional.empty());
+        // The catalogues have the sums of whole files only.
+        if (archive instanceof ScannedArchive.OnDisk own
+                && selection.equals(selection.between(Long.MIN_VALUE, Long.MAX_VALUE))) {
+            bar.expect(() -> own.reader().sum(selection, CataloguedArchiveFile::rows));
         }
+        return archive;
     }
 
-    private boolean toOutput(ArchiveBucketReader reader, Request request, ResendProgressPrinter report)
-            throws CommandException, IOException, InterruptedException {
-        String key = "output " + request.output().keyOf(request.selection(), request.part().toString());
-        ResendTarget target = OutputResendOptions.target(request.output(), request.selection());
-        ResendCheckpoint answered = ResendCheckpoint.open(disk, stateOr(usualState(reader, key)), key);
-        try (answered; RestoreNotes notes = notesIn(new ScannedArchive.InBucket(reader), request)) {
-            ArchiveBatchSource.Scope all = notes.scope(_ -> true, false);
-            ResendProgress counts =
-                    report.resume(answered).run(new ArchiveBucketBatchSource(reader, request.part(), _ -> all, target));
-            report.printSum(counts, false);
-            // An OTLP backend stores a duplicate, so the answers stay until it has everything.
-            if (counts.complete()) {
-                answered.remove();
-            }
-            return counts.complete();
-        } finally {
-            report.printRows(request.output());
-        }
-    }
-
-    private static Path usualState(ArchiveBucketReader reader, String target) {
-        return Path.of("restore-" + HexFormat.of().toHexDigits((reader.url() + " " + target).hashCode()) + ".state")
-                .toAbsolutePath();
+    private void printMissing(RestoreResult result) {
+        result.missing().forEach(line -> tell("missing: " + line));
+        result.notAsked().ifPresent(line -> say("note: " + line));
     }
 
     // --- to an output
 
-    private boolean toOutput(ArchiveReader reader, Request request, ResendProgressPrinter report)
-            throws CommandException, IOException, InterruptedException {
-        ArchiveToOutputRestorer restore = new ArchiveToOutputRestorer(disk, reader, request);
-        if (gaps && !disk.exists(restore.directory())) {
-            throw CommandException.usage(restore.directory() + " does not exist, so no skipped rows are known: give the"
-                    + " data directory of a node that has had this output");
+    private boolean toOutput(
+            ScannedArchive archive, OutputConfig output, ArchiveSelection part, ResendProgressPrinter report,
+            Closer locks) throws CommandException, ConfigException, IOException, InterruptedException {
+        Request request = rowOptions.request(this, output, part,
+                allRows ? output.selection().withAllRows() : output.selection(),
+                gaps ? Request.Kind.GAPS : Request.Kind.ALL, isDryRun);
+        if (archive instanceof ScannedArchive.OnDisk own) {
+            checkDisk(own, request);
         }
-        say(plan(request, restore.gaps()));
-        ResendTarget target = OutputResendOptions.target(request.output(), request.selection());
+        if (!isDryRun) {
+            rowOptions.lock(disk, archive, output, locks);
+        }
+        ResendTarget target = OutputResendOptions.target(output, request.selection());
         ArchiveToOutputRestorer.Result result;
-        try (RestoreNotes notes = notesIn(new ScannedArchive.OnDisk(disk, reader, Optional.empty()), request)) {
-            result = restore.run(target, stateOr(restore.usualState()), report::resume, notes);
-            report.printSum(result.counts(), false);
+        boolean isFound = true;
+        try {
+            result = new ArchiveToOutputRestorer(disk, archive, request, clocks, new SecureRandom())
+                    .run(target, Optional.ofNullable(state), listenerOf(request, report));
+            if (request.isOfSingleRows() || isDryRun) {
+                isFound = rowOptions.print(this, request, result.found(), archive);
+            } else {
+                report.printSum(result.restored().counts(), false);
+            }
         } finally {
-            report.printRows(request.output());
+            if (!isDryRun) {
+                report.printRows(output);
+            }
         }
-        result.stayingGaps().forEach(line -> tell("gap stays: " + line));
-        if (restore.gaps() > 0) {
-            say("gaps: " + result.filledGaps() + " of " + restore.gaps() + " filled");
+        printMissing(result.restored());
+        result.gaps().staying().forEach(line -> tell("gap stays: " + line));
+        if (result.gaps().recorded() > 0) {
+            say("gaps: " + result.gaps().filled() + " of " + result.gaps().recorded() + " filled");
         }
-        return result.isComplete();
+        return result.isComplete() && isFound;
     }
 
-    private static String plan(Request request, int recordedGaps) {
+    private void checkDisk(ScannedArchive.OnDisk archive, Request request) throws CommandException, ConfigException {
+        Path directory = ArchiveToOutputRestorer.directoryOf(archive, request.output()).path();
+        if (gaps && !disk.exists(directory)) {
+            throw CommandException.usage(directory + " does not exist, so no skipped rows are known: give the"
+                    + " data directory of a node that has had this output");
+        }
+        // The configuration may have only the output's entry, so it does not show that there is no cluster.
+        if (request.filter().trace().isPresent()
+                || request.isOfSingleRows() && outputOptions.configuration.isCluster()) {
+            say("note: this directory has the rows of one node. In a cluster, the other nodes have the rest, also of one"
+                    + " trace: run the command on each, or give archive.url in place of the directory");
+        }
+    }
+
+    private ArchiveToOutputRestorer.Listener listenerOf(Request request, ResendProgressPrinter report) {
+        return new ArchiveToOutputRestorer.Listener() {
+            @Override
+            public Resend begin(Optional<ResendCheckpoint> answered, int recordedGaps) {
+                if (!isDryRun && !request.isLeftOut()) {
+                    say(plan(request, recordedGaps));
+                }
+                return answered.isPresent() ? report.resume(answered.get()) : report.begin(null);
+            }
+
+            @Override
+            public void warn(String line) {
+                ArchiveRestoreCommand.this.warn(line);
+            }
+        };
+    }
+
+    private String plan(Request request, int recordedGaps) {
         OutputConfig output = request.output();
         String to = " to output " + output.name() + " (" + output.address() + ")";
-        if (request.gapsOnly()) {
+        if (request.isOfSingleRows()) {
+            return "output " + output.name() + " stores again what it already has; --left-out sends only the rest";
+        }
+        if (gaps) {
             return "sending the batches of " + recordedGaps + " gaps" + to;
         }
         String duplicates = output.storesDuplicates()
                 ? ", which stores again what it already has"
                 : ", which drops a batch whose id it knows"
-                        + (request.allRows() ? ", even if it has only the selected rows of it" : "")
+                        + (allRows ? ", even if it has only the selected rows of it" : "")
                         + ", but stores again what --left-out, --where or --trace have sent";
-        return "sending every selected batch" + to + duplicates + "; " + recordedGaps
-                + " gaps are recorded, and --gaps sends only those";
+        return "sending every selected batch" + to + duplicates + (archiveOptions.isBucket() ? ""
+                : "; " + recordedGaps + " gaps are recorded, and --gaps sends only those");
     }
 
     // --- to storage
 
-    private boolean toStorage(
-            HandoffConfig config, ArchiveReader reader, ArchiveSelection selection, ResendProgressPrinter report)
-            throws CommandException, IOException, InterruptedException {
+    private boolean toStorage(ScannedArchive archive, ArchiveSelection part, ResendProgressPrinter report)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        HandoffConfig config = config();
         FlightEndpoint address = config.endpoint();
-        RestoreBatchFilter filter = all ? RestoreBatchFilter.all() : share(reader, address);
-        BatchSource source =
-                new ArchiveBatchSource(reader, selection, filter, ResendTarget.storage(config, clocks).checked());
-        Path usual = reader.directory().resolve("restore-" + address.host() + "-" + address.port() + ".state");
-        ResendProgress counts = ArchiveBatchSource.toStorage(source, address, disk, stateOr(usual), report::resume);
-        filter.leftOut().forEach(line -> say("left out: " + line));
-        report.printSum(counts, true);
-        return counts.complete() && !filter.hasLeftOutUnknown();
+        // By the name of each node in a bucket; a disk has the empty name.
+        Map<String, RestoreBatchFilter> shares = new LinkedHashMap<>();
+        Path usual = switch (archive) {
+            case ScannedArchive.OnDisk(_, ArchiveReader reader, _) -> {
+                shares.put("", all ? RestoreBatchFilter.all() : share(reader, address));
+                yield reader.directory().resolve("restore-" + address.host() + "-" + address.port() + ".state");
+            }
+            case ScannedArchive.InBucket bucket -> {
+                for (Map.Entry<ObjectUrl, StorageEndpointHistory> node : bucket.reader().endpoints().entrySet()) {
+                    shares.put(node.getKey().name(), all ? RestoreBatchFilter.all() : share(node.getValue(), address));
+                }
+                yield ArchiveRestore.usualState(bucket, address.toString());
+            }
+        };
+        ArchiveRestore.Scope scope = (joined, batch) -> Objects
+                .requireNonNull(shares.get(archiveOptions.isBucket() ? ArchiveBucketReader.nodeOf(joined.place()) : ""))
+                .takes(joined, batch);
+        RestoreResult result = new ArchiveRestore(archive, part, ArchiveRestore.Asks.SELECTED_TIME, scope,
+                ResendTarget.storage(config, clocks).checked(), clocks)
+                .toStorage(address, disk, state == null ? usual : state, report::resume);
+        shares.forEach((node, filter) -> filter.leftOut()
+                .forEach(line -> say("left out" + (node.isEmpty() ? "" : " of " + node) + ": " + line)));
+        report.printSum(result.counts(), true);
+        printMissing(result);
+        return result.isComplete() && shares.values().stream().noneMatch(RestoreBatchFilter::hasLeftOutUnknown);
     }
 
     private RestoreBatchFilter share(ArchiveReader reader, FlightEndpoint to) throws CommandException {

@@ -19,6 +19,8 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -48,8 +50,8 @@ final class ArchiveSelectionOptions {
         @Option(
                 names = "--from",
                 paramLabel = "TIME",
-                description = "Only batches that arrived at this time or later, such as 2026-11-24T10:00:00Z, or 2h for"
-                        + " two hours ago.")
+                description = "Only batches that arrived at this time or later, such as '2026-11-24 10:00' in UTC,"
+                        + " 2026-11-24T10:00:00Z, or 2h for two hours ago.")
         private @Nullable String from;
 
         @Option(names = "--to", paramLabel = "TIME", description = "Only batches that arrived before this time.")
@@ -78,11 +80,22 @@ final class ArchiveSelectionOptions {
                 return absent;
             }
             try {
-                Instant time = isRelative(text) ? now.minus(ConfigValueType.duration(text)) : Instant.parse(text);
+                Instant time = isRelative(text) ? now.minus(ConfigValueType.duration(text)) : instantOf(text);
                 return Instant.EPOCH.until(time, ChronoUnit.NANOS);
             } catch (DateTimeException | ArithmeticException | IllegalArgumentException e) {
                 throw CommandException.usage(
-                        option + " must be a time such as 2026-11-24T10:00:00Z, or an age such as 2h, not " + text, e);
+                        option + " must be a time such as '2026-11-24 10:00' in UTC or 2026-11-24T10:00:00Z, or an age"
+                                + " such as 2h, not " + text, e);
+            }
+        }
+
+        /// A time without an offset is in UTC, as in the console.
+        private static Instant instantOf(String text) {
+            String iso = text.strip().replaceFirst(" +UTC$", "").replaceFirst(" ", "T");
+            try {
+                return Instant.parse(iso);
+            } catch (DateTimeException _) {
+                return DateTimeFormatter.ISO_DATE_TIME.withZone(ZoneOffset.UTC).parse(iso, Instant::from);
             }
         }
     }

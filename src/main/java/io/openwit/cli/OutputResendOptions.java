@@ -1,5 +1,6 @@
 package io.openwit.cli;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
@@ -11,6 +12,7 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.tls.ClientTls;
+import io.openwit.config.ClusterSettings;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
 import io.openwit.config.rules.LakeConfigCheck;
@@ -85,9 +87,18 @@ final class OutputResendOptions {
         }
 
         Optional<ObjectUrl> archiveUrl() throws ConfigException {
+            return unchecked().get(ArchiveSettings.ARCHIVE_URL);
+        }
+
+        boolean isCluster() throws ConfigException {
+            Config config = unchecked();
+            return config.get(ClusterSettings.GOSSIP_LISTEN).isPresent()
+                    || !config.get(ClusterSettings.GOSSIP_SEEDS).isEmpty();
+        }
+
+        private Config unchecked() throws ConfigException {
             return ConfigReader
-                    .read(Optional.ofNullable(file), overrides(Optional.empty()), System::getenv, _ -> List.of())
-                    .get(ArchiveSettings.ARCHIVE_URL);
+                    .read(Optional.ofNullable(file), overrides(Optional.empty()), System::getenv, _ -> List.of());
         }
 
         /// Empty if no configuration is given.

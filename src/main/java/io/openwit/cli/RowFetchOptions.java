@@ -5,22 +5,17 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.SystemClocks;
-import io.openwit.cli.terminal.ResendProgressPrinter;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.scan.ArchivedRowFilter;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.select.OutputRowSelection;
-import io.openwit.follower.output.ArchiveToOutputRestorer.Request;
-import io.openwit.follower.output.ArchivedRowFetcher;
 import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.output.RestoreNotes;
-import io.openwit.follower.resend.Resend;
-import io.openwit.follower.resend.ResendProgress;
-import io.openwit.follower.resend.ResendTarget;
+import io.openwit.follower.restore.ArchiveToOutputRestorer.Request;
+import io.openwit.follower.restore.ArrivalTimes;
+import io.openwit.follower.restore.OutputRestoreScope;
 import io.openwit.wire.condition.Condition;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,15 +25,21 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// The options of `archive restore` that choose single rows for an output, and the work that they ask for.
+/// The options of `archive restore` that choose single rows for an output, and the lines about these rows.
 final class RowFetchOptions {
-    static final List<String> NAMES = List.of("--left-out", "--where", "--trace", "--dry-run");
+    static final List<String> NAMES = List.of("--left-out", "--rejected", "--where", "--trace");
 
     @Option(
             names = "--left-out",
             description = "With --output: backfills the rows that the output has not sent; a second run sends nothing."
                     + " The keys signals and tenants apply, but select does not.")
     private boolean leftOut;
+
+    @Option(
+            names = "--rejected",
+            description = "With --left-out: also sends the dead letters, and all rows of the requests that the backend"
+                    + " has rejected in part. It stores again those that it had taken.")
+    private boolean rejected;
 
     @Option(names = "--where", paramLabel = "CONDITION",
             description = "With --output: only the rows that meet this condition in SQL.")
@@ -47,11 +48,8 @@ final class RowFetchOptions {
     @Option(names = "--trace", paramLabel = "ID", description = "With --output: only the spans and logs of this trace.")
     private @Nullable String trace;
 
-    @Option(names = "--dry-run", description = "With --output: prints the rows and bytes, and sends nothing.")
-    private boolean isDryRun;
-
     boolean isGiven() {
-        return leftOut || where != null || trace != null || isDryRun;
+        return leftOut || where != null || trace != null || rejected;
     }
 
     boolean isLeftOut() {
@@ -73,48 +71,25 @@ final class RowFetchOptions {
             case ScannedArchive.OnDisk own -> List.of(own.reader().directory());
             case ScannedArchive.InBucket _ -> List.of(ofBuckets);
         };
-        for (Path folder : leftOut && !isDryRun ? folders : List.<Path>of()) {
+        for (Path folder : leftOut ? folders : List.<Path>of()) {
             Path file = folder.resolve("restore-left-out-" + output.recordOwner().address() + ".lock");
             locks.register(disk.lock(file).orElseThrow(
                     () -> new IOException("another command is sending these rows, and has locked " + file)));
         }
     }
 
-    /// @return whether the backend has all rows that were asked for
-    boolean fetch(Subcommand command, ScannedArchive archive, Request asked, ResendProgressPrinter report)
-            throws CommandException, IOException, InterruptedException {
-        OutputConfig output = asked.output();
-        OutputRowSelection selection = leftOut ? asked.selection().withAllRows()
-                : trace != null ? asked.selection().withAllTraces() : asked.selection();
-        ArchivedRowFetcher.Request request =
-                new ArchivedRowFetcher.Request(asked.part(), filter(asked.part(), command), selection, leftOut);
-        Optional<ResendTarget> target =
-                isDryRun ? Optional.empty() : Optional.of(OutputResendOptions.target(output, OutputRowSelection.ALL));
-        if (!leftOut && !isDryRun) {
-            command.say(
-                    "output " + output.name() + " stores again what it already has; --left-out sends only the rest");
+    /// @param selection the output's, as far as the other options let it apply
+    /// @param kind counts without `--left-out`
+    Request request(
+            Subcommand command, OutputConfig output, ArchiveSelection part, OutputRowSelection selection,
+            Request.Kind kind, boolean isDryRun) throws CommandException {
+        if (rejected && !leftOut) {
+            throw CommandException.usage("--rejected needs --left-out");
         }
-        Resend resend = report.begin(null);
-        SecureRandom random = new SecureRandom();
-        SystemClocks clocks = new SystemClocks();
-        try (RestoreNotes notes = new RestoreNotes(archive, output, clocks, random, resend::damaged,
-                leftOut ? Optional.empty() : Optional.of(command::warn))) {
-            ArchivedRowFetcher fetcher = new ArchivedRowFetcher(archive, request, notes, target, random);
-            ResendProgress counts = resend.run(fetcher);
-            print(command, output, fetcher.result());
-            if (archive instanceof ScannedArchive.InBucket
-                    && asked.part().toArrivalNanos() > clocks.wallNanos() - RestoreNotes.UPLOAD.toNanos()) {
-                command.say("not sent: rows that a node has not uploaded yet, normally those of the last minute;"
-                        + " repeat the command later");
-            }
-            if (trace != null && !fetcher.result().hasMatches()) {
-                command.tell("missing: the archive has no matching row of this trace in that time range");
-                return false;
-            }
-            return counts.complete() && fetcher.result().unknown().isEmpty();
-        } finally {
-            target.ifPresent(_ -> report.printRows(output));
-        }
+        return new Request(output, part,
+                leftOut ? selection.withAllRows() : trace != null ? selection.withAllTraces() : selection,
+                rejected ? Request.Kind.LEFT_OUT_AND_REJECTED : leftOut ? Request.Kind.LEFT_OUT : kind,
+                filter(part, command), isDryRun);
     }
 
     private ArchivedRowFilter filter(ArchiveSelection part, Subcommand command) throws CommandException {
@@ -145,18 +120,33 @@ final class RowFetchOptions {
         return conditions;
     }
 
-    private void print(Subcommand command, OutputConfig output, ArchivedRowFetcher.Result result) {
-        command.say((isDryRun ? "would send " : "found ") + result.rows() + " rows, " + result.bytes()
-                + " bytes, for output " + output.name()
-                + (leftOut ? "; " + result.sentBefore() + " rows were already sent" : ""));
-        if (result.rejectedBefore() > 0) {
-            command.say("not sent: " + result.rejectedBefore() + " rows that went to the dead letters, or were in"
-                    + " requests of which the backend has rejected a part");
-        }
-        result.ahead().ifPresent(rows -> command.say(
+    /// Prints what a restore of single rows or a dry run has found.
+    ///
+    /// @return false if it has not found the trace
+    boolean print(Subcommand command, Request request, OutputRestoreScope.Found found, ScannedArchive archive) {
+        boolean isBucket = archive instanceof ScannedArchive.InBucket;
+        command.say((request.isDryRun() ? "would send " : "found ") + found.rows() + " rows, " + found.bytes()
+                + " bytes, for output " + request.output().name()
+                + (leftOut ? "; " + found.sentBefore() + " rows were already sent" : ""));
+        found.rejected().forEach(rows -> command.tell("not confirmed: " + rows + " are dead letters, or were in requests"
+                + " of which the backend has rejected a part. When the backend accepts such rows, --left-out --rejected"
+                + " sends them all again, also those that it had taken or that `deadletter redrive` has sent"));
+        found.ahead().stream().reduce(ArrivalTimes.Range::plus).ifPresent(rows -> command.say(
                 "not sent: " + rows + ", because the output has not processed them yet; repeat the command later"));
-        result.unknown().forEach(rows -> command.tell("missing: no record says what the output has sent of " + rows
-                + "; they are not sent. A restore of that time range with --all-rows sends them, including those that"
-                + " the backend already has"));
+        found.unknown().forEach(rows -> command.tell(isBucket
+                ? "missing: the bucket has no record yet of what the output has sent of " + rows + "; they are not"
+                        + " sent, because the output may still have them in its backlog. Repeat the command when it has"
+                        + " caught up, or give the node's data directory, which knows the backlog"
+                : "missing: no record says what the output has sent of " + rows + "; they are not sent. A restore of"
+                        + " that time range with --all-rows sends them, including those that the backend already has"));
+        if (isBucket && request.part().toArrivalNanos() > new SystemClocks().wallNanos() - archive.delay().toNanos()) {
+            command.say("not sent: rows that a node has not uploaded yet, normally those of the last minute;"
+                    + " repeat the command later");
+        }
+        if (trace != null && !found.hasMatches()) {
+            command.tell("missing: the archive has no matching row of this trace in that time range");
+            return false;
+        }
+        return true;
     }
 }

@@ -162,10 +162,19 @@ public final class WalVerifier {
 
     /// The position of the first batch with new rows, or of damage, from a position on; empty if there is none.
     public Optional<WalPosition> firstBatch(WalPosition from) throws IOException {
+        return findFirst(from).position;
+    }
+
+    /// The arrival of the batch that [#firstBatch] finds, in ns since 1970; empty if it finds none, or damage.
+    public OptionalLong firstArrival(WalPosition from) throws IOException {
+        return findFirst(from).arrivalNanos;
+    }
+
+    private FirstBatch findFirst(WalPosition from) throws IOException {
         FirstBatch first = new FirstBatch(from);
         WalBatchIterator walk = new WalBatchIterator(from.bytes(), Long.MAX_VALUE, first);
         visitSegments(segmentsFrom(from.bytes()), files.heads(), first::damaged, walk);
-        return first.position;
+        return first;
     }
 
     /// Whether a later start has written the bytes before a position that `start` had reached. The WAL of `start` was
@@ -346,6 +355,7 @@ public final class WalVerifier {
     private static final class FirstBatch implements BatchReader {
         private final WalPosition from;
         private Optional<WalPosition> position = Optional.empty();
+        private OptionalLong arrivalNanos = OptionalLong.empty();
 
         FirstBatch(WalPosition from) {
             this.from = from;
@@ -355,6 +365,7 @@ public final class WalVerifier {
         public boolean wants(StoredBatch batch) {
             if (position.isEmpty() && batch.duplicates() < batch.header().rows()) {
                 position = Optional.of(new WalPosition(batch.position()));
+                arrivalNanos = OptionalLong.of(batch.arrivalNanos());
             }
             return false;
         }

@@ -14,6 +14,7 @@ import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.archive.ArchivedBatches;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk.Operation;
@@ -128,9 +129,7 @@ class ArchivePowerCutTest {
             List<BatchId> archived = new ArrayList<>();
             List<ArchiveDamage> damages = new ArrayList<>();
             ArchiveReader reader = new ArchiveReader(image, ARCHIVE);
-            reader.list(
-                    ArchiveSelection.ALL, file -> file.batches().forEach(batch -> archived.add(batch.id())),
-                    damages::add);
+            ArchivedBatches.of(reader, damages::add).forEach(batch -> archived.add(batch.id()));
             new ArchiveVerifier(reader, ArchiveSelection.ALL, damages::add).verify(_ -> {});
             assertThat(archived).as("image %d", images).containsExactlyInAnyOrderElementsOf(accepted);
             assertThat(damages).as("image %d", images).isEmpty();

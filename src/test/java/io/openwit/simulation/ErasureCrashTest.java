@@ -28,6 +28,7 @@ import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.archive.ArchivedBatches;
 import io.openwit.follower.archive.run.ArchiveEraser;
 import io.openwit.follower.deadletter.BatchDeadLetterEraser;
 import io.openwit.follower.handoff.TestBatches;
@@ -191,8 +192,7 @@ class ErasureCrashTest {
         List<BatchId> archived = new ArrayList<>();
         List<ArchiveDamage> damages = new ArrayList<>();
         ArchiveReader reader = new ArchiveReader(image.disk, ARCHIVE);
-        reader.list(
-                ArchiveSelection.ALL, file -> file.batches().forEach(each -> archived.add(each.id())), damages::add);
+        ArchivedBatches.of(reader, damages::add).forEach(each -> archived.add(each.id()));
         new ArchiveVerifier(reader, ArchiveSelection.ALL, damages::add).verify(_ -> {});
         assertThat(damages).as(name).isEmpty();
         assertThat(archived).as(name).doesNotHaveDuplicates().containsAll(ofOther).containsAll(image.later)

@@ -43,17 +43,11 @@ public final class ArchiveCatalogueTailReader {
     private Mark scanned = Mark.START;
     private boolean hasMetDone;
 
-    /// Where [#done], [#scanned], [#early] and the end of the last slice are in the file.
+    /// Where [#done], [#scanned] and the end of the last slice are in the file.
     private long doneOffset;
     private long scannedOffset;
-    private long earlyOffset;
     private long sliceEndOffset;
 
-    /// The last mark before which all batches have arrived before [#wantedFromNanos], and whether the entries that
-    /// were scanned since then are so early too.
-    private Mark early = Mark.START;
-    private boolean isEarly;
-    private long wantedFromNanos;
     private boolean isOpen;
     private boolean isDamaged;
     private long bytesLeft;
@@ -130,21 +124,7 @@ public final class ArchiveCatalogueTailReader {
         }
     }
 
-    /// In place of the first [#refresh]: also moves the mark to about the first batch that has arrived at this time or
-    /// later. [#bytesLeft] and [#rowsLeft] stay as they were before that.
-    public void refreshFrom(long arrivalNanos) throws IOException {
-        wantedFromNanos = arrivalNanos;
-        isEarly = true;
-        refresh();
-        done = early;
-        doneOffset = earlyOffset;
-        hasMetDone = true;
-        isEarly = false;
-    }
-
     private void forget() {
-        early = Mark.START;
-        earlyOffset = 0;
         doneOffset = 0;
         files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
         scanned = Mark.START;
@@ -161,13 +141,6 @@ public final class ArchiveCatalogueTailReader {
                 rowsLeft += batch.rows();
                 // A damaged catalogue can leave the mark within a joined batch.
                 hasMetDone &= scanned.bytes > done.bytes || !batch.isJoined();
-            }
-            if (isEarly && entry instanceof Archived batch) {
-                isEarly = batch.arrivalNanos() < wantedFromNanos;
-                if (isEarly && !batch.isJoined()) {
-                    early = scanned;
-                    earlyOffset = offset;
-                }
             }
             if (entry instanceof Trimmed(_, Mark end) && scanned.bytes < done.bytes && done.bytes < end.bytes) {
                 done = end; // the mark was among the evicted batches

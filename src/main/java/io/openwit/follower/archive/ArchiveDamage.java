@@ -23,9 +23,15 @@ public record ArchiveDamage(Path file, long offset, long rows, String what) {
         };
     }
 
-    static ArchiveDamage of(CataloguedArchiveFile file, Archived batch, String what) {
-        long offset = JoinedBatchSplitter.carrier(file.batches(), batch).offset();
-        return new ArchiveDamage(file.path(), offset, batch.rows(), wordsFor(batch, what));
+    public String line() {
+        return lineOf(file, offset, rows, what);
+    }
+
+    /// Describes damage in a file or an object for the operator.
+    ///
+    /// @param rows -1 if unknown
+    public static String lineOf(Object place, long offset, long rows, String what) {
+        return place + " at " + offset + (rows < 0 ? "" : ", " + rows + " rows lost") + ": " + what;
     }
 
     /// All members of a joined batch have the same damage, so each is named.

@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -384,26 +383,5 @@ final class ArchiveDayCatalogue {
                     : left.first().compareTo(right.first());
         }));
         return streams.values();
-    }
-
-    /// The files whose batches are kept in memory, ordered by file number.
-    ///
-    /// @param dir the day's directory
-    List<CataloguedArchiveFile> files(LocalDate day, Path dir) {
-        List<CataloguedArchiveFile> all = new ArrayList<>();
-        for (Listed file : files.values()) {
-            if (file.withBatches) {
-                all.add(new CataloguedArchiveFile(
-                        day,
-                        file.key.tenant(),
-                        file.key.signal(),
-                        file.path(dir),
-                        file.ended,
-                        file.schemaBytes,
-                        file.length,
-                        file.batches));
-            }
-        }
-        return all;
     }
 }

@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -163,13 +162,7 @@ final class ArchiveDayScanner {
                 return false;
             }
             int length = found.noteBytes() + archivedHeader.bytes();
-            List<Archived> batches = List.of(found.entry(file, at));
             try {
-                Optional<JoinedBatchHeader> joined = JoinedBatchHeader.read(
-                        stream.bytes(at + found.noteBytes(),
-                                Math.min(archivedHeader.bytes(), BatchMetadataMessage.MAX_LIST_BYTES)))
-                        .filter(list -> list.total(archivedHeader.bytes()).equals(archivedHeader));
-                batches = joined.isPresent() ? joined.get().entries(file, at, length) : batches;
                 found.check(stream, at, piece);
             } catch (MalformedBatchException e) {
                 ArchiveDamage damage =
@@ -182,7 +175,7 @@ final class ArchiveDayScanner {
                 damages.accept(damage);
             }
             // A damaged batch inside a file also gets an entry, so that a verification reports it.
-            for (Archived batch : batches) {
+            for (Archived batch : batchesOf(found, stream, file, at)) {
                 into.accept(batch);
                 havePassed &= test.test(batch.id());
             }
@@ -192,6 +185,21 @@ final class ArchiveDayScanner {
             into.accept(new Ended(file, size));
         }
         return marked && havePassed;
+    }
+
+    /// The entries of the batches under one note.
+    static List<Archived> batchesOf(ArchivedBatchHeader.Found found, ArchiveStreamReader stream, int file, long at)
+            throws IOException {
+        int bytes = found.note().bytes();
+        List<Archived> alone = List.of(found.entry(file, at));
+        try {
+            return JoinedBatchHeader
+                    .read(stream.bytes(at + found.noteBytes(), Math.min(bytes, BatchMetadataMessage.MAX_LIST_BYTES)))
+                    .filter(list -> list.total(bytes).equals(found.note()))
+                    .map(list -> list.entries(file, at, found.noteBytes() + bytes)).orElse(alone);
+        } catch (MalformedBatchException _) {
+            return alone; // the checksum shows the damage
+        }
     }
 
     private void giveUp(ArchiveDamage damage) {

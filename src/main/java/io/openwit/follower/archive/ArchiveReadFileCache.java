@@ -12,8 +12,6 @@ final class ArchiveReadFileCache implements Closeable {
     /// Beyond this number, the file that was used least recently is closed.
     private static final int MAX_OPEN = 64;
 
-    final JoinedBatchSplitter splitter = new JoinedBatchSplitter();
-
     private final Disk disk;
     private final SequencedMap<Path, ArchiveStreamReader> open = new LinkedHashMap<>();
 

@@ -6,24 +6,19 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
-import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.wal.FollowerPositionFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.LocalDate;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /// Reads an archive through its catalogues. It changes nothing, and a running node may be writing to the archive.
@@ -38,10 +33,6 @@ public final class ArchiveReader {
     /// Maximum number of attempts to read a day that changes while it is read.
     static final int MAX_ATTEMPTS = 5;
 
-    /// Maximum number of batches in memory at once. The batches of one tenant and signal are never split, even if there
-    /// are more.
-    private static final long MOST_BATCHES = 1_000_000;
-
     /// Begins the name of the empty file that records [#deletedBefore]. The time is in the name, so that a full volume
     /// can record it too. The second prefix says that the size limit was the cause.
     static final String EXPIRED_BEFORE = "expired-before-";
@@ -49,11 +40,7 @@ public final class ArchiveReader {
 
     private final Disk disk;
     private final Path dir;
-    private final long mostBatches;
-
-    /// The content of a day, or of a portion of it.
-    record Day(List<CataloguedArchiveFile> files, List<ArchiveDamage> damages) {}
-
+    
     /// Decides whether a day's catalogue is intact.
     ///
     /// @param open whether the day may still be written to
@@ -81,18 +68,18 @@ public final class ArchiveReader {
 
     /// @param directory the data directory of a node, or its directory `archive`
     public ArchiveReader(Disk disk, Path directory) {
-        this(disk, directory, MOST_BATCHES);
-    }
-
-    ArchiveReader(Disk disk, Path directory, long mostBatches) {
         this.disk = disk;
-        this.mostBatches = mostBatches;
         dir = disk.exists(directory.resolve("archive")) ? directory.resolve("archive") : directory;
     }
 
     /// The directory `archive`.
     public Path directory() {
         return dir;
+    }
+
+    /// The data directory of the archive's node, if the archive is still in it.
+    public Path dataDirectory() {
+        return dir.toAbsolutePath().resolve("..").normalize();
     }
 
     /// Whether the directory exists. A node creates it only if it archives.
@@ -139,12 +126,17 @@ public final class ArchiveReader {
         }
     }
 
-    /// Lists the files that contain selected batches, one day at a time. Each file comes with all of its batches.
+    /// Lists the files of the selected days, tenants and signals that have batches, one day at a time.
     ///
     /// @param damages receives damaged or missing catalogues
     public void list(ArchiveSelection selection, Consumer<CataloguedArchiveFile> files, Consumer<ArchiveDamage> damages)
             throws IOException {
-        visit(selection, files::accept, damages);
+        for (LocalDate date : days().stream().filter(selection::touches).toList()) {
+            try (ArchiveDayReader day =
+                    new ArchiveDayReader(this, date, selection, ArchivedRows.Observer.NONE, damages)) {
+                day.files().stream().filter(file -> file.batches() > 0).forEach(files);
+            }
+        }
     }
 
     /// Adds up a figure of the selected files, from the catalogues. It leaves damage to the caller's next reading.
@@ -152,27 +144,6 @@ public final class ArchiveReader {
         long[] sum = {0};
         list(selection, file -> sum[0] += figure.applyAsLong(file), _ -> {});
         return sum[0];
-    }
-
-    public interface Visitor {
-        void visit(CataloguedArchiveFile file) throws IOException;
-    }
-
-    /// As [#list], for a visitor that may fail.
-    public void visit(ArchiveSelection selection, Visitor files, Consumer<ArchiveDamage> damages)
-            throws IOException {
-        Consumer<ArchiveDamage> once = ArchiveDamage.once(damages);
-        for (LocalDate date : days()) {
-            for (Set<Key> portion : portions(date, selection)) {
-                Day day = read(date, portion);
-                day.damages().forEach(once);
-                for (CataloguedArchiveFile file : day.files()) {
-                    if (file.batches().stream().anyMatch(selection::holds)) {
-                        files.visit(file);
-                    }
-                }
-            }
-        }
     }
 
     /// The gaps of the archive, ordered by position.
@@ -198,72 +169,6 @@ public final class ArchiveReader {
         return List.copyOf(skipped);
     }
 
-    /// Divides the selected streams of a day into portions whose batches fit into memory. Usually there is only one
-    /// portion.
-    List<Set<Key>> portions(LocalDate date, ArchiveSelection selection) throws IOException {
-        if (!selection.holds(date)) {
-            return List.of();
-        }
-        Map<Key, Long> batches = new LinkedHashMap<>();
-        DayState dayState = dayState(date);
-        ArchiveDayCatalogue.Read read = catalogue(dayState, ArchiveDayCatalogue.SUMS);
-        if (dayState.whole(read, disk) || !disk.exists(dayState.dir())) {
-            read.catalogue().files().forEach(file -> batches.merge(file.key, file.batchCount, Long::sum));
-            unlisted(dayState)
-                    .forEach(stream -> batches.putIfAbsent(ArchiveDayPaths.keyOf(requireNonNull(stream.getParent())),
-                            0L));
-        } else {
-            for (Path folder : ArchiveDayPaths.folders(disk, dayState.dir())) {
-                try {
-                    // The number of batches is unknown, so each stream gets a portion of its own.
-                    batches.put(ArchiveDayPaths.keyOf(folder), mostBatches);
-                } catch (IllegalArgumentException _) {
-                    // This damage is reported when the day is read.
-                }
-            }
-        }
-        List<Set<Key>> portions = new ArrayList<>();
-        Set<Key> portion = new HashSet<>();
-        portions.add(portion);
-        long held = 0;
-        for (Map.Entry<Key, Long> stream : batches.entrySet()) {
-            if (selection.holds(stream.getKey())) {
-                if (held > 0 && held + stream.getValue() > mostBatches) {
-                    portion = new HashSet<>();
-                    portions.add(portion);
-                    held = 0;
-                }
-                portion.add(stream.getKey());
-                held += stream.getValue();
-            }
-        }
-        return portions;
-    }
-
-    /// Reads the files of these streams on this day.
-    Day read(LocalDate date, Set<Key> portion) throws IOException {
-        DayState dayState = dayState(date);
-        ArchiveDayCatalogue.Read read = catalogue(dayState, portion::contains);
-        if (dayState.whole(read, disk) || !disk.exists(dayState.dir())) {
-            List<ArchiveDamage> unlisted = unlisted(dayState).stream()
-                    .filter(stream -> portion.stream()
-                            .anyMatch(key -> ArchiveDayPaths.folderOf(dayState.dir(), key).equals(stream.getParent())))
-                    .map(DamagedArchiveFileMarker::damageOf)
-                    .toList();
-            return new Day(read.catalogue().files(date, dayState.dir()), unlisted);
-        }
-        List<ArchiveDamage> damages = new ArrayList<>();
-        damages.add(new ArchiveDamage(
-                dayState.catalogue(),
-                read.wholeBytes(),
-                -1,
-                (read.fileBytes() == 0 ? "the catalogue is missing" : "the catalogue is damaged")
-                        + "; the content of the day is read from its files"));
-        ArchiveDayCatalogue found = new ArchiveDayCatalogue(portion::contains);
-        new ArchiveDayScanner(disk, dayState.dir(), portion::contains, null, found::add, damages::add).run();
-        return new Day(found.files(date, dayState.dir()), damages);
-    }
-
     /// The streams of a day that have [DamagedArchiveFileMarker]; none if the day has been deleted.
     List<Path> unlisted(DayState day) throws IOException {
         try {
@@ -282,7 +187,7 @@ public final class ArchiveReader {
 
     private List<Path> unknownStreams(LocalDate date) throws IOException {
         DayState dayState = dayState(date);
-        ArchiveDayCatalogue.Read read = catalogue(dayState, ArchiveDayCatalogue.SUMS);
+        ArchiveDayCatalogue.Read read = catalogue(dayState);
         if (dayState.open() || !dayState.whole(read, disk)) {
             return List.of();
         }
@@ -305,10 +210,10 @@ public final class ArchiveReader {
         return new DayState(dir.resolve(ArchiveDayPaths.folderOf(date)), isOpen(date, checkpoint), sure);
     }
 
-    private ArchiveDayCatalogue.Read catalogue(DayState dayState, Predicate<Key> withBatches) throws IOException {
-        ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, dayState.catalogue(), withBatches);
+    private ArchiveDayCatalogue.Read catalogue(DayState dayState) throws IOException {
+        ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, dayState.catalogue(), ArchiveDayCatalogue.SUMS);
         for (int i = 1; i < MAX_ATTEMPTS && !dayState.whole(read, disk); i++) {
-            read = ArchiveDayCatalogue.read(disk, dayState.catalogue(), withBatches);
+            read = ArchiveDayCatalogue.read(disk, dayState.catalogue(), ArchiveDayCatalogue.SUMS);
         }
         return read;
     }
@@ -316,7 +221,7 @@ public final class ArchiveReader {
     /// Whether a day's catalogue is intact, or the day has been deleted. It reads the whole catalogue.
     boolean isCatalogueWhole(LocalDate date) throws IOException {
         DayState dayState = dayState(date);
-        return dayState.whole(catalogue(dayState, ArchiveDayCatalogue.SUMS), disk) || !disk.exists(dayState.dir());
+        return dayState.whole(catalogue(dayState), disk) || !disk.exists(dayState.dir());
     }
 
     /// The day to which the node currently writes; empty if there is no note.

@@ -1,9 +1,11 @@
 package io.openwit.follower.archive;
 
+import com.google.common.math.LongMath;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -26,11 +28,6 @@ public record ArchiveSelection(
     public static final ArchiveSelection ALL = new ArchiveSelection(
             Optional.empty(), Optional.empty(), Optional.empty(), Long.MIN_VALUE, Long.MAX_VALUE);
 
-    /// Whether a batch of this file is selected.
-    public boolean holds(CataloguedArchiveFile file, Archived batch) {
-        return holds(file.day()) && holds(new Key(file.tenant(), file.signal())) && holds(batch);
-    }
-
     /// Whether a day may have selected batches, by its name and by the times.
     public boolean touches(LocalDate candidate) {
         return holds(candidate) && !candidate.isBefore(dayOf(fromArrivalNanos))
@@ -40,6 +37,11 @@ public record ArchiveSelection(
     /// The UTC day of a time in nanoseconds since 1970.
     public static LocalDate dayOf(long nanos) {
         return LocalDate.ofInstant(Instant.ofEpochSecond(0, nanos), ZoneOffset.UTC);
+    }
+
+    /// The beginning of a UTC day, in nanoseconds since 1970.
+    public static long startOf(LocalDate day) {
+        return LongMath.saturatedMultiply(day.toEpochDay(), Duration.ofDays(1).toNanos());
     }
 
     /// The same part in another time.

@@ -35,18 +35,6 @@ record ArchiveStreamReader(DiskFile file) implements Closeable {
         return bytes(entry.offset(), (int) entry.length());
     }
 
-    /// Checks what [#noted] has read against the catalogue and the checksum, and returns the messages.
-    ///
-    /// @throws MalformedBatchException the data differs from what was written
-    static ByteBuffer messages(Archived entry, ByteBuffer bytes) throws MalformedBatchException {
-        ArchivedBatchHeader.Found found = ArchivedBatchHeader.at(bytes);
-        if (!found.entry(entry.file(), entry.offset()).equals(entry)) {
-            throw new MalformedBatchException("the catalogue has batch " + entry.id() + " with " + entry.rows()
-                    + " rows and " + entry.length() + " bytes here, but the file has another one: " + found.note());
-        }
-        return found.messages(bytes);
-    }
-
     @Override
     public void close() throws IOException {
         file.close();

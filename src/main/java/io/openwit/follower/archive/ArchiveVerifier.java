@@ -3,7 +3,6 @@ package io.openwit.follower.archive;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
-import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
 import io.openwit.follower.handoff.FrameDuplicateRemover;
 import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.read.SealedArrowMessages;
@@ -13,7 +12,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.LocalDate;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.arrow.memory.BufferAllocator;
@@ -29,123 +30,111 @@ public final class ArchiveVerifier {
     private final ArchiveReader reader;
     private final ArchiveSelection selection;
     private final Consumer<ArchiveDamage> damages;
-    private final JoinedBatchSplitter splitter = new JoinedBatchSplitter();
+    
+    /// The rows that the missing and short files of the present day have lost, by path.
+    private final Map<String, Long> lostRows = new HashMap<>();
 
     /// @param selection its day, tenant and signal apply; its time range is ignored
-    /// @param damages receives each damage, in the order of the files
+    /// @param damages receives each damage once
     public ArchiveVerifier(ArchiveReader reader, ArchiveSelection selection, Consumer<ArchiveDamage> damages) {
         this.reader = reader;
         this.selection = selection;
         this.damages = ArchiveDamage.once(damages);
     }
 
-    /// @param files receives each file after it has been read
+    /// @param files receives each file after its day has been read
     public void verify(Consumer<CataloguedArchiveFile> files) throws IOException {
-        for (LocalDate date : reader.days()) {
-            for (Set<Key> portion : reader.portions(date, selection)) {
-                verify(date, portion, files);
+        for (LocalDate date : reader.days().stream().filter(selection::holds).toList()) {
+            try (ArchiveDayReader day = new ArchiveDayReader(
+                    reader, date, selection.between(Long.MIN_VALUE, Long.MAX_VALUE), ArchivedRows.Observer.NONE,
+                    damages)) {
+                verifyBatches(day);
+                Set<Path> done = new HashSet<>();
+                for (int attempt = 1; !verifyEnds(day, done, attempt == ArchiveReader.MAX_ATTEMPTS, files); attempt++) {
+                    // A listed file has disappeared: the node has merged or deleted it.
+                    day.refresh();
+                }
             }
-            if (selection.holds(date)) {
-                for (Path path : reader.strangers(date)) {
-                    damages.accept(new ArchiveDamage(path, 0, -1, "the file is missing from the catalogue"));
+            for (Path path : reader.strangers(date)) {
+                damages.accept(new ArchiveDamage(path, 0, -1, "the file is missing from the catalogue"));
+            }
+        }
+    }
+
+    private void verifyBatches(ArchiveDayReader day) throws IOException {
+        lostRows.clear();
+        Map<Integer, Long> ends = new HashMap<>();
+        for (ArchivedRows rows = day.next(); rows != null; rows = day.next()) {
+            Archived first = rows.batches().getFirst();
+            Long expected = ends.put(first.file(), first.offset() + first.length());
+            try {
+                if (expected != null && first.offset() != expected) {
+                    throw new MalformedBatchException("batch " + first.id() + " begins at " + first.offset()
+                            + ", but the previous one ends at " + expected);
+                }
+                verify(rows);
+            } catch (ArchivedRows.LostFileException _) {
+                lostRows.merge(rows.place(), rows.batches().stream().mapToLong(Archived::rows).sum(), Long::sum);
+            } catch (MalformedBatchException e) {
+                for (Archived batch : rows.batches()) {
+                    damages.accept(new ArchiveDamage(
+                            Path.of(rows.place()), rows.offset(), batch.rows(), ArchiveDamage.wordsFor(batch, words(e))));
                 }
             }
         }
     }
 
-    private void verify(LocalDate date, Set<Key> portion, Consumer<CataloguedArchiveFile> files) throws IOException {
-        Set<Path> read = new HashSet<>();
-        ArchiveReader.Day day = reader.read(date, portion);
-        day.damages().forEach(damages);
-        for (int attempt = 1; !verify(day, read, attempt == ArchiveReader.MAX_ATTEMPTS, files); attempt++) {
-            // A listed file has disappeared: the node has deleted the day, or merged the file.
-            day = reader.read(date, portion);
-        }
-    }
-
-    /// @param read files that are already verified; this method adds to it
+    /// @param done files that are already verified; this method adds to it
     /// @param last whether a missing file is damage; otherwise the catalogue is read again
     /// @return whether all files were present
-    private boolean verify(ArchiveReader.Day day, Set<Path> read, boolean last, Consumer<CataloguedArchiveFile> files)
+    private boolean verifyEnds(
+            ArchiveDayReader day, Set<Path> done, boolean last, Consumer<CataloguedArchiveFile> files)
             throws IOException {
-        for (CataloguedArchiveFile file : day.files()) {
-            if (read.contains(file.path())) {
-                continue;
-            }
+        for (CataloguedArchiveFile file : day.files().stream().filter(each -> !done.contains(each.path())).toList()) {
             try (ArchiveStreamReader stream = ArchiveStreamReader.open(reader.disk(), file.path())) {
-                verify(file, stream);
+                verifyEnds(file, stream);
             } catch (NoSuchFileException _) {
                 if (!last) {
                     return false;
                 }
                 damages.accept(new ArchiveDamage(file.path(), 0, file.rows(), "the file is missing"));
             }
-            read.add(file.path());
+            done.add(file.path());
             files.accept(file);
         }
         return true;
     }
 
-    private void verify(CataloguedArchiveFile file, ArchiveStreamReader stream) throws IOException {
+    /// Checks what stands before the first batch and after the last one.
+    private void verifyEnds(CataloguedArchiveFile file, ArchiveStreamReader stream) throws IOException {
         long size = stream.file().size();
         byte[] schema = ArrowSchemas.schemaMessage(file.signal());
+        byte[] endMark = ArchiveDayWriter.END_MARK;
         if (file.schemaBytes() != schema.length
                 || !stream.bytes(0, schema.length).equals(ByteBuffer.wrap(schema))) {
             damages.accept(new ArchiveDamage(
                     file.path(), 0, 0, "the file does not begin with the schema " + file.signal().schema()));
         }
-        long at = file.schemaBytes();
-        long rowsLeft = file.rows();
-        for (Archived batch : file.batches()) {
-            if (batch.offset() + batch.length() > size) {
-                damages.accept(new ArchiveDamage(
-                        file.path(),
-                        size,
-                        rowsLeft,
-                        "the file ends here, but " + file.length() + " bytes were synced"));
-                return;
-            }
-            verify(file, stream, batch, at);
-            at = batch.offset() + batch.length();
-            rowsLeft -= batch.rows();
-        }
-        if (file.ended()) {
-            ByteBuffer end = stream.bytes(at, ArchiveDayWriter.END_MARK.length);
-            if (!end.equals(ByteBuffer.wrap(ArchiveDayWriter.END_MARK))
-                    || file.length() != at + ArchiveDayWriter.END_MARK.length) {
-                damages.accept(new ArchiveDamage(file.path(), at, 0, "the stream's end mark is missing"));
-            } else if (size > file.length()) {
-                damages.accept(new ArchiveDamage(
-                        file.path(), file.length(), 0, size - file.length() + " extra bytes after the end mark"));
-            }
-        } else if (size < at) {
-            damages.accept(new ArchiveDamage(file.path(), size, 0, "the file ends before its first batch"));
+        if (size < file.contentEnd()) {
+            damages.accept(new ArchiveDamage(file.path(), size, lostRows.getOrDefault(file.path().toString(), 0L),
+                    "the file ends here, but " + file.length() + " bytes were synced"));
+        } else if (file.ended() && !stream.bytes(file.contentEnd(), endMark.length).equals(ByteBuffer.wrap(endMark))) {
+            damages.accept(new ArchiveDamage(file.path(), file.contentEnd(), 0, "the stream's end mark is missing"));
+        } else if (file.ended() && size > file.length()) {
+            damages.accept(new ArchiveDamage(
+                    file.path(), file.length(), 0, size - file.length() + " extra bytes after the end mark"));
         }
     }
 
-    private void verify(CataloguedArchiveFile file, ArchiveStreamReader stream, Archived batch, long expectedOffset)
-            throws IOException {
-        try {
-            if (batch.offset() != expectedOffset) {
-                throw new MalformedBatchException("batch " + batch.id() + " begins at " + batch.offset()
-                        + ", but the previous one ends at " + expectedOffset);
-            }
-            verify(file.signal(), splitter.read(file.signal(), file.batches(), batch, stream::noted));
-        } catch (MalformedBatchException e) {
-            damages.accept(ArchiveDamage.of(file, batch, words(e)));
-        }
-    }
-
-    /// Checks every byte of one batch, and opens it as Arrow data.
-    public static void verify(Signal signal, JoinedBatchSplitter.Single single) throws MalformedBatchException {
-        Archived batch = single.entry();
-        ByteBuffer noted = single.noted();
-        ByteBuffer messages = ArchiveStreamReader.messages(batch, noted);
-        ArchivedBatchHeader.at(noted).checkNote(signal, noted);
-        int rows = rowsOf(signal, ArchivedBatchOrigin.split(messages).sealed());
-        if (rows != batch.rows()) {
-            throw new MalformedBatchException(
-                    "batch " + batch.id() + " holds " + rows + " rows, but the catalogue says " + batch.rows());
+    /// Checks every byte of one Arrow batch, and opens it.
+    public static void verify(ArchivedRows archived) throws IOException, MalformedBatchException {
+        ByteBuffer noted = archived.reader().read();
+        ArchivedRows.Content content = archived.contentOf(noted);
+        ArchivedBatchHeader.at(noted).checkNote(archived.signal(), noted);
+        int rows = rowsOf(archived.signal(), content.sealed());
+        if (rows != content.rows()) {
+            throw new MalformedBatchException("batch " + archived.batches().getFirst().id() + " holds " + rows
+                    + " rows, but the catalogue says " + content.rows());
         }
     }
 

@@ -1,21 +1,25 @@
 package io.openwit.follower.archive;
 
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.JoinedBatchHeader.Member;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.function.Function;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// One Arrow batch of the archive, which has the rows of one batch or of several joined ones. It is read on demand.
 ///
 /// @param batches in the order of their rows
 /// @param place names its file or object for an operator
-public record ArchivedRows(TenantId tenant, Signal signal, List<Archived> batches, String place, Reader reader) {
+/// @param offset where it begins in that place
+public record ArchivedRows(
+        TenantId tenant, Signal signal, List<Archived> batches, String place, long offset, Reader reader) {
     public interface Reader {
         /// The notes and messages, unchecked.
         ByteBuffer read() throws IOException, MalformedBatchException;
@@ -28,28 +32,52 @@ public record ArchivedRows(TenantId tenant, Signal signal, List<Archived> batche
         ArchivedRows next() throws IOException;
     }
 
-    /// The entries from one that has bytes to the last one that is joined to it.
-    public static <E> List<E> joinedFrom(List<E> entries, int first, Function<E, Archived> batchOf) {
-        int end = first + 1;
-        while (end < entries.size() && batchOf.apply(entries.get(end)).isJoined()) {
-            end++;
-        }
-        return entries.subList(first, end);
+    /// Is told what a [Source] finds beside the selected rows.
+    public interface Observer {
+        Observer NONE = new Observer() {};
+
+        /// Called for the entries of all tenants and signals, possibly more than once.
+        default void listed(ArchiveCatalogueEntry entry) {}
+
+        /// Called after a catalogue was read. From this arrival on, the source passes over what retention has deleted.
+        default void refreshed(long arrivalNanos) throws IOException {}
     }
 
-    /// Reads and checks the dictionaries and the record batch.
+    /// The file is missing or too short. The message names it, and is the same for all its batches.
+    public static final class LostFileException extends IOException {
+        LostFileException(ArchiveDamage damage) {
+            super(damage.line());
+        }
+    }
+
+    /// @param origins of each batch
+    /// @param sealed the dictionaries and the record batch
+    /// @param rows of `sealed`, which are more than those of the batches while the node writes their entries
+    public record Content(List<Optional<GatewayBatchName>> origins, ByteBuffer sealed, int rows) {}
+
+    /// Reads the rows, and checks them against their checksum and their entries.
     ///
     /// @throws MalformedBatchException the data differs from what was written
-    public ByteBuffer sealed() throws IOException, MalformedBatchException {
-        ByteBuffer noted = reader.read();
+    public Content read() throws IOException, MalformedBatchException {
+        return contentOf(reader.read());
+    }
+
+    Content contentOf(ByteBuffer noted) throws MalformedBatchException {
+        Archived first = batches.getFirst();
         ArchivedBatchHeader.Found found = ArchivedBatchHeader.at(noted);
-        if (!found.note().id().equals(batches.getFirst().id())
-                || found.note().rows() != batches.stream().mapToInt(Archived::rows).sum()) {
-            throw new MalformedBatchException("the file has another batch here: " + found.note());
-        }
         ByteBuffer messages = found.messages(noted);
-        return batches.size() > 1 && JoinedBatchHeader.read(messages).isPresent()
-                ? messages
-                : ArchivedBatchOrigin.split(messages).sealed();
+        Optional<JoinedBatchHeader> joined = JoinedBatchHeader.read(messages);
+        List<Archived> written = joined.map(list -> list.entries(first.file(), first.offset(), noted.remaining()))
+                .orElse(List.of(found.entry(first.file(), first.offset())));
+        if (!written.subList(0, Math.min(written.size(), batches.size())).equals(batches)) {
+            throw new MalformedBatchException("the catalogue has batch " + first.id() + " with " + first.rows()
+                    + " rows and " + first.length() + " bytes here, but the file has another one: " + found.note());
+        }
+        if (joined.isPresent()) {
+            return new Content(
+                    joined.get().members().stream().map(Member::origin).toList(), messages, found.note().rows());
+        }
+        ArchivedBatchOrigin alone = ArchivedBatchOrigin.split(messages);
+        return new Content(List.of(alone.origin()), alone.sealed(), first.rows());
     }
 }

@@ -11,24 +11,16 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.SequencedMap;
-import org.jspecify.annotations.Nullable;
 
-/// Reads the batches of streams or packs, each as if it had been archived alone ([JoinedBatchHeader]). Owned by one
-/// thread.
+/// Cuts batches out of a pack, each as if it had been archived alone ([JoinedBatchHeader]). Owned by one thread.
 public final class JoinedBatchSplitter {
-    /// A restore reads the streams in turns. The batches that overlap in time were held together by
-    /// [ArchiveSmallBatchJoiner].
-    private static final int MAX_KEPT_BYTES = 2 * ArchiveSmallBatchJoiner.MAX_HELD_BYTES;
-
-    /// The members that were cut out and not read yet, the oldest first.
-    private final SequencedMap<Archived, Single> members = new LinkedHashMap<>();
-    private long keptBytes;
-
+    /// The members of the batch that was cut last.
+    private final Map<Archived, Single> members = new HashMap<>();
     private final BatchSealer sealer = new BatchSealer();
 
     /// @param noted the notes and messages of the batch, from position to limit; unchecked
@@ -41,7 +33,7 @@ public final class JoinedBatchSplitter {
 
     /// The entry whose bytes have the rows of a batch.
     ///
-    /// @param all the batches of its stream or pack, in their order
+    /// @param all the batches of its pack, in their order
     public static Archived carrier(List<Archived> all, Archived batch) {
         if (!batch.isJoined()) {
             return batch;
@@ -58,9 +50,7 @@ public final class JoinedBatchSplitter {
     public Single read(Signal signal, List<Archived> all, Archived batch, Source source)
             throws IOException, MalformedBatchException {
         if (!members.containsKey(batch)) {
-            while (keptBytes > MAX_KEPT_BYTES) {
-                take(members.firstEntry().getKey());
-            }
+            members.clear();
             Archived carrier = carrier(all, batch);
             ByteBuffer noted = source.read(carrier);
             ArchivedBatchHeader.Found found = ArchivedBatchHeader.at(noted);
@@ -73,17 +63,11 @@ public final class JoinedBatchSplitter {
             found.checkNote(signal, noted);
             cut(signal, carrier, joined.get(), rest);
         }
-        Single single = take(batch);
+        Single single = members.get(batch);
         if (single == null) {
             throw new MalformedBatchException("the catalogue has batch " + batch.id() + " with " + batch.rows()
                     + " rows here, but the file has other ones");
         }
-        return single;
-    }
-
-    private @Nullable Single take(Archived batch) {
-        Single single = members.remove(batch);
-        keptBytes -= single == null ? 0 : single.entry.length();
         return single;
     }
 
@@ -105,10 +89,8 @@ public final class JoinedBatchSplitter {
             byte[] head = archivedHeader.message(signal, origin, own);
             ByteBuffer noted =
                     ByteBuffer.allocate(head.length + archivedHeader.bytes()).put(head).put(origin).put(own).flip();
-            Archived entry = entries.next();
-            take(entry);
-            keptBytes += noted.remaining();
-            members.put(entry, new Single(archivedHeader.entry(carrier.file(), carrier.offset(), head.length), noted));
+            members.put(entries.next(),
+                    new Single(archivedHeader.entry(carrier.file(), carrier.offset(), head.length), noted));
         }
     }
 }

@@ -3,9 +3,11 @@ package io.openwit.follower.cost;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.ArchivedRows;
 import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.ArchiveScan.Joined;
 import io.openwit.follower.archive.scan.ArchiveScan.Part;
+import io.openwit.follower.archive.scan.MissingTimes;
 import io.openwit.follower.archive.scan.OtlpSizeMeter;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.select.OutputRowSelection;
@@ -128,8 +130,8 @@ public final class CostScan {
         CostSuggestions suggestions = new CostSuggestions(newOutput(), new SelectEdits(selection, candidates).list()
                 .stream().filter(edit -> !edit.replaces() || request.part.tenant().isEmpty()).toList());
         // The archive may have grown since the first pass.
-        read(request.part.between(request.part.fromArrivalNanos(), arrivals.getMax() + 1), suggestions.outputs(),
-                isRead, progress, suggestions::add);
+        read(request.part.between(request.part.fromArrivalNanos(), arrivals.getMax() + 1), ArchivedRows.Observer.NONE,
+                suggestions.outputs(), isRead, progress, suggestions::add);
         return counts.with(suggestions.list(candidates.sentBytes(), 1 / counts.readShare()), !lacksTraces ? List.of()
                 : List.of("More than " + request.maxTraces + " traces would be kept or dropped at a time, so the"
                         + " figures for `keep_traces` and `drop_traces` are rough."));
@@ -154,11 +156,11 @@ public final class CostScan {
     }
 
     /// @return the number of rows in the minutes that were not read
-    private long read(ArchiveSelection part, List<PredictedOutput> outputs, LongPredicate isRead, LongConsumer progress,
-            RowCounter counter) throws IOException {
+    private long read(ArchiveSelection part, ArchivedRows.Observer observer, List<PredictedOutput> outputs,
+            LongPredicate isRead, LongConsumer progress, RowCounter counter) throws IOException {
         List<PredictedTraces> traces = outputs.stream().flatMap(output -> output.traces.stream()).distinct().toList();
         long unreadRows = 0;
-        try (ArchiveScan scan = new ArchiveScan(archive, part, this::noteMissing);
+        try (ArchiveScan scan = new ArchiveScan(archive, part, observer, this::noteMissing);
                 TraceLookAhead ahead = new TraceLookAhead(archive, part, traces, isRead)) {
             for (Joined joined = scan.next(); joined != null; joined = scan.next()) {
                 int rows = joined.rows().cardinality();
@@ -192,13 +194,16 @@ public final class CostScan {
         CostBreakdown received = new CostBreakdown();
         Optional<Draft> draft = request.output.map(own -> new Draft(own.owner, own.maxNoteBytes));
         List<PredictedOutput> outputs = draft.stream().map(own -> own.output).toList();
-        long unreadRows = read(request.part, outputs, isRead, progress, (joined, rows) -> {
+        MissingTimes lacked = new MissingTimes(archive, request.part, clocks.wallNanos() - archive.delay().toNanos());
+        long unreadRows = read(request.part, lacked, outputs, isRead, progress, (joined, rows) -> {
             BitSet counted = joined.rows();
             MeasuredRows all =
                     MeasuredRows.of(rows, joined.parts(), counted, meter.measure(rows, joined.parts(), counted));
             received.add(all);
             candidates.add(all, draft.isPresent() ? draft.get().add(joined, all) : all);
         });
+        lacked.lost().forEach(this::noteMissing);
+        lacked.notReached().ifPresent(this::noteMissing);
         RowTally total = received.total;
         double scale = unreadRows == 0 ? 1 : 1 + (double) unreadRows / Math.max(1, total.rows);
         Optional<LongSummaryStatistics> times = Optional.of(arrivals).filter(own -> own.getCount() > 0);

@@ -62,7 +62,7 @@ public record OutputConfig(
     }
 
     /// Whether an [#identity] has this address and selection. The account may differ, because keys are rotated.
-    boolean deliversAs(String identity) {
+    public boolean deliversAs(String identity) {
         return identity.startsWith(delivery());
     }
 

@@ -96,7 +96,7 @@ public record OutputDirectory(Disk disk, Path path) {
     }
 
     /// The identity of the output to which the gaps belong, also if it was removed. Empty if it is not known.
-    Optional<String> ownerOfGaps() throws IOException {
+    public Optional<String> ownerOfGaps() throws IOException {
         return read(isInUse() ? IDENTITY : FORMER);
     }
 

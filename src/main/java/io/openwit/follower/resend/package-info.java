@@ -1,7 +1,6 @@
 /// The one loop that sends batches again. Read [Resend] first.
 ///
-/// Each [BatchSource] stands beside the files that it reads: `WalReplay` and `ArchivedRowFetcher` in `output`,
-/// `ArchiveBatchSource` and `ArchiveBucketBatchSource` in `archive`, `WalCopyReplay` in `copy`, and
+/// The sources are `WalReplay` in `output`, `ArchiveRestore` in `restore`, `WalCopyReplay` in `copy`, and
 /// `DeadLetterResender` in `deadletter`.
 @NullMarked
 package io.openwit.follower.resend;

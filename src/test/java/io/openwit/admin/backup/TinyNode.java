@@ -13,6 +13,7 @@ import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.archive.ArchivedBatches;
 import io.openwit.follower.archive.SmallArchives;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
@@ -140,7 +141,8 @@ final class TinyNode implements AutoCloseable {
         List<BatchId> archived = new ArrayList<>();
         List<ArchiveDamage> damages = new ArrayList<>();
         new ArchiveVerifier(new ArchiveReader(disk, data), ArchiveSelection.ALL, damages::add)
-                .verify(file -> file.batches().forEach(batch -> archived.add(batch.id())));
+                .verify(_ -> {});
+        ArchivedBatches.of(new ArchiveReader(disk, data), _ -> {}).forEach(batch -> archived.add(batch.id()));
         assertThat(archived).doesNotHaveDuplicates().containsAll(batches);
         assertThat(damages).isEmpty();
         assertThat(new WalVerifier(disk, data).verify().damages()).isEmpty();

@@ -393,9 +393,7 @@ class ArchiveCompactionTest {
     }
 
     private List<Archived> batches(Path where) throws IOException {
-        List<Archived> batches = new ArrayList<>();
-        reader(where).list(ArchiveSelection.ALL, file -> batches.addAll(file.batches()), damages::add);
-        return batches;
+        return ArchivedBatches.of(reader(where), damages::add);
     }
 
     private void assertWhole(Path where) throws IOException {

@@ -13,6 +13,7 @@ import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.follower.handoff.FlightEndpoint;
@@ -22,11 +23,12 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.HeardLines;
 import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
+import io.openwit.follower.restore.ArchiveRestore;
+import io.openwit.follower.restore.RestoreBatchFilter;
 import io.openwit.guards.Effort;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
@@ -66,7 +68,6 @@ class ArchiveFilesTest {
     private final List<String> unsent = new ArrayList<>();
     private long resumed;
     private long maxInFlightBytes = 1 << 20;
-    private long mostBatches = 1_000;
     private FollowedWal wal;
     private ArchiveWriter archive;
 
@@ -103,9 +104,10 @@ class ArchiveFilesTest {
         assertThat(logs.rows()).isEqualTo(3);
         assertThat(logs.length()).isEqualTo(Files.size(logs.path()));
         assertThat(logs.ended()).isTrue();
-        assertThat(logs.batches()).extracting(ArchiveCatalogueEntry.Archived::id)
+        assertThat(ArchivedBatches.byFile(reader(), damages::add).get(logs.path()))
+                .extracting(ArchiveCatalogueEntry.Archived::id)
                 .containsExactlyElementsOf(wal.ids().subList(0, 2));
-        assertThat(logs.batches().getFirst().arrivalNanos()).isGreaterThanOrEqualTo(FIRST_DAY);
+        assertThat(logs.first().arrivalNanos()).isGreaterThanOrEqualTo(FIRST_DAY);
         assertThat(list(part("2026-11-25", ACME, Signal.LOGS))).extracting(CataloguedArchiveFile::rows)
                 .containsExactly(1L);
         assertThat(list(part("2026-11-24", BETA, Signal.METRICS))).hasSize(1);
@@ -114,7 +116,7 @@ class ArchiveFilesTest {
     }
 
     @Test
-    void moreBatchesThanMemoryHoldsAreReadInPortions() throws Exception {
+    void theSameFilesAreListedAndVerifiedWithAndWithoutTheCatalogue() throws Exception {
         for (int i = 0; i < 9; i++) {
             wal.append(TestBatches.logs(new TenantId("t" + i % 3), "row " + i));
         }
@@ -122,8 +124,6 @@ class ArchiveFilesTest {
         List<CataloguedArchiveFile> atOnce = verify();
         assertThat(atOnce).hasSize(3);
 
-        mostBatches = 4;
-        assertThat(reader().portions(LocalDate.parse("2026-11-24"), ArchiveSelection.ALL)).hasSize(3);
         assertThat(list(ArchiveSelection.ALL)).isEqualTo(atOnce);
         assertThat(verify()).isEqualTo(atOnce);
         assertThat(damages).isEmpty();
@@ -176,7 +176,7 @@ class ArchiveFilesTest {
         byte[] whole = Files.readAllBytes(stream);
         long seed = Effort.SEED;
         Random random = new Random(seed);
-        long first = list(ArchiveSelection.ALL).getFirst().batches().getFirst().offset();
+        long first = list(ArchiveSelection.ALL).getFirst().first().offset();
 
         for (int i = 0; i < FLIPS; i++) {
             int at = random.nextInt(whole.length);
@@ -496,7 +496,7 @@ class ArchiveFilesTest {
     }
 
     private ArchiveReader reader() {
-        return new ArchiveReader(new FileSystemDisk(), data, mostBatches);
+        return new ArchiveReader(new FileSystemDisk(), data);
     }
 
     private static ArchiveSelection part(String day, TenantId tenant, Signal signal) {
@@ -528,13 +528,13 @@ class ArchiveFilesTest {
                 new FlightEndpoint("127.0.0.1", storage.port()), Optional.empty(), acknowledge, 2, maxInFlightBytes,
                 Duration.ofSeconds(3),
                 Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
-        BatchSource source =
-                new ArchiveBatchSource(reader(), selection, RestoreBatchFilter.all(),
-                        ResendTarget.storage(config, new RealClocks()));
-        return ArchiveBatchSource.toStorage(source, config.endpoint(), new FileSystemDisk(), state(), answered -> {
+        ArchiveRestore restore = new ArchiveRestore(
+                new ScannedArchive.OnDisk(new FileSystemDisk(), data), selection, ArchiveRestore.Asks.SELECTED_TIME,
+                RestoreBatchFilter.all(), ResendTarget.storage(config, new RealClocks()), clocks);
+        return restore.toStorage(config.endpoint(), new FileSystemDisk(), state(), answered -> {
             resumed = answered.size();
             return new Resend(Optional.of(answered), new HeardLines(unsent, refusals));
-        });
+        }).counts();
     }
 
     private List<Path> streams() throws IOException {

@@ -337,8 +337,8 @@ class ArchivePostgresIndexerTest {
     }
 
     private String line(CataloguedArchiveFile file) {
-        Archived first = file.batches().getFirst();
-        Archived last = file.batches().getLast();
+        Archived first = file.first();
+        Archived last = file.last();
         return String.join(
                 " ",
                 dir.relativize(file.path()).toString(),
@@ -346,7 +346,7 @@ class ArchivePostgresIndexerTest {
                 file.tenant().value(),
                 file.signal().label(),
                 file.ended() ? "t" : "f",
-                Integer.toString(file.batches().size()),
+                Long.toString(file.batches()),
                 Long.toString(file.rows()),
                 Long.toString(file.length()),
                 Long.toString(file.minTimeNanos()),

@@ -6,10 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.archive.scan.ArchiveScan;
+import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
@@ -18,12 +19,12 @@ import io.openwit.wal.FollowerCursor;
 import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -156,7 +157,9 @@ class ArchiveScrubTest {
             List<BatchId> archived = new ArrayList<>();
             List<ArchiveDamage> damages = new ArrayList<>();
             new ArchiveVerifier(new ArchiveReader(new FileSystemDisk(), data), ArchiveSelection.ALL, damages::add)
-                    .verify(file -> file.batches().forEach(batch -> archived.add(batch.id())));
+                    .verify(_ -> {});
+            ArchivedBatches.of(new ArchiveReader(new FileSystemDisk(), data), _ -> {})
+                    .forEach(batch -> archived.add(batch.id()));
             assertThat(archived).as("seed " + seed).isEqualTo(wal.ids());
             assertThat(damages).isEmpty();
         }
@@ -262,16 +265,12 @@ class ArchiveScrubTest {
 
     /// The batches that a restore would send.
     private List<BatchId> intactBatches() throws IOException {
-        List<CataloguedArchiveFile> files = new ArrayList<>();
-        new ArchiveReader(new FileSystemDisk(), data).list(ArchiveSelection.ALL, files::add, _ -> {});
         List<BatchId> intact = new ArrayList<>();
-        for (CataloguedArchiveFile file : files) {
-            for (ArchiveCatalogueEntry.Archived batch : file.batches()) {
-                try (ArchiveStreamReader stream = ArchiveStreamReader.open(new FileSystemDisk(), file.path())) {
-                    ArchiveStreamReader.messages(batch, stream.noted(batch));
-                    intact.add(batch.id());
-                } catch (NoSuchFileException | MalformedBatchException _) {
-                    // The batch is left out of the result.
+        try (ArchiveScan scan =
+                new ArchiveScan(new ScannedArchive.OnDisk(new FileSystemDisk(), data), ArchiveSelection.ALL, _ -> {})) {
+            for (ArchiveScan.Joined joined = scan.next(); joined != null; joined = scan.next()) {
+                for (ArchiveScan.Part part : joined.parts()) {
+                    Optional.ofNullable(joined.alone(part)).ifPresent(batch -> intact.add(batch.id()));
                 }
             }
         }

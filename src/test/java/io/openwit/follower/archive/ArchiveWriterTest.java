@@ -303,7 +303,7 @@ class ArchiveWriterTest {
                 .verify(files::add);
 
         assertThat(damages).isEmpty();
-        assertThat(files).singleElement().satisfies(file -> assertThat(file.batches()).hasSize(3));
+        assertThat(files).singleElement().satisfies(file -> assertThat(file.batches()).isEqualTo(3));
     }
 
     @Test

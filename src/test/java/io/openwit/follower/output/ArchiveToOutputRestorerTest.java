@@ -4,7 +4,9 @@ import static java.util.Collections.disjoint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -12,7 +14,9 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.rules.SingleOutputConfigReader;
 import io.openwit.follower.archive.ArchiveConfig;
+import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
@@ -21,7 +25,14 @@ import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
+import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.resend.HeardLines;
+import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.ResendTarget;
+import io.openwit.follower.restore.ArchiveRestore;
+import io.openwit.follower.restore.RestoreResult;
 import io.openwit.pipeline.Ended;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import java.io.Closeable;
@@ -44,6 +55,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// `archive restore --output` on the files of a real WAL and archive.
 class ArchiveToOutputRestorerTest {
@@ -386,6 +398,198 @@ class ArchiveToOutputRestorerTest {
         assertThat(restore(1, "--left-out", "--from", "2026-11-24T00:00:00Z").errors())
                 .contains("lacks the time before 2026-12-01", "1 rows that arrived from 2026-12-01T10:00:03Z");
         assertThat(backend.requests()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--left-out", "--all-rows", "--dry-run", "--where=body > ''"})
+    void aTimeThatTheArchiveHasNotReachedIsNamed(String kind) throws Exception {
+        append(ACME, "archived");
+        archive();
+        append(ACME, "waits");
+
+        assertThat(restore(1, kind, "--from", "2026-11-24 10:00:01").errors())
+                .contains("has not reached the rows that arrived from 2026-11-24T10:00:03Z on");
+        restore(0, kind, "--from", "2026-11-24 10:00:01", "--to", "2026-11-24 10:00:03");
+        archive();
+        restore(0, "--dry-run", "--from", "2026-11-24 09:30");
+    }
+
+    @Test
+    void withoutATimeARestoreAsksForWhatTheArchiveHasAndABackfillForAll() throws Exception {
+        append(ACME, "archived");
+        archive();
+        leaveGap(range("archived", "archived"));
+        append(ACME, "waits");
+
+        assertThat(restore(1, "--left-out").errors()).contains("has not reached");
+        assertThat(restore(0).out()).contains("note: the archive has not reached");
+        Ended cost = Ended.openwit(dir, "cost", data.toString(), "--from", "2026-11-24 10:00:01");
+        assertThat(cost.out()).doesNotContain("no rows have arrived");
+        assertThat(cost.errors()).contains("has not reached");
+    }
+
+    @Test
+    void aRepeatedRestoreAfterTheArchiveHasCaughtUpSendsOnlyTheRest() throws Exception {
+        append(ACME, "archived");
+        archive();
+        append(ACME, "waits");
+
+        restore(1, "--from", "2026-11-24 10:00");
+        archive();
+        restore(0, "--from", "2026-11-24 10:00");
+
+        assertThat(backend.takenBodies()).containsExactly("archived", "waits");
+    }
+
+    @Test
+    void aRestoreWaitsForAnArchiveThatIsASecondBehind() throws Exception {
+        append(ACME, "a");
+        archive();
+        append(ACME, "b");
+        // The archive moves when the command has read its position for the first time.
+        ScannedArchive watched = new ScannedArchive.OnDisk(new DelegatingDisk(disk) {
+            @Override
+            public DiskFile openForReading(Path path) throws IOException {
+                if (path.toString().endsWith(".wal")) {
+                    archive();
+                }
+                return super.openForReading(path);
+            }
+        }, data);
+        List<String> lines = new ArrayList<>();
+        ResendTarget to = new ResendTarget(new OutputRowSelection(Set.of(), Set.of()), () -> null);
+        clocks.advanceMillis(500);
+
+        RestoreResult result = new ArchiveRestore(watched, ArchiveSelection.ALL.between(0, Long.MAX_VALUE),
+                ArchiveRestore.Asks.SELECTED_TIME, (_, _) -> true, to, clocks)
+                .run(new Resend(Optional.empty(), new HeardLines(lines, lines)));
+
+        assertThat(result.missing()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "0, false", "2, true", "2, false"})
+    void aTimeThatTheArchiveHasSkippedIsNamedAlsoAtItsEndAndAcrossDays(int days, boolean keepsFile) throws Exception {
+        append(ACME, "before");
+        archive();
+        append(ACME, "skipped");
+        archive.close();
+        WalRange skipped = range("skipped", "skipped");
+        Path file = Files.createFile(Files.createDirectories(data.resolve("archive/gaps"))
+                .resolve(skipped.first() + "-" + skipped.end() + ".json"));
+        FollowerCursor follower = wal.follower(ArchiveWriter.NAME, true);
+        follower.advance(new WalPosition(skipped.end()));
+        follower.commit();
+        String[] hour = {"--from", "2026-11-24 10:00:02", "--to", "2026-11-24 10:30"};
+
+        assertThat(restore(1, hour).errors()).contains("has skipped rows that arrived after 2026-11-24T10:00:00Z");
+
+        clocks.advanceMillis(days * DAY_MILLIS + 3_600_000);
+        openArchive();
+        append(ACME, "after");
+        archive();
+        if (!keepsFile) {
+            Files.delete(file);
+        }
+        String day = "2026-11-" + (24 + days);
+        assertThat(restore(1, hour).errors()).contains("after 2026-11-24T10:00:00Z and before " + day + "T11:00:03");
+        restore(1, "--from", day + " 10:40");
+        restore(0, "--from", day + " 11:00:04");
+        restore(keepsFile ? 1 : 0);
+    }
+
+    @Test
+    void aTimeThatTheArchiveHasDeletedIsNamedOnlyIfItIsAskedFor() throws Exception {
+        append(ACME, "a");
+        archive();
+        append(ACME, "b");
+        archive();
+        long second = Instant.parse("2026-11-24T10:00:01Z").getEpochSecond() * 1_000_000_000L;
+        Files.createFile(data.resolve("archive/evicted-before-" + second));
+
+        assertThat(restore(1, "--from", "2026-11-24 10:00").errors())
+                .contains("lacks the time before 2026-11-24T10:00:01Z");
+        restore(1, "--day", "2026-11-24");
+        restore(0, "--from", "2026-11-24T10:00:01Z");
+        restore(0);
+    }
+
+    @Test
+    void rowsOfAPartialSuccessEndEachBackfillWithOneUntilTheyAreSentAgain() throws Exception {
+        wal.append(TestBatches.logs(ACME, "a", "b", "c", "d"));
+        archive();
+        leaveGap(new WalRange(wal.frames().getLast().position().bytes(), wal.endBytes()));
+        backend.answerWith(_ -> Answer.partial(3, "over the quota"));
+
+        for (int run = 0; run < 2; run++) {
+            assertThat(restore(1, "--left-out").errors()).contains(
+                    "4 rows that arrived from 2026-11-24T10:00:00Z to 2026-11-24T10:00:00.001Z", "--rejected");
+        }
+        assertThat(backend.requests()).hasSize(1);
+        backend.answerWith(_ -> Answer.ok());
+
+        assertThat(restore(0, "--left-out", "--rejected").out()).contains("rows: 4 taken");
+        assertThat(restore(0, "--left-out").out()).contains("4 rows were already sent");
+    }
+
+    @Test
+    void aRestoreFromOneNodeSaysThatAClusterHasMore() throws Exception {
+        append(ACME, "a");
+        archive();
+
+        assertThat(restore(1, "--trace", "abc").out()).contains("the rows of one node", "archive.url");
+        assertThat(restore(0, "--where", "body = 'a'", "--set", "networking.gossip.seeds=[127.0.0.1:7946]").out())
+                .contains("the rows of one node");
+        assertThat(restore(0, "--where", "body = 'a'").out()).doesNotContain("one node");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2026-11-24 10:01", "2026-11-24 10:01:00", "2026-11-24 10:01:00.000 UTC",
+        "2026-11-24T10:01", "2026-11-24T10:01Z", "2026-11-24 11:01:00+01:00", "2026-11-24T10:01:00Z"})
+    void aTimeAsTheConsoleShowsItIsUtc(String time) throws Exception {
+        clocks.advanceMillis(57_000);
+        append(ACME, "early");
+        archive();
+        append(ACME, "late");
+        archive();
+
+        restore(0, "--from", time);
+        restore(0, "--to", time);
+
+        assertThat(backend.takenBodies()).containsExactly("late", "early");
+    }
+
+    @Test
+    void aDryRunCountsWhatTheRealRunThenSendsAndChangesNothing() throws Exception {
+        append(ACME, "before", "good", "bad");
+        archive();
+        leaveGap(range("good", "bad"));
+
+        assertThat(restore(0, "--gaps", "--dry-run").out()).contains("would send 2 rows");
+        assertThat(stateFiles()).isEmpty();
+        assertThat(OutputGap.list(directory())).hasSize(1);
+        assertThat(backend.requests()).isEmpty();
+
+        backend.answerWith(request -> request.bodies().contains("bad") ? Answer.invalid("bad row") : Answer.ok());
+        restore(1);
+        backend.answerWith(_ -> Answer.ok());
+
+        assertThat(restore(0, "--dry-run").out()).contains("would send 1 rows");
+        assertThat(restore(0).out()).contains("rows: 1 taken");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--left-out", "--gaps", "--where=body > ''"})
+    void everyKindOfRestoreWorksRoundALostCatalogue(String kind) throws Exception {
+        append(ACME, "a", "b");
+        append(BETA, "c");
+        archive();
+        leaveGap(range("a", "c"));
+        Files.delete(data.resolve("archive/day=2026-11-24/batches.catalogue"));
+
+        assertThat(restore(1, kind).errors()).contains("the catalogue is missing");
+
+        assertThat(backend.takenBodies()).containsExactly("a", "b", "c");
     }
 
     @Test

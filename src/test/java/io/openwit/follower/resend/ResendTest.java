@@ -19,15 +19,13 @@ import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.ArchiveBatchSource;
 import io.openwit.follower.archive.ArchiveConfig;
-import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveWriter;
-import io.openwit.follower.archive.bucket.ArchiveBucketBatchSource;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;
 import io.openwit.follower.archive.bucket.ArchiveUploadConfig;
 import io.openwit.follower.archive.bucket.ArchiveUploader;
+import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.copy.LostNodeWalCopy;
 import io.openwit.follower.copy.SkippedDamagedWalRanges;
 import io.openwit.follower.copy.WalCopyEpochDirectory;
@@ -49,6 +47,7 @@ import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.output.WalReplay;
+import io.openwit.follower.restore.ArchiveRestore;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalVerifier;
@@ -322,13 +321,10 @@ class ResendTest {
             Map<NamedStorageEndpoint, ResendTarget> endpoints = Map.of(ENDPOINT, to);
             return switch (kind) {
                 case WAL -> resend.run(WalReplay.toStorage(disk, new WalVerifier(disk, dir), endpoints)).complete();
-                case ARCHIVE ->
-                    resend.run(new ArchiveBatchSource(new ArchiveReader(disk, dir), all, (_, _) -> true, to))
-                            .complete();
-                case ARCHIVE_IN_BUCKET ->
-                    resend.run(new ArchiveBucketBatchSource(new ArchiveBucketReader(store, bucket()), all,
-                            _ -> (_, _) -> true, to))
-                            .complete();
+                case ARCHIVE, ARCHIVE_IN_BUCKET -> new ArchiveRestore(
+                        kind == Kind.ARCHIVE ? new ScannedArchive.OnDisk(disk, dir)
+                                : new ScannedArchive.InBucket(new ArchiveBucketReader(store, bucket())),
+                        all, ArchiveRestore.Asks.SELECTED_TIME, (_, _) -> true, to, clocks).run(resend).isComplete();
                 case WAL_COPY ->
                     resend.run(new LostNodeWalCopy(store, bucket(), Runnable::run).toStorage(endpoints)).complete();
                 case LETTERS -> {

@@ -1,16 +1,10 @@
 package io.openwit.follower.archive.bucket;
 
-import io.openwit.base.model.BatchId;
-import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStore.Listed;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.archive.ArchiveDamage;
-import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.JoinedBatchSplitter;
-import io.openwit.follower.archive.bucket.ArchivePackReader.Entry;
-import io.openwit.follower.handoff.BatchIdSet;
 import io.openwit.follower.handoff.StorageEndpointHistory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -32,7 +26,7 @@ import java.util.function.Consumer;
 
 /// Reads what one node, or all nodes below a URL, have uploaded. It changes nothing, and the nodes may be running.
 ///
-/// It holds the names of one day's objects, the index of one pack, and one batch. Owned by one thread.
+/// It holds the names of one day's objects. Owned by one thread.
 public final class ArchiveBucketReader {
     private final ObjectStore store;
     private final ObjectUrl url;
@@ -46,24 +40,10 @@ public final class ArchiveBucketReader {
     /// An object that is missing, or differs from what was written.
     ///
     /// @param rows number of lost rows; -1 if unknown
-    public record Damage(ObjectUrl object, long offset, long rows, String what) {}
-
-    /// A selected batch.
-    record Found(ArchiveObjectName name, ObjectUrl url, ArchivePackReader pack, Entry entry) {
-        JoinedBatchSplitter.Single read() throws IOException, MalformedBatchException {
-            return pack.single(entry);
+    public record Damage(ObjectUrl object, long offset, long rows, String what) {
+        public String line() {
+            return ArchiveDamage.lineOf(object, offset, rows, what);
         }
-
-        Damage damage(String what) {
-            return new Damage(url, pack.carrier(entry).offset(), entry.batch().rows(),
-                    ArchiveDamage.wordsFor(entry.batch(), what));
-        }
-    }
-
-    interface Visitor {
-        /// @param isDuplicate whether an earlier copy of the batch was taken
-        /// @return whether this copy is taken
-        boolean visit(Found batch, boolean isDuplicate) throws IOException, InterruptedException;
     }
 
     /// Lists the objects.
@@ -105,6 +85,12 @@ public final class ArchiveBucketReader {
         return summaries.size() == 1 ? summaries.keySet().iterator().next() : url.resolve(node.value());
     }
 
+    /// The name of the directory `URL/NODE` that has a pack.
+    public static String nodeOf(String pack) {
+        int end = pack.lastIndexOf("/day=");
+        return pack.substring(pack.lastIndexOf('/', end - 1) + 1, end);
+    }
+
     public boolean isEmpty() {
         return days.isEmpty();
     }
@@ -123,31 +109,14 @@ public final class ArchiveBucketReader {
         return histories;
     }
 
-    /// Visits the selected batches. The packs of all nodes take turns, by the arrival of their first batch.
-    void visit(ArchiveSelection selection, Visitor visitor, Consumer<Damage> damages)
-            throws IOException, InterruptedException {
-        for (LocalDate day : days.keySet()) {
-            if (selection.day().map(day::equals).orElse(true)) {
-                BatchIdSet taken = new BatchIdSet();
-                for (UploadedPack pack : packsOf(day, damages)) {
-                    visit(pack, selection, taken, visitor, damages);
-                }
-            }
-        }
-    }
-
     /// The packs of all nodes, by the arrival of their first batch.
     List<Listed> packs(LocalDate day, Consumer<Damage> damages) throws IOException {
-        return packsOf(day, damages).stream().map(UploadedPack::object).toList();
-    }
-
-    private List<UploadedPack> packsOf(LocalDate day, Consumer<Damage> damages) throws IOException {
         List<UploadedPack> packs = new ArrayList<>();
         for (ObjectUrl folder : days.getOrDefault(day, Set.of())) {
             packs.addAll(packsOf(folder, day, damages));
         }
         packs.sort(Comparator.comparing(UploadedPack::time).thenComparingInt(pack -> pack.name.number()));
-        return packs;
+        return packs.stream().map(UploadedPack::object).toList();
     }
 
     private record UploadedPack(ArchiveObjectName name, Listed object) {
@@ -213,37 +182,5 @@ public final class ArchiveBucketReader {
         }
         damages.accept(new Damage(object, 0, -1, what + ", so the number of packs in its series is unknown"));
         return Optional.empty();
-    }
-
-    private void visit(
-            UploadedPack uploaded, ArchiveSelection selection, BatchIdSet taken, Visitor visitor,
-            Consumer<Damage> damages)
-            throws IOException, InterruptedException {
-        ObjectUrl object = uploaded.object.url();
-        try (ArchivePackReader pack = new ArchivePackReader(store, uploaded.object)) {
-            List<Entry> entries;
-            try {
-                entries = pack.readIndex();
-            } catch (NoSuchFileException _) {
-                damages.accept(new Damage(object, 0, -1, "the object is missing"));
-                return;
-            } catch (MalformedBatchException e) {
-                damages.accept(new Damage(object, 0, -1, String.valueOf(e.getMessage())));
-                return;
-            }
-            // An erasure may have shortened the object since the listing.
-            long expected = pack.expectedBytes();
-            if (uploaded.object.bytes() != expected && store.size(object).orElse(expected) != expected) {
-                damages.accept(new Damage(object, Math.min(expected, uploaded.object.bytes()), -1,
-                        "the object has " + uploaded.object.bytes() + " bytes, but its index says " + expected));
-            }
-            for (Entry entry : entries) {
-                BatchId id = entry.batch().id();
-                if (selection.holds(entry.tenant(), entry.signal()) && selection.holds(entry.batch())
-                        && visitor.visit(new Found(uploaded.name, object, pack, entry), taken.contains(id))) {
-                    taken.add(id);
-                }
-            }
-        }
     }
 }

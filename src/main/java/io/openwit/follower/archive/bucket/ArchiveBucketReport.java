@@ -2,11 +2,14 @@ package io.openwit.follower.archive.bucket;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
+import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
+import io.openwit.follower.archive.ArchivedRows;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader.Damage;
-import io.openwit.follower.archive.bucket.ArchiveBucketReader.Found;
+import io.openwit.follower.handoff.BatchIdSet;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -62,43 +65,50 @@ public final class ArchiveBucketReport {
     /// @param verifies whether each batch is read, checked and opened; otherwise only the indexes are read
     /// @param progress takes the size of each batch
     public void print(ArchiveBucketReader reader, ArchiveSelection selection, boolean verifies, LongConsumer progress)
-            throws IOException, InterruptedException {
+            throws IOException {
         out.printf(
                 Locale.ROOT, FORM, "day", "node", "tenant", "signal", "batches", "rows", "bytes", "first_arrival",
                 "last_arrival");
-        reader.visit(selection, (batch, isDuplicate) -> {
-            if (verifies) {
-                verify(batch);
+        BatchIdSet seen = new BatchIdSet();
+        try (BucketArchiveRows source = new BucketArchiveRows(reader, selection, ArchivedRows.Observer.NONE, damages)) {
+            for (ArchivedRows rows = source.next(); rows != null; rows = source.next()) {
+                if (selection.holds(rows.tenant(), rows.signal())) {
+                    if (verifies) {
+                        verify(source.url(), rows);
+                    }
+                    add(ArchiveObjectName.parse(source.url()).orElseThrow(), rows, seen);
+                    progress.accept(rows.batches().getFirst().length());
+                }
             }
-            if (!isDuplicate) {
-                add(batch);
-            }
-            progress.accept(batch.entry().batch().length());
-            return true;
-        }, damages);
+        }
         printDay();
         out.printf(Locale.ROOT, "%d days, %d batches, %d rows, %d bytes%n", days, total.batches, total.rows,
                 total.bytes);
         out.flush();
     }
 
-    private void verify(Found batch) throws IOException {
+    private void verify(ObjectUrl pack, ArchivedRows rows) throws IOException {
         try {
-            ArchiveVerifier.verify(batch.entry().signal(), batch.read());
+            ArchiveVerifier.verify(rows);
         } catch (MalformedBatchException e) {
-            damages.accept(batch.damage(String.valueOf(e.getMessage())));
+            rows.batches().forEach(batch -> damages.accept(new Damage(
+                    pack, rows.offset(), batch.rows(), ArchiveDamage.wordsFor(batch, String.valueOf(e.getMessage())))));
         }
     }
 
-    private void add(Found batch) {
-        if (!batch.name().day().equals(day)) {
+    private void add(ArchiveObjectName pack, ArchivedRows rows, BatchIdSet seen) {
+        if (!pack.day().equals(day)) {
             printDay();
-            day = batch.name().day();
+            day = pack.day();
             days++;
         }
-        Line line = new Line(batch.name().folder().name(), batch.entry().tenant().value(), batch.entry().signal());
-        lines.computeIfAbsent(line, _ -> new Sum()).add(batch.entry().batch());
-        total.add(batch.entry().batch());
+        Line line = new Line(pack.folder().name(), rows.tenant().value(), rows.signal());
+        for (Archived batch : rows.batches()) {
+            if (seen.add(batch.id())) {
+                lines.computeIfAbsent(line, _ -> new Sum()).add(batch);
+                total.add(batch);
+            }
+        }
     }
 
     private void printDay() {

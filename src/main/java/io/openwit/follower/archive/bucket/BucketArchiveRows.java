@@ -4,13 +4,17 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.objects.ObjectStore.Listed;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchivedRows;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader.Damage;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -24,18 +28,22 @@ public final class BucketArchiveRows implements ArchivedRows.Source {
 
     private final ArchiveBucketReader reader;
     private final ArchiveSelection selection;
-    private final Consumer<String> damages;
+    private final ArchivedRows.Observer observer;
+    private final Consumer<Damage> damages;
     private final Iterator<LocalDate> days;
 
     private Iterator<Listed> packs = Collections.emptyIterator();
     private @Nullable ArchivePackReader pack;
-    private String place = "";
+    private @Nullable ObjectUrl url;
     private List<ArchivePackReader.Entry> entries = List.of();
     private int next;
 
-    public BucketArchiveRows(ArchiveBucketReader reader, ArchiveSelection selection, Consumer<String> damages) {
+    public BucketArchiveRows(
+            ArchiveBucketReader reader, ArchiveSelection selection, ArchivedRows.Observer observer,
+            Consumer<Damage> damages) {
         this.reader = reader;
         this.selection = selection;
+        this.observer = observer;
         this.damages = damages;
         days = reader.days().stream().filter(selection::touches).iterator();
     }
@@ -47,33 +55,46 @@ public final class BucketArchiveRows implements ArchivedRows.Source {
                 open(packs.next());
             } else if (days.hasNext()) {
                 Instant earliest = Instant.ofEpochSecond(0, selection.fromArrivalNanos()).minus(CLOCK_MARGIN);
-                packs = reader.packs(days.next(), damage -> damages.accept(ArchiveBucketBatchSource.lineOf(damage)))
+                packs = reader.packs(days.next(), damages)
                         .stream().filter(object -> object.modified().isAfter(earliest)).iterator();
             } else {
                 return null;
             }
         }
-        List<ArchivePackReader.Entry> joined = ArchivedRows.joinedFrom(entries, next, ArchivePackReader.Entry::batch);
-        next += joined.size();
-        ArchivePackReader.Entry first = joined.getFirst();
+        ArchivePackReader.Entry first = entries.get(next);
+        List<Archived> joined = new ArrayList<>();
+        do {
+            joined.add(entries.get(next++).batch());
+        } while (next < entries.size() && entries.get(next).batch().isJoined());
+        joined.forEach(observer::listed);
         ArchivePackReader own = requireNonNull(pack);
-        return new ArchivedRows(
-                first.tenant(), first.signal(), joined.stream().map(ArchivePackReader.Entry::batch).toList(),
-                place + " at " + first.batch().offset(), () -> own.bytesOf(first.batch()));
+        return new ArchivedRows(first.tenant(), first.signal(), joined, url().toString(), first.batch().offset(),
+                () -> own.bytesOf(first.batch()));
+    }
+
+    /// The pack of the rows that [#next] has given last.
+    ObjectUrl url() {
+        return requireNonNull(url);
     }
 
     private void open(Listed object) throws IOException {
         close();
         pack = new ArchivePackReader(reader.store(), object);
-        place = object.url().toString();
+        url = object.url();
         entries = List.of();
         next = 0;
         try {
             entries = pack.readIndex();
+            // An erasure may have shortened the object since the listing.
+            long expected = pack.expectedBytes();
+            if (object.bytes() != expected && reader.store().size(object.url()).orElse(expected) != expected) {
+                damages.accept(new Damage(object.url(), Math.min(expected, object.bytes()), -1,
+                        "the object has " + object.bytes() + " bytes, but its index says " + expected));
+            }
         } catch (NoSuchFileException _) {
-            damages.accept(place + ": the object is missing");
+            damages.accept(new Damage(object.url(), 0, -1, "the object is missing"));
         } catch (MalformedBatchException e) {
-            damages.accept(place + ": " + e.getMessage());
+            damages.accept(new Damage(object.url(), 0, -1, String.valueOf(e.getMessage())));
         }
     }
 

@@ -4,30 +4,32 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
-import io.openwit.follower.archive.ArchiveGap;
+import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchivedRows;
 import io.openwit.follower.handoff.BatchIdSet;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.FrameDuplicateRemover;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.SealedBatchDecoder;
+import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.time.LocalDate;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.eclipse.jetty.io.Content;
 import org.jspecify.annotations.Nullable;
 
-/// Goes through the selected batches of an archive, each once, and reports what the archive lacks in the selected time.
-/// It opens joined batches together, and only the columns that the caller names.
+/// Goes through the selected batches of an archive, each once. It opens joined batches together, and only the columns
+/// that the caller names. It keeps one bit for each batch. [MissingTimes] says what the archive lacks.
 ///
 /// Owned by one thread.
 public final class ArchiveScan implements Closeable {
@@ -36,13 +38,8 @@ public final class ArchiveScan implements Closeable {
     private final ArchivedRows.Source source;
     private final SealedBatchDecoder decoder = new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES);
     private final BatchIdSet seen = new BatchIdSet();
-    private final List<ArchiveGap> gaps;
-
-    /// The first day, if the selection begins before it.
-    private Optional<LocalDate> firstDay;
-
-    private long firstNanos = Long.MAX_VALUE;
-    private @Nullable Archived last;
+    private final BatchSealer sealer = new BatchSealer();
+    private @Nullable Joined last;
 
     /// A selected batch, whose rows begin at `from`.
     public record Part(Archived batch, int from) {
@@ -67,7 +64,9 @@ public final class ArchiveScan implements Closeable {
     public final class Joined {
         private final ArchivedRows archived;
         private final List<Part> parts;
-        private @Nullable ByteBuffer sealed;
+        private ArchivedRows.@Nullable Content content;
+        private @Nullable DecodedBatchRows whole;
+        private boolean isDamaged;
 
         private Joined(ArchivedRows archived, List<Part> parts) {
             this.archived = archived;
@@ -80,6 +79,11 @@ public final class ArchiveScan implements Closeable {
 
         public Signal signal() {
             return archived.signal();
+        }
+
+        /// Names the file or the object.
+        public String place() {
+            return archived.place();
         }
 
         /// At least one, in the order of their arrival.
@@ -96,76 +100,98 @@ public final class ArchiveScan implements Closeable {
 
         /// @return valid until the next call; null if the rows are damaged, which is reported
         public @Nullable DecodedBatchRows open(Predicate<String> columns) throws IOException {
+            ArchivedRows.Content read = read();
+            whole = null;
             try {
-                sealed = sealed == null ? archived.sealed() : sealed;
-                return decoder.open(signal(), sealed.duplicate(), columns);
+                return read == null ? null : decoder.open(signal(), read.sealed().duplicate(), columns);
             } catch (MalformedBatchException e) {
                 damaged(e);
                 return null;
             }
         }
 
+        /// A batch as if it had been archived alone. This ends the use of what [#open] has returned.
+        ///
+        /// @return null if the rows are damaged, which is reported
+        public @Nullable BatchToResend alone(Part part) throws IOException {
+            ArchivedRows.Content read = read();
+            if (read == null) {
+                return null;
+            }
+            ByteBuffer sealed = read.sealed();
+            if (read.origins().size() > 1) {
+                whole = whole == null ? open(_ -> true) : whole;
+                if (whole == null) {
+                    return null;
+                }
+                try {
+                    SelectedRowsBatchBuilder copy = new SelectedRowsBatchBuilder();
+                    copy.add(whole, part.from, part.end());
+                    sealed = copy.seal(sealer);
+                } catch (MalformedBatchException e) {
+                    damaged(e);
+                    return null;
+                }
+            }
+            return new BatchToResend(part.batch.id(), read.origins().get(archived.batches().indexOf(part.batch)),
+                    tenant(), signal(), part.batch.rows(), sealed);
+        }
+
+        private ArchivedRows.@Nullable Content read() throws IOException {
+            try {
+                content = content == null && !isDamaged ? archived.read() : content;
+            } catch (ArchivedRows.LostFileException e) {
+                isDamaged = true;
+                damages.accept(String.valueOf(e.getMessage()));
+            } catch (MalformedBatchException e) {
+                damaged(e);
+            }
+            return isDamaged ? null : content;
+        }
+
         /// Reports that the rows cannot be used.
         public void damaged(MalformedBatchException cause) {
-            damages.accept(archived.place() + ", " + rows().cardinality() + " rows lost: " + cause.getMessage());
+            isDamaged = true;
+            parts.forEach(part -> damages.accept(ArchiveDamage.lineOf(place(), archived.offset(), part.batch.rows(),
+                    ArchiveDamage.wordsFor(part.batch, String.valueOf(cause.getMessage())))));
         }
     }
 
-    /// @param damages takes a line for each place that is damaged, and for each time that the archive has skipped
     public ArchiveScan(ScannedArchive archive, ArchiveSelection selection, Consumer<String> damages)
             throws IOException {
+        this(archive, selection, ArchivedRows.Observer.NONE, damages);
+    }
+
+    /// @param damages takes a line for each place that is damaged, possibly more than once
+    public ArchiveScan(
+            ScannedArchive archive, ArchiveSelection selection, ArchivedRows.Observer observer,
+            Consumer<String> damages) throws IOException {
         this.selection = selection;
         this.damages = damages;
-        gaps = new ArrayList<>(archive.gaps());
-        firstDay = archive.days().stream().findFirst().filter(day -> selection.fromArrivalNanos() != Long.MIN_VALUE
-                && ArchiveSelection.dayOf(selection.fromArrivalNanos()).isBefore(day));
-        source = archive.rows(selection, damages);
+        source = archive.rows(selection, observer, damages);
     }
 
     /// @return null at the end
     public @Nullable Joined next() throws IOException {
+        // An archive can have a batch twice. The second copy is given only if the first one was damaged.
+        if (last != null && !last.isDamaged) {
+            last.parts.forEach(part -> seen.add(part.batch.id()));
+        }
         for (ArchivedRows rows = source.next(); rows != null; rows = source.next()) {
             List<Part> parts = new ArrayList<>();
             int from = 0;
             for (Archived batch : rows.batches()) {
-                checkBefore(batch);
-                if (selection.holds(batch) && selection.holds(rows.tenant(), rows.signal()) && seen.add(batch.id())) {
+                if (selection.holds(batch) && !seen.contains(batch.id())) {
                     parts.add(new Part(batch, from));
                 }
                 from += batch.rows();
             }
-            if (!parts.isEmpty()) {
-                return new Joined(rows, parts);
+            if (!parts.isEmpty() && selection.holds(rows.tenant(), rows.signal())) {
+                last = new Joined(rows, parts);
+                return last;
             }
         }
-        checkBefore(null);
         return null;
-    }
-
-    /// The archive's first day, if rows before it were selected and are gone. Valid at the end of the scan.
-    public Optional<LocalDate> lacksTimeBefore() {
-        return firstDay;
-    }
-
-    /// Reports the times that the archive lacks since the last batch.
-    ///
-    /// @param next null at the end
-    private void checkBefore(@Nullable Archived next) {
-        if (next != null) {
-            firstNanos = Math.min(firstNanos, next.arrivalNanos());
-            // The first batch of a start may be the first that the node has ever had. Others can stand before it.
-            firstDay = next.id().sequence() <= 1 && next.arrivalNanos() == firstNanos ? Optional.empty() : firstDay;
-        }
-        Archived before = last;
-        last = next == null || before == null || next.position() > before.position() ? next : before;
-        if (before != null && gaps.removeIf(
-                gap -> gap.first() > before.position() && (next == null || gap.end() <= next.position()))) {
-            long toNanos = next == null ? Long.MAX_VALUE : next.arrivalNanos();
-            if (before.arrivalNanos() < selection.toArrivalNanos() && toNanos >= selection.fromArrivalNanos()) {
-                damages.accept("the archive has skipped rows that arrived after " + timeOf(before.arrivalNanos())
-                        + (next == null ? "" : " and before " + timeOf(toNanos)));
-            }
-        }
     }
 
     /// A time of arrival as `--from` takes it, to the millisecond.

@@ -6,6 +6,7 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.archive.ArchiveGap;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.ArchiveWriter;
 import io.openwit.follower.archive.ArchivedRows;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;
 import io.openwit.follower.archive.bucket.BucketArchiveRows;
@@ -13,11 +14,15 @@ import io.openwit.follower.sent.SentRecordBucket;
 import io.openwit.follower.sent.SentRecordDirectory;
 import io.openwit.follower.sent.SentRecordOwner;
 import io.openwit.follower.sent.SentRecordStore;
+import io.openwit.wal.WalPosition;
+import io.openwit.wal.WalVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -30,8 +35,23 @@ public sealed interface ScannedArchive {
     /// The parts of the WAL that it is known to lack.
     List<ArchiveGap> gaps() throws IOException;
 
+    /// As [ArchiveReader#deletedBefore].
+    default OptionalLong deletedBefore() throws IOException {
+        return OptionalLong.empty();
+    }
+
+    /// The arrival of the first batch in the WAL that the archive lacks; empty if there is none, or no WAL is at hand.
+    /// `Long.MIN_VALUE` if the archive is disabled.
+    default OptionalLong firstUnarchived() throws IOException {
+        return OptionalLong.empty();
+    }
+
+    /// While all is well, it has a batch this long after its arrival at the latest.
+    Duration delay();
+
     /// It may also give rows that are not selected.
-    ArchivedRows.Source rows(ArchiveSelection selection, Consumer<String> damages) throws IOException;
+    ArchivedRows.Source rows(ArchiveSelection selection, ArchivedRows.Observer observer, Consumer<String> damages)
+            throws IOException;
 
     /// Each store takes the notes of a restore, which closes them.
     List<SentRecordStore> sentRecord(SentRecordOwner owner, RandomGenerator random);
@@ -55,8 +75,29 @@ public sealed interface ScannedArchive {
         }
 
         @Override
-        public ArchivedRows.Source rows(ArchiveSelection selection, Consumer<String> damages) throws IOException {
-            return new DiskArchiveRows(reader, selection, damages);
+        public OptionalLong deletedBefore() throws IOException {
+            return reader.deletedBefore();
+        }
+
+        @Override
+        public OptionalLong firstUnarchived() throws IOException {
+            WalVerifier wal = new WalVerifier(disk, reader.dataDirectory());
+            Optional<WalPosition> position = wal.followers().getOrDefault(ArchiveWriter.NAME, Optional.empty());
+            return position.isPresent() ? wal.firstArrival(position.get())
+                    : wal.released().contains(ArchiveWriter.NAME) ? OptionalLong.of(Long.MIN_VALUE)
+                    : OptionalLong.empty();
+        }
+
+        @Override
+        public Duration delay() {
+            return Duration.ofSeconds(10);
+        }
+
+        @Override
+        public ArchivedRows.Source rows(
+                ArchiveSelection selection, ArchivedRows.Observer observer, Consumer<String> damages)
+                throws IOException {
+            return new DiskArchiveRows(reader, selection, observer, damages);
         }
 
         @Override
@@ -81,8 +122,14 @@ public sealed interface ScannedArchive {
         }
 
         @Override
-        public ArchivedRows.Source rows(ArchiveSelection selection, Consumer<String> damages) {
-            return new BucketArchiveRows(reader, selection, damages);
+        public Duration delay() {
+            return Duration.ofMinutes(2);
+        }
+
+        @Override
+        public ArchivedRows.Source rows(
+                ArchiveSelection selection, ArchivedRows.Observer observer, Consumer<String> damages) {
+            return new BucketArchiveRows(reader, selection, observer, damage -> damages.accept(damage.line()));
         }
 
         @Override

@@ -8,7 +8,6 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.BucketConfig;
@@ -23,6 +22,7 @@ import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.archive.ArchivedRows;
 import io.openwit.follower.archive.TenantArchiveFiles;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader.Damage;
 import io.openwit.follower.handoff.FollowedWal;
@@ -514,14 +514,13 @@ class ArchiveUploaderTest {
     /// Each copy of a batch in the bucket, after a check of its bytes.
     private List<BatchId> shipped() throws Exception {
         List<BatchId> ids = new ArrayList<>();
-        new ArchiveBucketReader(store.real, ObjectUrl.of(bucket)).visit(ArchiveSelection.ALL, (found, _) -> {
-            try {
-                ArchiveVerifier.verify(found.entry().signal(), found.read());
-            } catch (MalformedBatchException e) {
-                throw new AssertionError(e);
+        try (BucketArchiveRows source = new BucketArchiveRows(new ArchiveBucketReader(store.real, ObjectUrl.of(bucket)),
+                ArchiveSelection.ALL, ArchivedRows.Observer.NONE, damages::add)) {
+            for (ArchivedRows rows = source.next(); rows != null; rows = source.next()) {
+                ArchiveVerifier.verify(rows);
+                rows.batches().forEach(batch -> ids.add(batch.id()));
             }
-            return ids.add(found.entry().batch().id());
-        }, damages::add);
+        }
         return ids;
     }
 

@@ -23,11 +23,13 @@ import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.RowCap;
 import io.openwit.follower.handoff.select.RowCondition;
 import io.openwit.follower.handoff.select.WhereCondition;
-import io.openwit.follower.output.ArchivedRowFetcher;
 import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.output.RestoreNotes;
 import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendTarget;
+import io.openwit.follower.restore.ArchiveToOutputRestorer;
+import io.openwit.follower.restore.ArrivalTimes;
+import io.openwit.follower.restore.OutputRestoreScope;
 import io.openwit.follower.sent.SentRecordDirectory;
 import io.openwit.guards.Effort;
 import io.openwit.wire.condition.Condition;
@@ -47,7 +49,6 @@ import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -154,12 +155,12 @@ class LeftOutRowsTest {
         output.drain(_ -> new BackendRequestOutcome.Taken(1, "too old"));
         append("waits", "out3");
 
-        ArchivedRowFetcher.Result result = fetch(Map.of());
+        OutputRestoreScope.Found result = fetch(Map.of());
 
         assertThat(fetched).containsExactly("out1", "out2");
         assertThat(result.sentBefore()).isEqualTo(1);
-        assertThat(result.rejectedBefore()).isEqualTo(2);
-        assertThat(result.ahead()).get().extracting(ArchivedRowFetcher.Unknown::rows).isEqualTo(2L);
+        assertThat(result.rejected()).singleElement().extracting(ArrivalTimes.Range::rows).isEqualTo(2L);
+        assertThat(result.ahead()).singleElement().extracting(ArrivalTimes.Range::rows).isEqualTo(2L);
         assertThat(result.unknown()).isEmpty();
     }
 
@@ -175,11 +176,11 @@ class LeftOutRowsTest {
         isDiskFull = false;
         output.pass(5_000);
 
-        ArchivedRowFetcher.Result result = fetch(Map.of());
+        OutputRestoreScope.Found result = fetch(Map.of());
 
         assertThat(output.taken).containsExactly("a", "b");
         assertThat(fetched).containsExactly("out2");
-        assertThat(result.unknown()).singleElement().extracting(ArchivedRowFetcher.Unknown::rows).isEqualTo(2L);
+        assertThat(result.unknown()).singleElement().extracting(ArrivalTimes.Range::rows).isEqualTo(2L);
     }
 
     @Test
@@ -306,11 +307,12 @@ class LeftOutRowsTest {
         }
     }
 
-    private ArchivedRowFetcher.Result fetch(Map<Signal, Condition> where) throws Exception {
+    private OutputRestoreScope.Found fetch(Map<Signal, Condition> where) throws Exception {
         archiveAll();
         ScannedArchive scanned = new ScannedArchive.OnDisk(disk, data);
-        ArchivedRowFetcher.Request request = new ArchivedRowFetcher.Request(
-                ArchiveSelection.ALL, new ArchivedRowFilter(where, Optional.empty()), OutputRowSelection.ALL, true);
+        ArchiveToOutputRestorer.Request request = new ArchiveToOutputRestorer.Request(
+                CONFIG, ArchiveSelection.ALL, OutputRowSelection.ALL, ArchiveToOutputRestorer.Request.Kind.LEFT_OUT,
+                new ArchivedRowFilter(where, Optional.empty()), false);
         ResendTarget backend = new ResendTarget(OutputRowSelection.ALL, () -> new OtlpResender(
                 UsualWays.otlp(URI.create("http://127.0.0.1:1")), new TakingClient(), OtlpResender.PATIENCE,
                 output.clocks,
@@ -331,12 +333,21 @@ class LeftOutRowsTest {
                 throw new AssertionError(why);
             }
         });
-        try (RestoreNotes notes =
-                new RestoreNotes(scanned, CONFIG, output.clocks, random, resend::damaged, Optional.empty())) {
-            ArchivedRowFetcher fetcher = new ArchivedRowFetcher(scanned, request, notes, Optional.of(backend), random);
-            assertThat(resend.run(fetcher).complete()).isTrue();
-            return fetcher.result();
-        }
+        ArchiveToOutputRestorer.Result result =
+                new ArchiveToOutputRestorer(disk, scanned, request, output.clocks, random)
+                        .run(backend, Optional.empty(), new ArchiveToOutputRestorer.Listener() {
+                            @Override
+                            public Resend begin(Optional<ResendCheckpoint> state, int recordedGaps) {
+                                return resend;
+                            }
+
+                            @Override
+                            public void warn(String line) {
+                                throw new AssertionError(line);
+                            }
+                        });
+        assertThat(result.restored().isComplete()).isTrue();
+        return result.found();
     }
 
     private final class TakingClient implements OtlpClient {

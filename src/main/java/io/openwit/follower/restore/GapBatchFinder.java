@@ -1,11 +1,14 @@
-package io.openwit.follower.output;
+package io.openwit.follower.restore;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.WalEpochStart;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
-import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.scan.ArchiveScan;
+import io.openwit.follower.archive.scan.ArchiveScan.Joined;
+import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.WalRange;
+import io.openwit.follower.output.OutputGap;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,6 +20,8 @@ import java.util.TreeMap;
 
 /// Finds the archived batches that belong to the gaps of an output. Immutable.
 final class GapBatchFinder {
+    static final GapBatchFinder NONE = new GapBatchFinder(List.of());
+
     private final List<Known> gaps;
 
     /// The ranges of the gaps of each start, by their first position. Those of one start do not overlap.
@@ -30,14 +35,20 @@ final class GapBatchFinder {
     private record Part(WalRange range, OutputGap gap) {}
 
     /// Reads the files of the gaps, and the catalogues of the archive if there is a gap.
-    static GapBatchFinder read(Disk disk, ArchiveReader archive, List<OutputGap> gaps) throws IOException {
+    ///
+    /// @param fromNanos batches that arrived earlier count as missing from the archive
+    static GapBatchFinder read(ScannedArchive.OnDisk archive, List<OutputGap> gaps, long fromNanos) throws IOException {
+        Disk disk = archive.disk();
         Map<WalEpochStart, ArchivedWalBatchRanges.Extent> extents = new HashMap<>();
-        if (!gaps.isEmpty()) {
-            // The restore and the review of the gaps report the damage.
-            archive.list(ArchiveSelection.ALL, file -> file.batches().forEach(batch -> extents.merge(
-                    WalEpochStart.of(batch.id()),
-                    new ArchivedWalBatchRanges.Extent(batch.position(), batch.position()),
-                    ArchivedWalBatchRanges.Extent::with)), _ -> {});
+        // The restore and the review of the gaps report the damage.
+        try (ArchiveScan scan = new ArchiveScan(
+                archive, ArchiveSelection.ALL.between(fromNanos, Long.MAX_VALUE), _ -> {})) {
+            for (Joined joined = gaps.isEmpty() ? null : scan.next(); joined != null; joined = scan.next()) {
+                joined.parts().stream().map(ArchiveScan.Part::batch).forEach(batch -> extents.merge(
+                        WalEpochStart.of(batch.id()),
+                        new ArchivedWalBatchRanges.Extent(batch.position(), batch.position()),
+                        ArchivedWalBatchRanges.Extent::with));
+            }
         }
         // A damaged file does not name its start, and is taken for a gap of the present WAL.
         Optional<WalEpochStart> latest = extents.keySet().stream().max(Comparator.comparingLong(WalEpochStart::epoch));

@@ -1,4 +1,4 @@
-package io.openwit.follower.output;
+package io.openwit.follower.restore;
 
 import io.openwit.base.model.WalEpochStart;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;

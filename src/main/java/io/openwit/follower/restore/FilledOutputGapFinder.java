@@ -1,20 +1,20 @@
-package io.openwit.follower.output;
+package io.openwit.follower.restore;
 
 import static java.util.Objects.requireNonNull;
 
-import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
-import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveWriter;
-import io.openwit.follower.archive.CataloguedArchiveFile;
+import io.openwit.follower.archive.scan.ArchiveScan;
+import io.openwit.follower.archive.scan.ArchiveScan.Joined;
+import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.output.OutputGap;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -30,8 +30,7 @@ import java.util.Set;
 /// The node may be running. So the review asks first how far the archive has come, then reads the catalogues, and looks
 /// last for what the archive has skipped or deleted. Owned by one thread.
 final class FilledOutputGapFinder {
-    private final Disk disk;
-    private final ArchiveReader archive;
+    private final ScannedArchive.OnDisk archive;
     private final WalVerifier wal;
     private final GapBatchFinder gaps;
 
@@ -53,7 +52,7 @@ final class FilledOutputGapFinder {
         NOT_ARCHIVED_YET("the archive has not reached the end yet; repeat the command when it has caught up"),
         DAMAGED("the archive is damaged, so batches may be missing"),
         SKIPPED("the archive has skipped this part too, so rows are missing for good"),
-        EXPIRED("the archive begins later, because it has deleted the day or was enabled later, so rows are missing"
+        EXPIRED("the archive begins later, because it has deleted rows or was enabled later, so rows are missing"
                 + " for good"),
         NEVER_ARCHIVED("the archive ends earlier and does not follow that WAL any more, so rows may be missing for"
                 + " good");
@@ -65,12 +64,10 @@ final class FilledOutputGapFinder {
         }
     }
 
-    /// @param data the data directory of the node, which may lack the WAL
-    FilledOutputGapFinder(Disk disk, Path data, ArchiveReader archive, GapBatchFinder gaps) {
-        this.disk = disk;
+    FilledOutputGapFinder(ScannedArchive.OnDisk archive, GapBatchFinder gaps) {
         this.archive = archive;
         this.gaps = gaps;
-        wal = new WalVerifier(disk, data);
+        wal = new WalVerifier(archive.disk(), archive.reader().dataDirectory());
         gaps.gaps().forEach(known -> obstacles.put(known.gap(), EnumSet.noneOf(Obstacle.class)));
     }
 
@@ -83,10 +80,12 @@ final class FilledOutputGapFinder {
             throws IOException {
         if (!obstacles.isEmpty()) {
             checkEnds();
-            archive.visit(
-                    ArchiveSelection.ALL,
-                    file -> checkBatches(file, selection, part, answers),
-                    _ -> obstacles.values().forEach(found -> found.add(Obstacle.DAMAGED)));
+            try (ArchiveScan scan = new ArchiveScan(archive, ArchiveSelection.ALL,
+                    _ -> obstacles.values().forEach(found -> found.add(Obstacle.DAMAGED)))) {
+                for (Joined joined = scan.next(); joined != null; joined = scan.next()) {
+                    checkBatches(joined, selection, part, answers);
+                }
+            }
             checkLosses();
         }
         return obstacles;
@@ -117,15 +116,16 @@ final class FilledOutputGapFinder {
                 : OptionalLong.of(wal.firstBatch(position.get()).map(WalPosition::bytes).orElse(Long.MAX_VALUE));
     }
 
-    private void checkBatches(CataloguedArchiveFile file, OutputRowSelection selection, ArchiveSelection part,
-            Answers answers)
+    private void checkBatches(Joined joined, OutputRowSelection selection, ArchiveSelection part, Answers answers)
             throws IOException {
-        if (!selection.takes(file.tenant(), file.signal())) {
+        if (!selection.takes(joined.tenant(), joined.signal())) {
             return;
         }
-        for (Archived batch : file.batches()) {
+        for (ArchiveScan.Part each : joined.parts()) {
+            Archived batch = each.batch();
             for (OutputGap gap : gaps.gapsOf(batch)) {
-                boolean isSelected = part.holds(file, batch);
+                boolean isSelected = part.touches(ArchiveSelection.dayOf(batch.arrivalNanos())) && part.holds(batch)
+                        && part.holds(joined.tenant(), joined.signal());
                 if (isSelected) {
                     touched.add(gap);
                 }
@@ -137,9 +137,12 @@ final class FilledOutputGapFinder {
     }
 
     private void checkLosses() throws IOException {
-        List<WalRange> skipped = archive.skipped();
-        // Read again, because retention may have deleted a day since the restore began.
-        for (GapBatchFinder.Known known : GapBatchFinder.read(disk, archive, List.copyOf(obstacles.keySet())).gaps()) {
+        List<WalRange> skipped = archive.reader().skipped();
+        // Read again, because retention may have deleted batches since the restore began. Before its time, it keeps
+        // those of some streams only.
+        long keptNanos = archive.deletedBefore().orElse(Long.MIN_VALUE);
+        GapBatchFinder kept = GapBatchFinder.read(archive, List.copyOf(obstacles.keySet()), keptNanos);
+        for (GapBatchFinder.Known known : kept.gaps()) {
             OutputGap gap = known.gap();
             boolean isSkipped = known.ranges().stream().anyMatch(range -> skipped.stream().anyMatch(range::overlaps));
             boolean isPending = of(gap).contains(Obstacle.NOT_ARCHIVED_YET);

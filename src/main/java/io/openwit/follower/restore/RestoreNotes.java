@@ -1,16 +1,16 @@
-package io.openwit.follower.output;
+package io.openwit.follower.restore;
 
 import com.google.common.io.Closer;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.TenantId;
-import io.openwit.follower.archive.ArchiveBatchSource;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
-import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.select.KeptTraceSampler;
+import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.output.OutputDirectory;
+import io.openwit.follower.output.OutputGap;
 import io.openwit.follower.resend.Resend;
 import io.openwit.follower.sent.SentNote;
 import io.openwit.follower.sent.SentRecord;
@@ -32,17 +32,13 @@ import java.util.stream.Stream;
 
 /// The sent record of an output during a restore: says what the backend has, and notes what it takes. The node may be
 /// running. Owned by one thread.
-public final class RestoreNotes implements Closeable {
+final class RestoreNotes implements Closeable {
     private static final long FORCE_NANOS = 1_000_000_000L;
 
-    /// A batch reaches a bucket within this time, and so do notes after their output has passed the batch.
-    public static final Duration UPLOAD = Duration.ofMinutes(2);
-
-    private final OutputConfig output;
     private final List<SentRecordStore> stores;
     private final SentRecord record;
     private final Clocks clocks;
-    private final Predicate<Archived> isInGap;
+    private final GapBatchFinder gaps;
     private final Predicate<Archived> isAhead;
     private final Optional<Consumer<String>> warnings;
     private long forcedNanos;
@@ -50,33 +46,32 @@ public final class RestoreNotes implements Closeable {
 
     /// @param damages takes a line for each damaged file of the record
     /// @param warnings is told once if the record cannot be read or written; without it, the restore fails then
-    public RestoreNotes(
+    RestoreNotes(
             ScannedArchive archive, OutputConfig output, Clocks clocks, RandomGenerator random,
             Consumer<String> damages,
             Optional<Consumer<String>> warnings)
             throws IOException {
         this.warnings = warnings;
-        this.output = output;
         this.clocks = clocks;
         forcedNanos = clocks.monotonicNanos();
         stores = archive.sentRecord(output.recordOwner().asRestore(), random);
         record = new SentRecord(output.recordOwner(), stores, _ -> true, damages);
         switch (archive) {
-            case ScannedArchive.OnDisk(Disk disk, ArchiveReader reader, _) -> {
-                Path data = ArchiveToOutputRestorer.dataOf(reader);
+            case ScannedArchive.OnDisk own -> {
+                Disk disk = own.disk();
+                Path data = own.reader().dataDirectory();
                 OutputDirectory directory = OutputDirectory.of(disk, data, output.name());
                 // The output writes its notes and its gaps before it moves its position, so this is read first.
                 long position = new WalVerifier(disk, data).followers()
                         .getOrDefault(directory.follower(), Optional.empty()).map(WalPosition::bytes)
                         .orElse(Long.MAX_VALUE);
-                GapBatchFinder gaps = GapBatchFinder.read(disk, reader, OutputGap.list(directory));
-                isInGap = batch -> !gaps.gapsOf(batch).isEmpty();
+                gaps = GapBatchFinder.read(own, OutputGap.list(directory), Long.MIN_VALUE);
                 isAhead = batch -> batch.position() >= position;
             }
             case ScannedArchive.InBucket _ -> {
                 Duration wait = output.selection().keptTraces().map(KeptTraceSampler::waitTime).orElse(Duration.ZERO);
-                long passedNanos = clocks.wallNanos() - wait.plus(UPLOAD).toNanos();
-                isInGap = _ -> false;
+                long passedNanos = clocks.wallNanos() - wait.plus(archive.delay()).toNanos();
+                gaps = GapBatchFinder.NONE;
                 isAhead = batch -> batch.arrivalNanos() > passedNanos;
             }
         }
@@ -86,7 +81,7 @@ public final class RestoreNotes implements Closeable {
     Optional<SentRecord.Rows> of(Archived batch) throws IOException {
         try {
             return hasFailed ? Optional.empty() : Optional.of(record.of(batch.id(), batch.arrivalNanos()))
-                    .filter(rows -> rows.isPassed() || isInGap.test(batch) && !isAhead.test(batch));
+                    .filter(rows -> rows.isPassed() || isInGap(batch) && !isAhead.test(batch));
         } catch (IOException e) {
             failed(e);
             return Optional.empty();
@@ -98,26 +93,13 @@ public final class RestoreNotes implements Closeable {
         return isAhead.test(batch);
     }
 
-    /// For a restore that sends batches under their own ids.
-    ///
-    /// @param skipsSent whether the rows that the backend has are left out
-    public ArchiveBatchSource.Scope scope(Predicate<Archived> takes, boolean skipsSent) {
-        return new ArchiveBatchSource.Scope() {
-            @Override
-            public boolean takes(TenantId tenant, Archived batch) {
-                return takes.test(batch);
-            }
+    /// The gaps of the output when the restore began. A bucket knows none.
+    GapBatchFinder gaps() {
+        return gaps;
+    }
 
-            @Override
-            public Resend.RowListener narrow(Archived batch, BitSet rows) throws IOException {
-                Optional<SentRecord.Rows> known = of(batch);
-                known.filter(_ -> skipsSent).ifPresent(before -> rows.andNot(before.sent()));
-                // A Flight server that knows the id confirms the batch, and stores nothing.
-                return known.filter(before -> output.storesDuplicates() || !before.wasOffered()).isEmpty()
-                        ? (_, _) -> {}
-                        : (answer, sentRows) -> answered(batch, answer, sentRows);
-            }
-        };
+    private boolean isInGap(Archived batch) {
+        return !gaps.gapsOf(batch).isEmpty();
     }
 
     /// Notes that the output is done with a batch, which also shows that the record can be written.
@@ -140,7 +122,9 @@ public final class RestoreNotes implements Closeable {
     }
 
     /// As [Resend.RowListener#answered].
-    void answered(Archived batch, Answer answer, BitSet sentRows) throws IOException {
+    ///
+    /// @return the number of rows that were in a request of which the backend has rejected a part
+    int answered(Archived batch, Answer answer, BitSet sentRows) throws IOException {
         BitSet all = answer.batch().allRows();
         List<SentNote> notes = new ArrayList<>(switch (answer) {
             case Answer.Taken _ -> notes(batch, sentRows, all, new BitSet());
@@ -148,7 +132,7 @@ public final class RestoreNotes implements Closeable {
             case Answer.Refused refusal -> notes(batch, sentRows, refusal.taken(), refusal.undelivered());
             case Answer.Unfinished rest -> notes(batch, sentRows, rest.taken(), rest.undelivered());
         });
-        if (isInGap.test(batch)) {
+        if (isInGap(batch)) {
             notes.add(new SentNote(SentNote.Kind.PASSED, batch.id(), batch.arrivalNanos(), new BitSet()));
         }
         try {
@@ -160,6 +144,8 @@ public final class RestoreNotes implements Closeable {
         } catch (IOException e) {
             failed(e);
         }
+        return notes.stream().filter(note -> note.kind() == SentNote.Kind.REJECTED)
+                .mapToInt(note -> note.rows().cardinality()).sum();
     }
 
     private void failed(IOException cause) throws IOException {

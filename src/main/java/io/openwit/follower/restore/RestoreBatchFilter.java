@@ -1,7 +1,7 @@
-package io.openwit.follower.archive;
+package io.openwit.follower.restore;
 
-import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.StorageEndpointHistory;
@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 /// that it has itself, so a batch of another endpoint would be stored twice.
 ///
 /// Owned by one thread.
-public final class RestoreBatchFilter implements ArchiveBatchSource.Scope {
+public final class RestoreBatchFilter implements ArchiveRestore.Scope {
     private final StorageEndpointHistory history;
 
     /// The addresses in the history that stand for the endpoint of the restore, whose own address is the first.
@@ -93,8 +93,8 @@ public final class RestoreBatchFilter implements ArchiveBatchSource.Scope {
     }
 
     @Override
-    public boolean takes(TenantId tenant, Archived batch) {
-        Optional<NamedStorageEndpoint> owner = history.ownerOf(batch.id(), batch.position(), tenant);
+    public boolean takes(ArchiveScan.Joined joined, Archived batch) {
+        Optional<NamedStorageEndpoint> owner = history.ownerOf(batch.id(), batch.position(), joined.tenant());
         if (sendsAll) {
             warnOnce(owner);
             return true;

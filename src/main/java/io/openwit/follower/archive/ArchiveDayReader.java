@@ -1,0 +1,267 @@
+package io.openwit.follower.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueTailReader.Located;
+import io.openwit.follower.archive.ArchiveDayCatalogue.Listed;
+import io.openwit.follower.archive.ArchivedRows.LostFileException;
+import io.openwit.follower.archive.ArchivedRows.Observer;
+import io.openwit.wire.columnar.read.BatchMetadataMessage;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Reads one day of an archive while the node may write, merge, erase and evict. It keeps the day's files in memory,
+/// but not its batches.
+///
+/// It reads the catalogue once for the files, and then again only the part that lists the selected time. If the
+/// catalogue is damaged, it finds the batches by the notes in the streams, one file after the other.
+///
+/// Owned by one thread.
+public final class ArchiveDayReader implements ArchivedRows.Source {
+    private static final int PIECE_BYTES = 128 << 10;
+
+    private final Disk disk;
+    private final LocalDate date;
+    private final ArchiveReader.DayState day;
+    private final ArchiveSelection selection;
+    private final Observer observer;
+    private final ArchiveReadFileCache streams;
+
+    /// The entries that were read and not given yet: a piece of the catalogue at most.
+    private final Deque<Archived> pending = new ArrayDeque<>();
+    private ArchiveDayCatalogue files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+
+    /// It stays open, because an eviction or a rebuild replaces the file. Null if it is damaged.
+    private @Nullable DiskFile catalogue;
+
+    /// Without a catalogue, the streams that are left. The first one is being read.
+    private final Deque<Listed> unread = new ArrayDeque<>();
+
+    /// What is left to read of the catalogue, or of the first stream in [#unread].
+    private long at;
+    private long end;
+
+    /// The offset of the last entry that has bytes, during the first reading.
+    private long unjoinedAt;
+
+    /// Reads the catalogue.
+    ///
+    /// @param damages receives what is wrong with the catalogue, and what it is known to lack
+    public ArchiveDayReader(
+            ArchiveReader archive, LocalDate date, ArchiveSelection selection, Observer observer,
+            Consumer<ArchiveDamage> damages) throws IOException {
+        this.date = date;
+        this.selection = selection;
+        this.observer = observer;
+        disk = archive.disk();
+        day = archive.dayState(date);
+        streams = new ArchiveReadFileCache(disk);
+        try {
+            open(damages);
+            for (Path stream : catalogue == null ? List.<Path>of() : archive.unlisted(day)) {
+                if (selection.holds(ArchiveDayPaths.keyOf(requireNonNull(stream.getParent())))) {
+                    damages.accept(DamagedArchiveFileMarker.damageOf(stream));
+                }
+            }
+            observer.refreshed(ArchiveSelection.startOf(date));
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private void open(Consumer<ArchiveDamage> damages) throws IOException {
+        ArchiveDayCatalogue.Read read = readCatalogue();
+        for (int attempt = 1; !day.whole(read, disk) && disk.exists(day.dir()); attempt++) {
+            if (attempt == ArchiveReader.MAX_ATTEMPTS) {
+                damages.accept(new ArchiveDamage(day.catalogue(), read.wholeBytes(), -1,
+                        (read.fileBytes() == 0 ? "the catalogue is missing" : "the catalogue is damaged")
+                                + "; the content of the day is read from its files"));
+                readStreams(damages);
+                return;
+            }
+            read = readCatalogue();
+        }
+        end = Math.min(end, read.wholeBytes());
+    }
+
+    private ArchiveDayCatalogue.Read readCatalogue() throws IOException {
+        close();
+        files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        at = Long.MAX_VALUE;
+        end = 0;
+        try {
+            catalogue = disk.openForReading(day.catalogue());
+        } catch (NoSuchFileException _) {
+            return new ArchiveDayCatalogue.Read(files, 0, 0);
+        }
+        long size = catalogue.size();
+        return new ArchiveDayCatalogue.Read(files, files.readOn(catalogue, size, this::noteEntry), size);
+    }
+
+    /// Finds the part of the catalogue that has the selected time. It does not divide joined batches.
+    private void noteEntry(ArchiveCatalogueEntry entry, long offset) {
+        observer.listed(entry);
+        if (entry instanceof Archived batch) {
+            if (!batch.isJoined()) {
+                unjoinedAt = offset;
+                end = Math.min(end, offset);
+            }
+            if (selection.holds(batch)) {
+                at = Math.min(at, unjoinedAt);
+                end = Long.MAX_VALUE;
+            }
+        }
+    }
+
+    private void readStreams(Consumer<ArchiveDamage> damages) throws IOException {
+        close();
+        files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        new ArchiveDayScanner(disk, day.dir(), selection::holds, null, entry -> {
+            files.add(entry);
+            observer.listed(entry);
+        }, damages).run();
+        unread.addAll(files.files());
+        at = 0;
+        end = 0;
+    }
+
+    /// The files of the selected tenants and signals, as the catalogue was last read.
+    List<CataloguedArchiveFile> files() {
+        return files.files().stream().filter(file -> selection.holds(file.key))
+                .map(file -> new CataloguedArchiveFile(
+                        date, file.key.tenant(), file.key.signal(), file.path(day.dir()), file.ended, file.schemaBytes,
+                        file.length, file.batchCount, file.rows, file.minTimeNanos, file.maxTimeNanos, file.first,
+                        file.last))
+                .toList();
+    }
+
+    /// Gives only the selected tenants and signals, and passes over what was erased or evicted.
+    @Override
+    public @Nullable ArchivedRows next() throws IOException {
+        for (List<Archived> joined = nextJoined(); !joined.isEmpty(); joined = nextJoined()) {
+            Optional<Located> found =
+                    joined.stream().anyMatch(selection::holds) ? locate(joined.getFirst()) : Optional.empty();
+            if (found.isPresent()) {
+                Located first = found.get();
+                return new ArchivedRows(first.tenant(), first.signal(), joined, first.file().toString(), first.offset(),
+                        () -> read(first));
+            }
+        }
+        return null;
+    }
+
+    /// An entry that has bytes, and those that are joined to it; empty at the end.
+    private List<Archived> nextJoined() throws IOException {
+        while (pending.size() <= JoinedBatchHeader.MAX_MEMBERS && (at < end || !unread.isEmpty())) {
+            if (catalogue == null) {
+                readNote();
+            } else {
+                readPiece(catalogue);
+            }
+        }
+        List<Archived> joined = new ArrayList<>();
+        while (!pending.isEmpty() && (joined.isEmpty() || pending.getFirst().isJoined())) {
+            joined.add(pending.removeFirst());
+        }
+        return joined;
+    }
+
+    private void readPiece(DiskFile file) throws IOException {
+        long from = at;
+        at = ArchiveCatalogueReader.read(file, from, Math.min(end, from + PIECE_BYTES), (entry, _) -> {
+            if (entry instanceof Archived batch) {
+                pending.add(batch);
+            }
+        });
+        if (at == from) {
+            throw new IOException(day.catalogue() + " has changed, or is damaged at " + from);
+        }
+    }
+
+    private void readNote() throws IOException {
+        Listed file = unread.getFirst();
+        at = Math.max(at, file.schemaBytes);
+        if (at >= file.contentEnd()) {
+            unread.removeFirst();
+            at = 0;
+            return;
+        }
+        ArchiveStreamReader stream = streams.of(file.path(day.dir()));
+        try {
+            ArchivedBatchHeader.Found found = ArchivedBatchHeader.at(stream.bytes(at, BatchMetadataMessage.MAX_BYTES));
+            pending.addAll(ArchiveDayScanner.batchesOf(found, stream, file.file, at));
+            at += (long) found.noteBytes() + found.note().bytes();
+        } catch (MalformedBatchException e) {
+            throw new IOException(file.path(day.dir()) + " has changed at " + at, e);
+        }
+    }
+
+    /// Opens the file of a selected batch, so that the batch can be read even if the node then deletes the file.
+    private Optional<Located> locate(Archived batch) throws IOException {
+        Optional<Located> found =
+                files.locate(day.dir(), batch).filter(place -> selection.holds(place.tenant(), place.signal()));
+        if (found.isEmpty() || exists(found.get().file())) {
+            return found;
+        }
+        refresh();
+        observer.refreshed(batch.arrivalNanos());
+        return files.locate(day.dir(), batch).equals(found) ? found : locate(batch);
+    }
+
+    private boolean exists(Path stream) throws IOException {
+        try {
+            streams.of(stream);
+            return true;
+        } catch (NoSuchFileException _) {
+            return false;
+        }
+    }
+
+    /// Reads the new entries. Merges, erasures and evictions write theirs before they delete files.
+    void refresh() throws IOException {
+        try (DiskFile file = catalogue == null ? null : disk.openForReading(day.catalogue())) {
+            if (file != null) {
+                files = files.isContinuedBy(file) ? files : new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+                files.readOn(file, file.size(), (_, _) -> {});
+            }
+        } catch (NoSuchFileException _) {
+            // Retention renames the whole day. Otherwise the catalogue is being rebuilt, and the files stay.
+            files = disk.exists(day.dir()) ? files : new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        }
+    }
+
+    private ByteBuffer read(Located batch) throws IOException, MalformedBatchException {
+        if (!exists(batch.file())) {
+            throw new LostFileException(new ArchiveDamage(batch.file(), 0, -1, "the file is missing"));
+        }
+        ArchiveStreamReader stream = streams.of(batch.file());
+        ByteBuffer noted = stream.noted(batch.entry().movedTo(batch.entry().file(), batch.offset()));
+        if (noted.remaining() < batch.entry().length()) {
+            throw new LostFileException(
+                    new ArchiveDamage(batch.file(), stream.file().size(), -1, "the file ends too early"));
+        }
+        return noted;
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (streams; DiskFile _ = catalogue) {
+            catalogue = null;
+        }
+    }
+}

@@ -1,0 +1,199 @@
+package io.openwit.follower.archive.scan;
+
+import io.openwit.follower.archive.ArchiveCatalogueEntry;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.LeftOut;
+import io.openwit.follower.archive.ArchiveDayReader;
+import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.ArchivedRows;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the times in a selection that an archive has deleted, has skipped, or has not reached. Create it before an
+/// [ArchiveScan], pass it to the scan, and ask it afterwards.
+///
+/// A selection without a beginning begins where the archive begins. Owned by one thread.
+public final class MissingTimes implements ArchivedRows.Observer {
+    /// A day's first batch may arrive this long after midnight, although the archive has all rows of the day.
+    private static final long QUIET_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final long MILLI_NANOS = 1_000_000;
+
+    private final ScannedArchive archive;
+    private final ArchiveSelection selection;
+    private final long fromNanos;
+    private final long toNanos;
+    private final OptionalLong deletedAtStart;
+    private final OptionalLong unarchivedNanos;
+
+    /// The parts of the WAL that the archive has skipped, by their first position.
+    private final TreeMap<Long, Skipped> skipped = new TreeMap<>();
+    private long deletedBeforeNanos = Long.MIN_VALUE;
+    private @Nullable Archived earliest;
+    private @Nullable Archived latest;
+
+    /// The batches that are nearest to a skipped part in the WAL.
+    private static final class Skipped {
+        private @Nullable Archived before;
+        private @Nullable Archived after;
+    }
+
+    /// @param untilNanos the archive need not have the rows that arrived from this time on
+    public MissingTimes(ScannedArchive archive, ArchiveSelection selection, long untilNanos) throws IOException {
+        this.archive = archive;
+        this.selection = selection;
+        fromNanos = Math.max(selection.fromArrivalNanos(),
+                selection.day().map(ArchiveSelection::startOf).orElse(Long.MIN_VALUE));
+        toNanos = Math.min(Math.min(selection.toArrivalNanos(), untilNanos),
+                selection.day().map(day -> ArchiveSelection.startOf(day.plusDays(1))).orElse(Long.MAX_VALUE));
+        // This comes first, because the archive records a skipped part before it moves its position.
+        unarchivedNanos = archive.firstUnarchived();
+        deletedAtStart = archive.deletedBefore();
+        archive.gaps().forEach(gap -> skipped.put(gap.first(), new Skipped()));
+        refreshed(Long.MIN_VALUE);
+    }
+
+    @Override
+    public void listed(ArchiveCatalogueEntry entry) {
+        if (entry instanceof Archived batch) {
+            earliest = earliest == null || isBefore(batch, earliest) ? batch : earliest;
+            latest = latest == null || isBefore(latest, batch) ? batch : latest;
+            noteBesideSkipped(batch);
+        } else if (entry instanceof LeftOut gap && hasBeginning() && !skipped.containsKey(gap.first())) {
+            // An operator has deleted the gap's file to accept the loss, which is enough only if no time is asked for.
+            skipped.put(gap.first(), new Skipped());
+            Optional.ofNullable(latest).ifPresent(this::noteBesideSkipped);
+        }
+    }
+
+    private static boolean isBefore(Archived one, Archived other) {
+        return one.arrivalNanos() == other.arrivalNanos()
+                ? one.position() < other.position()
+                : one.arrivalNanos() < other.arrivalNanos();
+    }
+
+    private void noteBesideSkipped(Archived batch) {
+        Map.Entry<Long, Skipped> next = skipped.higherEntry(batch.position());
+        if (next != null) {
+            Archived known = next.getValue().before;
+            next.getValue().before = known == null || batch.position() > known.position() ? batch : known;
+        }
+        Map.Entry<Long, Skipped> previous = skipped.floorEntry(batch.position());
+        if (previous != null) {
+            Archived known = previous.getValue().after;
+            previous.getValue().after = known == null || batch.position() < known.position() ? batch : known;
+        }
+    }
+
+    @Override
+    public void refreshed(long arrivalNanos) throws IOException {
+        long deleted = archive.deletedBefore().orElse(Long.MIN_VALUE);
+        if (deleted > Math.max(arrivalNanos, hasBeginning() ? fromNanos : deletedAtStart.orElse(Long.MIN_VALUE))) {
+            deletedBeforeNanos = deleted;
+        }
+    }
+
+    private boolean hasBeginning() {
+        return fromNanos != Long.MIN_VALUE;
+    }
+
+    /// One line for each time that the archive has deleted or skipped. Call this after the scan.
+    public List<String> lost() throws IOException {
+        List<LocalDate> days = archive.days();
+        readNeighbours(days);
+        List<String> lines = new ArrayList<>();
+        long begin = days.isEmpty() ? Long.MIN_VALUE : ArchiveSelection.startOf(days.getFirst());
+        if (deletedBeforeNanos != Long.MIN_VALUE) {
+            lines.add("the archive lacks the time before " + timeAfter(Math.max(begin, deletedBeforeNanos))
+                    + ", because it has deleted rows of that time");
+        } else if (!days.isEmpty() && beginsLater(begin)) {
+            lines.add("the archive lacks the time before "
+                    + ArchiveScan.timeOf(earliest == null ? begin : earliest.arrivalNanos())
+                    + ", because it has deleted that time or was enabled later");
+        }
+        Archived before = null;
+        for (Map.Entry<Long, Skipped> part : skipped.entrySet()) {
+            // Parts without a batch between them are one time.
+            before = part.getValue().before == null ? before : part.getValue().before;
+            if (part.getValue().after != null || part.getKey().equals(skipped.lastKey())) {
+                lineOf(before, part.getValue().after).ifPresent(lines::add);
+            }
+        }
+        return lines;
+    }
+
+    /// A skipped time at either end of the selection is recorded in the day before or after it.
+    private void readNeighbours(List<LocalDate> days) throws IOException {
+        if (archive instanceof ScannedArchive.OnDisk(_, ArchiveReader reader, _)) {
+            boolean needsEarlier = earliest == null || fromNanos < earliest.arrivalNanos();
+            boolean needsLater = latest == null || toNanos > latest.arrivalNanos();
+            TreeSet<LocalDate> others = new TreeSet<>(days);
+            others.removeIf(selection::touches);
+            LocalDate first = ArchiveSelection.dayOf(fromNanos);
+            for (LocalDate day : Arrays.asList(
+                    needsEarlier ? others.lower(first) : null, needsLater ? others.higher(first) : null)) {
+                if (day != null) {
+                    new ArchiveDayReader(reader, day, ArchiveSelection.ALL, this, _ -> {}).close();
+                }
+            }
+        }
+    }
+
+    /// For an archive that does not record what it has deleted: a bucket, or the disk of an earlier release.
+    private boolean beginsLater(long firstDayNanos) {
+        // The first batch of a start may be the first that the node has ever had.
+        if (!hasBeginning() || deletedAtStart.isPresent() || earliest != null && earliest.id().sequence() <= 1) {
+            return false;
+        }
+        return fromNanos < firstDayNanos || archive instanceof ScannedArchive.OnDisk && earliest != null
+                && selection.day().isEmpty() && fromNanos < earliest.arrivalNanos() - QUIET_NANOS;
+    }
+
+    private Optional<String> lineOf(@Nullable Archived before, @Nullable Archived after) {
+        long first = before == null ? Long.MIN_VALUE : before.arrivalNanos();
+        long last = after == null ? unarchivedNanos.orElse(Long.MAX_VALUE) : after.arrivalNanos();
+        if (first >= toNanos || last < fromNanos || before == null && !hasBeginning()) {
+            return Optional.empty();
+        }
+        return Optional.of("the archive has skipped rows that arrived"
+                + (before == null ? "" : " after " + ArchiveScan.timeOf(first))
+                + (last == Long.MAX_VALUE ? "" : (before == null ? "" : " and") + " before " + timeAfter(last)));
+    }
+
+    /// A line about the end of the selection, if the archive may lack it. Call this after [#lost].
+    public Optional<String> notReached() throws IOException {
+        long knownNanos = latest == null ? fromNanos : latest.arrivalNanos() + 1;
+        long lackedNanos = unarchivedNanos.orElse(Long.MAX_VALUE);
+        lackedNanos = lackedNanos == Long.MIN_VALUE ? knownNanos : lackedNanos;
+        if (Math.max(lackedNanos, fromNanos) < toNanos) {
+            return Optional.of("the archive has not reached the rows that arrived from "
+                    + ArchiveScan.timeOf(lackedNanos)
+                    + " on, because it is full, stalled or disabled, or its node is stopped");
+        }
+        // A bucket does not know what is still on the disks, so only a later batch shows that it has reached a time.
+        if (archive instanceof ScannedArchive.InBucket && roundedUp(knownNanos) < toNanos
+                && archive.days().stream().noneMatch(ArchiveSelection.dayOf(toNanos - 1)::isBefore)) {
+            return Optional.of("the bucket has no rows that arrived from " + timeAfter(knownNanos)
+                    + " on; if its nodes have received none, give that time as --to");
+        }
+        return Optional.empty();
+    }
+
+    private static String timeAfter(long nanos) {
+        return ArchiveScan.timeOf(roundedUp(nanos));
+    }
+
+    private static long roundedUp(long nanos) {
+        return Math.ceilDiv(nanos, MILLI_NANOS) * MILLI_NANOS;
+    }
+}
