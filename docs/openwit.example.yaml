@@ -272,7 +272,8 @@ archive:
   retention:
     # days that the archive keeps
     days: 7
-    # largest size of the archive; beyond it the oldest days are deleted early; by default a fifth of the volume
+    # largest size of the archive; beyond it the oldest files are evicted, unless they wait for archive.url; by default
+    # a fifth of the volume
     max_bytes: ""
   # bytes of the WAL that the archive may lag behind before archive.on_lag applies; by default half of
   # processing.wal.max_bytes

@@ -5,15 +5,18 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.guards.Effort;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A node whose archive has reached `archive.retention.max_bytes`.
+/// A node whose archive has reached `archive.retention.max_bytes` while its bucket is down.
 @Tag(Effort.SLOW)
 class FullArchiveTest {
     private int rowsSent;
@@ -26,8 +29,15 @@ class FullArchiveTest {
             Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
             settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + storage.port());
             settings.put("archive.retention.max_bytes", "1MiB");
+            Path bucket = Files.createDirectory(directory.resolve("bucket"));
+            settings.put("archive.url", bucket.toUri().toString());
             settings.put("shutdown.timeout_ms", "3600000");
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                // No pack can be written below a file.
+                Files.createDirectories(bucket.resolve("n1"));
+                LocalDate today = LocalDate.now(ZoneOffset.UTC);
+                Files.createFile(bucket.resolve("n1/day=" + today));
+                Files.createFile(bucket.resolve("n1/day=" + today.plusDays(1)));
                 await().atMost(Duration.ofMinutes(2)).until(() -> {
                     send(node, 10_000);
                     return node.errors().contains("alarm raised: archive-full");

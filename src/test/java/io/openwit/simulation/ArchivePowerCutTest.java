@@ -27,14 +27,18 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Cuts the power after each disk operation of a running archive. Each unforced item is kept or lost independently.
-/// From the remaining data and the WAL, the next start must restore an archive that has every batch once.
+/// From the remaining data and the WAL, the next start must restore an archive that has every batch once, except for
+/// those before the time that it names as deleted.
 @Tag(Effort.SLOW)
 class ArchivePowerCutTest {
     private static final Path ARCHIVE = Setup.DATA.resolve("archive");
@@ -54,9 +58,29 @@ class ArchivePowerCutTest {
     private final Random random = new Random(2);
     private int crashPoints;
     private int images;
+    private long maxBytes = 1 << 30;
 
     @Test
     void aPowerCutAtAnyTimeLeavesEveryBatchOnce() throws IOException {
+        runQuietly();
+
+        assertThat(images).isGreaterThan(500 / STRIDE);
+        assertThat(new ArchiveReader(disk, ARCHIVE).deletedBefore()).isEmpty();
+    }
+
+    /// It evicts from the current day, then from the past day until that is gone, and then from the new day.
+    @Test
+    void aPowerCutDuringAnEvictionLeavesEveryLaterBatchOnce() throws IOException {
+        maxBytes = 70_000;
+
+        runQuietly();
+
+        ArchiveReader reader = new ArchiveReader(disk, ARCHIVE);
+        assertThat(reader.days()).hasSize(1);
+        assertThat(reader.deletedBefore().orElseThrow()).isGreaterThan(clocks.wallNanos() - 10 * SECOND_NANOS);
+    }
+
+    private void runQuietly() {
         Simulation.quietly(() -> {
             try {
                 run();
@@ -65,8 +89,6 @@ class ArchivePowerCutTest {
             }
         });
         System.out.printf("power cuts of an archive: %d images%n", images);
-
-        assertThat(images).isGreaterThan(500 / STRIDE);
     }
 
     private void run() throws IOException {
@@ -115,10 +137,10 @@ class ArchivePowerCutTest {
         Telemetry telemetry = new Telemetry(later, OpenTelemetry.noop());
         try (Wal wal = wal(image, later, telemetry);
                 ArchiveWriter archive = archive(image, later, wal, telemetry)) {
-            List<BatchId> accepted = new ArrayList<>();
+            Map<BatchId, Long> accepted = new HashMap<>();
             FollowerCursor observer = wal.follower("observer", false);
             for (Frame frame = observer.next(); frame != null; frame = observer.next()) {
-                accepted.add(frame.id());
+                accepted.put(frame.id(), frame.arrivalNanos());
             }
             for (int i = 0; i < 3; i++) {
                 while (archive.step()) {
@@ -131,9 +153,13 @@ class ArchivePowerCutTest {
             ArchiveReader reader = new ArchiveReader(image, ARCHIVE);
             ArchivedBatches.of(reader, damages::add).forEach(batch -> archived.add(batch.id()));
             new ArchiveVerifier(reader, ArchiveSelection.ALL, damages::add).verify(_ -> {});
-            assertThat(archived).as("image %d", images).containsExactlyInAnyOrderElementsOf(accepted);
+            long deletedBefore = reader.deletedBefore().orElse(0);
+            accepted.entrySet().removeIf(at -> at.getValue() < deletedBefore && !archived.contains(at.getKey()));
+            assertThat(archived).as("image %d", images).containsExactlyInAnyOrderElementsOf(accepted.keySet());
+            assertThat(reader.bytes()).as("image %d", images).isLessThan(maxBytes + 30_000);
             assertThat(damages).as("image %d", images).isEmpty();
-            assertThat(telemetry.alarms().standing()).as("image %d", images).isEmpty();
+            assertThat(telemetry.alarms().standing().keySet()).as("image %d", images)
+                    .isEqualTo(deletedBefore > 0 ? Set.of("archive-reach-short") : Set.of());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -148,7 +174,7 @@ class ArchivePowerCutTest {
     /// Uses files of only a few batches, so that some end in the middle of the day.
     private ArchiveWriter archive(SimulatedDisk on, SimulatedClocks by, Wal wal, Telemetry telemetry)
             throws IOException {
-        ArchiveConfig config = ArchiveConfig.at(ARCHIVE, 1 << 30).withFiles(30_000, 2, 8);
+        ArchiveConfig config = ArchiveConfig.at(ARCHIVE, maxBytes).withFiles(30_000, 2, 8);
         return new ArchiveWriter(config, wal.follower("archive", true), on, by, new Random(images), telemetry);
     }
 }

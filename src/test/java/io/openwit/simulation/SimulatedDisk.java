@@ -517,6 +517,15 @@ public final class SimulatedDisk implements Disk {
     @Override
     public void rename(Path from, Path to) throws IOException {
         begin(Operation.RENAME, from);
+        if (isDirectory(from)) {
+            // A directory's new name is durable at once.
+            for (Path path : folders.keySet().stream().filter(path -> path.startsWith(from)).toList()) {
+                folders.put(to.resolve(from.relativize(path)), folders.remove(path));
+            }
+            unsyncedFolders.removeIf(path -> path.startsWith(from));
+            after(Operation.RENAME, from);
+            return;
+        }
         Inode inode = find(from);
         if (from.getParent().equals(to.getParent())) {
             folder(from.getParent()).change(new Change(name(from), name(to), inode));

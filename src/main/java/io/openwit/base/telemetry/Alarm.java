@@ -14,7 +14,7 @@ public enum Alarm {
             "Put a token into the file."),
     ARCHIVE_BUCKET_FAILING("archive-bucket-failing", WARNING,
             "The copy of the archive at `archive.url` cannot be written, is more than five minutes behind, or keeps"
-                    + " expired days. Batches wait in the node's own archive, and clients are not affected.",
+                    + " expired days. Batches wait in the node's own archive, until that is full.",
             "Bring back the bucket, or correct the node's access rights. The node catches up by itself."),
     ARCHIVE_CANNOT_READ("archive-cannot-read", WARNING,
             "A batch of the WAL cannot be opened, so it is archived with its duplicate rows.",
@@ -31,9 +31,9 @@ public enum Alarm {
                     + " `archive.max_lag_bytes`.",
             "Free space in `DATA_DIR/archive`, or correct its permissions."),
     ARCHIVE_FULL("archive-full", WARNING,
-            "The current day alone has reached `archive.retention.max_bytes`. The archive takes no more batches until"
-                    + " the next UTC day, and `archive.on_lag` applies.",
-            "Raise the key and restart the node."),
+            "The archive has reached `archive.retention.max_bytes`, and its oldest files still wait for `archive.url`"
+                    + " or cannot be deleted. It takes no more batches meanwhile, and `archive.on_lag` applies.",
+            "Bring back the bucket, or raise the key and restart the node."),
     ARCHIVE_GAP("archive-gap", WARNING,
             "The archive has skipped a part of the WAL. Storage still gets these rows, but `archive restore` cannot"
                     + " send them.",
@@ -45,10 +45,14 @@ public enum Alarm {
     ARCHIVE_NOT_SHIPPED("archive-not-shipped", WARNING,
             "Rows have left the node's archive before they reached `archive.url`. Storage has its own copy, but"
                     + " `archive restore` cannot send them.",
-            "Find out why the bucket was behind, and raise `archive.retention.max_bytes` if that deleted the day. Then"
-                    + " delete the file that the alarm names."),
+            "Find out why the bucket was behind. Then delete the file that the alarm names."),
+    ARCHIVE_REACH_SHORT("archive-reach-short", WARNING,
+            "The archive has evicted rows of the last `archive.retention.days` to stay within"
+                    + " `archive.retention.max_bytes`. A restore from this disk cannot send them.",
+            "Raise `archive.retention.max_bytes`, or lower `archive.retention.days`, and restart the node. The alarm"
+                    + " ends when the evicted rows would have expired."),
     ARCHIVE_RETENTION_FAILING("archive-retention-failing", WARNING,
-            "An expired day of the archive cannot be deleted, so expired days fill the volume.",
+            "Expired or evicted files of the archive cannot be deleted, so they fill the volume.",
             "Correct the permissions of the file that the alarm names."),
     AUDIT_FILE("audit-file", WARNING,
             "`DATA_DIR/audit.jsonl` cannot be written. Events wait, and those beyond 4,096 are dropped and counted.",
@@ -304,7 +308,7 @@ public enum Alarm {
                     + " ends 10 minutes after the last such span."),
     OUTPUT_GAP("output-gap", WARNING,
             "An output has skipped batches, found them damaged in the WAL, or was removed before it had sent them. The"
-                    + " archive has them until their day expires.",
+                    + " archive has them until it deletes them.",
             "Backfill them with the `./openwit archive restore` that the alarm shows, or delete the files that record"
                     + " them. With a WAL copy, the node resends damaged batches by itself. See"
                     + " docs/recovery.md#rows-that-an-output-skipped."),

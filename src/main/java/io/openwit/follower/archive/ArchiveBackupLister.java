@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /// Tells a backup which files and bytes make up an archive at its latest commit. A running node may go on writing,
@@ -27,12 +28,14 @@ public final class ArchiveBackupLister {
     private final Optional<FollowerPositionFile.Value> state;
     private final ArchiveCheckpoint checkpoint;
     private final List<LocalDate> days;
+    private final OptionalLong deletedBefore;
 
     /// Reads the state, and then lists the days. The two fit together if [#isDayUnchanged] holds afterwards.
     public ArchiveBackupLister(Disk disk, Path directory) throws IOException {
         this.disk = disk;
         this.directory = directory;
         reader = new ArchiveReader(disk, directory);
+        deletedBefore = reader.deletedBefore();
         state = reader.state();
         checkpoint = ArchiveCheckpoint.of(state);
         days = reader.days();
@@ -58,18 +61,19 @@ public final class ArchiveBackupLister {
         return state;
     }
 
-    /// The day to which the archive wrote at this cut.
+    /// The day to which the archive wrote at this cut. After an eviction the state names none until the next batch.
     public Optional<LocalDate> openDay() {
-        return Optional.ofNullable(checkpoint.day());
+        return Optional.ofNullable(checkpoint.day()).or(() -> days.stream().max(LocalDate::compareTo));
     }
 
     public List<LocalDate> closedDays() {
-        return days.stream().filter(day -> !day.equals(checkpoint.day())).toList();
+        return days.stream().filter(day -> !openDay().equals(Optional.of(day))).toList();
     }
 
-    /// Whether the archive still writes to the [#openDay].
+    /// Whether the archive still writes to the [#openDay], and has evicted nothing.
     public boolean isDayUnchanged() throws IOException {
-        return Objects.equals(reader.presentDay().orElse(null), checkpoint.day());
+        return Objects.equals(reader.presentDay().orElse(null), checkpoint.day())
+                && reader.deletedBefore().equals(deletedBefore);
     }
 
     public Path folder(LocalDate day) {
@@ -92,7 +96,9 @@ public final class ArchiveBackupLister {
                     ArchiveCatalogueReader.read(file, isOpen ? checkpoint.catalogueBytes() : file.size(),
                             catalogue::add);
             boolean isWhole = isOpen ? bytes == checkpoint.catalogueBytes() : reader.isCatalogueWhole(day);
-            if (!isWhole || !DamagedArchiveFileMarker.noted(disk, folder(day)).isEmpty()) {
+            // The state fits neither a trimmed catalogue, nor a day that was opened after it was read.
+            boolean isOutdated = openDay().equals(Optional.of(day)) && !isDayUnchanged();
+            if (!isWhole || isOutdated || !DamagedArchiveFileMarker.noted(disk, folder(day)).isEmpty()) {
                 return Optional.empty();
             }
             files.put(path, bytes);

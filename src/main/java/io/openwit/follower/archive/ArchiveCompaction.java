@@ -227,14 +227,16 @@ final class ArchiveCompaction {
     }
 
     /// Plans to merge adjacent small files. A file is small if it has less than half the maximum size, so that copying
-    /// is worthwhile.
+    /// is worthwhile. A day of several pieces keeps its files apart, so that it can be evicted piece by piece.
     private void plan(Path dir, ArchiveDayCatalogue catalogue) throws IOException {
+        long dayBytes = catalogue.files().stream().mapToLong(file -> file.length).sum();
+        long maxBytes = dayBytes > config.pieceBytes() ? 0 : config.fileBytes();
         for (List<ArchiveDayCatalogue.Listed> files : catalogue.byStream()) {
             List<ArchiveDayCatalogue.Listed> run = new ArrayList<>();
             long bytes = 0;
             for (ArchiveDayCatalogue.Listed file : files) {
-                boolean fits = bytes + file.length <= config.fileBytes() && run.size() < Merged.MAX_SOURCES;
-                boolean small = file.length < config.fileBytes() / 2 || !file.ended;
+                boolean fits = bytes + file.length <= maxBytes && run.size() < Merged.MAX_SOURCES;
+                boolean small = file.length < maxBytes / 2 || !file.ended;
                 if (!small || !fits) {
                     planRun(dir, run);
                     run = new ArrayList<>();

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 ///
 /// @param dir `DATA_DIR/archive`
 /// @param retentionDays number of days to keep, including the current one
-/// @param maxBytes size above which the oldest days are deleted, but never the current one
+/// @param maxBytes size above which the oldest files are evicted
 /// @param fileBytes size at which a stream is ended and another one begun; also the maximum size of a merged file
 /// @param maxOpenFiles file handles kept open between two forces; with more streams, files are closed and reopened in
 ///     turn
@@ -25,6 +25,8 @@ public record ArchiveConfig(
     public static final long DEFAULT_FILE_BYTES = 4L << 30;
     public static final int DEFAULT_MAX_OPEN_FILES = 128;
     public static final int DEFAULT_MAX_STREAMS = 65_536;
+
+    private static final int PIECES = 16;
 
     /// What the archive does when it cannot keep up with the WAL: `archive.on_lag`.
     public enum OnLag {
@@ -59,6 +61,11 @@ public record ArchiveConfig(
                 DEFAULT_MAX_STREAMS,
                 Long.MAX_VALUE,
                 OnLag.BACKPRESSURE);
+    }
+
+    /// The size of a *piece*, the unit of eviction. All streams end together when the day has grown by this much.
+    long pieceBytes() {
+        return Math.max(1, maxBytes / PIECES);
     }
 
     /// Returns a copy with other limits for files, which have no keys.

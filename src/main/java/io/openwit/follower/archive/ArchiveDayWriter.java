@@ -97,6 +97,10 @@ final class ArchiveDayWriter implements Closeable {
 
     private long appendedBytes;
 
+    /// By how much the streams and the catalogue have grown since [#takeGrownBytes], and since all streams last ended.
+    private long grownBytes;
+    private long pieceBytes;
+
     /// Opens the day and truncates data that the catalogue does not cover.
     ///
     /// If the catalogue is missing, or damaged below its forced length, it is rebuilt from the streams. In this case
@@ -138,6 +142,7 @@ final class ArchiveDayWriter implements Closeable {
             day.catalogueBytes = whole ? recovery.recover(sureBytes) : recovery.takeOver();
             day.files = recovery.files;
             day.streams.putAll(recovery.streams);
+            day.pieceBytes = recovery.streams.values().stream().mapToLong(stream -> stream.length).sum();
             day.directoriesToSync.addAll(recovery.directoriesToSync);
         } catch (IOException | RuntimeException e) {
             day.close();
@@ -208,23 +213,34 @@ final class ArchiveDayWriter implements Closeable {
         return bytes;
     }
 
+    /// As [#takeAppendedBytes], but with schemas, end marks and the catalogue.
+    long takeGrownBytes() {
+        long bytes = grownBytes;
+        grownBytes = 0;
+        return bytes;
+    }
+
     /// Lists a gap between the batches so far and the next one.
     void leaveOut(ArchiveGap gap) throws IOException {
         small.flush();
         add(new ArchiveCatalogueEntry.LeftOut(gap));
     }
 
-    /// Writes the end mark of every stream, because the day is over.
+    /// Writes the end mark of every stream, because the day or a piece is over.
     void end() throws IOException {
         small.flush();
         for (UnfinishedArchiveStream stream : List.copyOf(streams.values())) {
             end(stream);
         }
+        pieceBytes = 0;
     }
 
     /// Forces everything: the streams, their directory entries, then the catalogue.
     void force() throws IOException {
         small.flush();
+        if (pieceBytes >= config.pieceBytes()) {
+            end();
+        }
         forceStreams();
         for (UnfinishedArchiveStream stream : List.copyOf(opened)) {
             if (opened.size() > config.maxOpenFiles() || streams.get(stream.key) != stream) {
@@ -370,7 +386,14 @@ final class ArchiveDayWriter implements Closeable {
         if (dirty.add(stream)) {
             checkLength(stream.path, stream.length);
         }
+        long before = stream.length;
         appender.append(stream, bytes);
+        grow(stream.length - before);
+    }
+
+    private void grow(long bytes) {
+        grownBytes += bytes;
+        pieceBytes += bytes;
     }
 
     private void makeRoom() throws IOException {
@@ -398,6 +421,8 @@ final class ArchiveDayWriter implements Closeable {
             ByteBuffer larger = ByteBuffer.allocate(entries.capacity() * 2);
             entries = larger.put(entries.flip());
         }
+        int before = entries.position();
         ArchiveCatalogueFormat.write(entry, entries);
+        grow(entries.position() - before);
     }
 }

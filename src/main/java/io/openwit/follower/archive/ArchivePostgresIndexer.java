@@ -28,6 +28,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -59,6 +60,8 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
     /// The day to which the archive currently writes. Its catalogue is read incrementally. The other catalogues rarely
     /// change, and are read from the start when they do.
     private @Nullable Followed newest;
+
+    private OptionalLong deletedBefore = OptionalLong.empty();
 
     /// @param catalogueBytes end of the last catalogue entry that Postgres has
     private record Told(long catalogueBytes, Total total) {}
@@ -121,6 +124,12 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
     private boolean look() throws IOException, MetastoreConfigException {
         tables.prepare();
         List<LocalDate> days = days();
+        OptionalLong deleted = reader.deletedBefore();
+        if (!deleted.equals(deletedBefore) && !days.isEmpty()) {
+            // A trimmed catalogue can have grown to the length that it had before.
+            told.remove(days.getFirst());
+            deletedBefore = deleted;
+        }
         if (!days.equals(List.copyOf(told.keySet()))) {
             told.keySet().retainAll(days);
             tables.keepDays(days);

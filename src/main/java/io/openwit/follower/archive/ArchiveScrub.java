@@ -160,10 +160,13 @@ public final class ArchiveScrub implements ScrubPacer.Check {
             return 0;
         }
 
-        /// @return size of the catalogue; 0 if it is missing
+        /// @return size of the catalogue; 0 if it is missing, or if an eviction has replaced it during this check
         private long readCatalogue(long limit) throws IOException {
             try (DiskFile file = disk.openForReading(dayState.catalogue())) {
-                catalogueAt = ArchiveCatalogueReader.read(file, catalogueAt, limit, (entry, _) -> catalogue.add(entry));
+                if (!catalogue.isContinuedBy(file)) {
+                    return 0;
+                }
+                catalogueAt = catalogue.readOn(file, limit, (_, _) -> {});
                 return file.size();
             } catch (NoSuchFileException _) {
                 return 0;
@@ -188,8 +191,8 @@ public final class ArchiveScrub implements ScrubPacer.Check {
             return stream.position() - from;
         }
 
-        /// Whether a file should exist. It should not if it was merged, or its day deleted, after the catalogue was
-        /// read.
+        /// Whether a file should exist. It should not if it was merged or evicted, or its day deleted, after the
+        /// catalogue was read.
         private boolean isStillListed(Path path) throws IOException {
             return readCatalogue(Long.MAX_VALUE) > 0 && catalogue.knows(dayState.dir(), path);
         }

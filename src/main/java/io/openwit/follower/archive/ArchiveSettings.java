@@ -31,8 +31,8 @@ public final class ArchiveSettings {
             "archive.retention.days", integer(1, 36_500), 7, "days that the archive keeps");
     public static final ConfigKey<Optional<Long>> ARCHIVE_MAX_BYTES = SECTION.key(
             "archive.retention.max_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
-            "largest size of the archive; beyond it the oldest days are deleted early; by default a fifth of the"
-                    + " volume");
+            "largest size of the archive; beyond it the oldest files are evicted, unless they wait for archive.url; by"
+                    + " default a fifth of the volume");
     public static final ConfigKey<Optional<Long>> ARCHIVE_MAX_LAG = SECTION.key(
             "archive.max_lag_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
             "bytes of the WAL that the archive may lag behind before archive.on_lag applies; by default half of"

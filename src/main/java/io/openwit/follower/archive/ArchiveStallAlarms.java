@@ -5,10 +5,11 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /// Tracks the two reasons for which the archive takes no batches, with their alarms: its disk fails
-/// (`archive-failing`), or the current day alone has reached the size limit (`archive-full`).
+/// (`archive-failing`), or it is over its size limit and cannot evict (`archive-full`).
 ///
 /// Owned by the archive's thread, except for [#isStalled].
 final class ArchiveStallAlarms {
@@ -38,7 +39,7 @@ final class ArchiveStallAlarms {
         return full || failures >= FAILURES_FOR_STALL;
     }
 
-    /// Whether the current day alone has reached the size limit. Until the next day the archive takes no batches.
+    /// Whether the archive is over its size limit and cannot evict. It takes no batches meanwhile.
     boolean isFull() {
         return full;
     }
@@ -52,16 +53,13 @@ final class ArchiveStallAlarms {
         return Math.max(0, retryAtNanos - now);
     }
 
-    /// @param bytes size of the archive after retention has deleted all days that it may delete
-    void retained(long bytes) {
-        full = bytes > config.maxBytes();
-        if (full) {
-            alarms.raise(Alarm.ARCHIVE_FULL,
-                    "the current day alone has " + bytes + " bytes, and archive.retention.max_bytes is "
-                            + config.maxBytes() + ": the archive takes no more batches until the next UTC day");
-        } else {
-            alarms.clear(Alarm.ARCHIVE_FULL);
-        }
+    /// @param bytes size of the archive after retention
+    /// @param obstacle why retention has left it too large; empty if it may take batches
+    void retained(long bytes, Optional<String> obstacle) {
+        full = obstacle.isPresent();
+        alarms.set(Alarm.ARCHIVE_FULL, "", obstacle.map(why -> "the archive has " + bytes
+                + " bytes, and archive.retention.max_bytes is " + config.maxBytes()
+                + ": it takes no more batches while " + why));
     }
 
     void failed(Throwable cause) {

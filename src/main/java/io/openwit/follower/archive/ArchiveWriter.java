@@ -15,6 +15,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.follower.handoff.BacklogSkipPolicy;
 import io.openwit.follower.handoff.FrameDuplicateRemover;
+import io.openwit.follower.sent.SentFileName;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.FollowerCursorRegistry;
 import io.openwit.wal.FollowerPositionFile;
@@ -30,7 +31,6 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +78,10 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
 
     /// Retention runs at least this often.
     private static final long RETENTION_NANOS = 600 * SECOND_NANOS;
+
+    /// While the archive is full, the next run waits for a second and this many times the duration of the last one.
+    private static final int FULL_PAUSE = 10;
+
     private static final long DAY_NANOS = 86_400 * SECOND_NANOS;
     private static final Backoff COMPACTION_RETRY = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
     private static final int FRAMES_PER_STEP = 64;
@@ -100,6 +104,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final ArchiveRetention retention;
+    private final ArchiveReach reach;
     private final ArchiveCompaction compaction;
     private final ArchiveGaps gaps;
     private final ArchiveStallAlarms stall;
@@ -129,12 +134,34 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     /// The time of the last retention run, by the WAL's clock.
     private long retentionNanos = Long.MIN_VALUE / 2;
 
+    private long fullPauseNanos;
     private boolean pastDaysNoted;
     private final Job compacting;
     private long commitAtNanos;
     private long nextCommitNanos;
     private volatile long archivedBytes;
-    private Consumer<LocalDate> beforeDeletion = _ -> {};
+    private Bucket bucket = Bucket.NONE;
+
+    /// The archive's copy at `archive.url`, as retention sees it. The defaults are those of a node without a bucket.
+    public interface Bucket {
+        Bucket NONE = new Bucket() {};
+
+        /// The earliest arrival of the day's batches that the bucket lacks; `Long.MAX_VALUE` if it has all.
+        default long oldestWaitingNanos(LocalDate day) throws IOException {
+            return Long.MAX_VALUE;
+        }
+
+        /// Whether the bucket has this much of a file of the sent record.
+        default boolean has(SentFileName name, long bytes) {
+            return true;
+        }
+
+        /// Asks for an early upload, because the archive fills quickly.
+        default void hurry() {}
+
+        /// Is told of each day before retention deletes it.
+        default void beforeDeletion(LocalDate day) {}
+    }
 
     /// @param follower follower of the WAL with the name `archive`, which reads rows; owned by this object
     /// @param random randomizes the pauses after failures
@@ -150,7 +177,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         this.disk = disk;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        retention = new ArchiveRetention(config, disk, telemetry.alarms());
+        reach = new ArchiveReach(config, disk, telemetry);
+        retention = new ArchiveRetention(config, disk, telemetry.alarms(), reach, new RetainedDays());
         compaction = new ArchiveCompaction(config, disk, telemetry, this::damaged);
         compacting = Job.inRounds(Duration.ZERO, clocks, compaction::step).retrying(COMPACTION_RETRY).alarm(
                 telemetry.alarms(), Alarm.ARCHIVE_COMPACTION_FAILING, "", 1, e -> config.dir() + ": " + e.getMessage()
@@ -184,9 +212,9 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         }
     }
 
-    /// Sets what is told of each day before retention deletes it. Call this before the first step.
-    public void beforeDeletion(Consumer<LocalDate> listener) {
-        beforeDeletion = listener;
+    /// Call this before the first step.
+    public void uploadsTo(Bucket copy) {
+        bucket = copy;
     }
 
     /// The WAL position up to which everything is forced in the archive, in bytes since the WAL began. Thread-safe.
@@ -203,6 +231,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     public boolean step() {
         long now = clocks.monotonicNanos();
         boolean worked = false;
+        reach.show(follower.nowNanos());
         try {
             boolean due = stall.pauseNanos(now) == 0;
             if (due && leaving == null) {
@@ -259,44 +288,69 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         boolean due = now - commitAtNanos >= 0 || uncommittedBytes >= COMMIT_BYTES;
         return due && now - nextCommitNanos >= 0
                 || uncommittedBytes >= MOST_COMMIT_BYTES * COMMIT_BYTES
+                || uncommittedBytes >= config.pieceBytes()
                 || uncommittedBatches.size() >= FRAMES_PER_COMMIT
                 || isGapDue();
     }
 
-    /// Retention runs when the archive exceeds its size limit, when a new day begins, and at regular intervals. It also
-    /// runs when no batches arrive.
+    /// Retention runs when the archive exceeds its size limit, after each piece, when a new day begins, and at regular
+    /// intervals. It also runs when no batches arrive.
     private boolean isRetentionDue() {
         long now = follower.nowNanos();
-        return now - retentionNanos >= RETENTION_NANOS
+        return now - retentionNanos >= (stall.isFull() ? fullPauseNanos : RETENTION_NANOS)
                 || Math.floorDiv(now, DAY_NANOS) != Math.floorDiv(retentionNanos, DAY_NANOS)
-                || !stall.isFull() && retention.bytes() + bytesSinceRetention > config.maxBytes();
+                || bytesSinceRetention >= config.pieceBytes()
+                || bytesSinceRetention > 0 && retention.bytes() + bytesSinceRetention > config.maxBytes();
     }
 
     private void retain() throws IOException {
         // Read before the time, because reading the time can clear the suspicion.
         boolean byAge = !follower.clockSuspect();
         long now = follower.nowNanos();
-        retention.enforce(dateOf(now), byAge, this::leave);
+        long began = clocks.monotonicNanos();
+        if (bytesSinceRetention >= config.pieceBytes()) {
+            bucket.hurry();
+        }
+        Optional<String> obstacle = retention.enforce(now, byAge, bucket);
         if (state == null) {
             recover();
         }
         bytesSinceRetention = 0;
         retentionNanos = now;
-        stall.retained(retention.bytes());
+        fullPauseNanos = SECOND_NANOS + FULL_PAUSE * (clocks.monotonicNanos() - began);
+        stall.retained(retention.bytes(), obstacle);
         gaps.say();
     }
 
-    private void leave(List<LocalDate> days) throws IOException {
-        // Compaction may be working in one of these days.
-        compaction.abandon();
-        ArchiveDayWriter open = day;
-        if (open != null && days.contains(open.date())) {
-            // The day is in the past and is open only because the archive is catching up. No stream is written here,
-            // because the volume may be full.
-            note(null, 0);
-            forget();
+    /// The next batch opens a day again, as one that was closed earlier.
+    private final class RetainedDays implements ArchiveRetention.Days {
+        @Override
+        public void abandon(LocalDate date) throws IOException {
+            compaction.abandon();
+            if (day != null && day.date().equals(date)) {
+                note(null, 0);
+                note(null, 0); // to both slots, as in noteForced
+                forget();
+            }
         }
-        days.forEach(beforeDeletion);
+
+        @Override
+        public void close(LocalDate date) throws IOException {
+            try {
+                if (state == null) {
+                    recover();
+                }
+                if (day != null && day.date().equals(date)) {
+                    day.end();
+                    commit();
+                }
+                // The note must not name a length that the trimmed catalogue lacks.
+                abandon(date);
+            } catch (IOException e) {
+                forget();
+                throw e;
+            }
+        }
     }
 
     @Override
@@ -441,7 +495,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         telemetry.alarms().raise(Alarm.ARCHIVE_DAMAGED, what);
     }
 
-    /// @return number of frames read
+    /// @return number of frames read; [#FRAMES_PER_STEP] also if fewer have filled a piece
     private int follow(long now) throws IOException {
         for (int i = 0; i < FRAMES_PER_STEP; i++) {
             Frame frame = follower.next();
@@ -464,6 +518,9 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
                 // The longer the batch has gathered, the sooner it is forced.
                 commitAtNanos = now + COMMIT_NANOS + GATHER.toNanos() - pace.intervalNanos();
             }
+            if (uncommittedBytes >= config.pieceBytes()) {
+                break;
+            }
         }
         return FRAMES_PER_STEP;
     }
@@ -483,10 +540,11 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         ArchiveDayWriter open = dayOf(frame);
         gaps.listIn(open);
         open.append(frame, rows);
+        reach.archived(frame.arrivalNanos());
         uncommittedBytes += rows.remaining();
     }
 
-    private static LocalDate dateOf(long nanos) {
+    static LocalDate dateOf(long nanos) {
         return Instant.ofEpochSecond(Math.floorDiv(nanos, SECOND_NANOS)).atOffset(ZoneOffset.UTC).toLocalDate();
     }
 
@@ -540,9 +598,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         ArchiveDayWriter open = day;
         if (open != null) {
             open.force();
-            long bytes = open.takeAppendedBytes();
-            telemetry.metrics().archiveBytesWritten.inc(bytes);
-            bytesSinceRetention += bytes;
+            telemetry.metrics().archiveBytesWritten.inc(open.takeAppendedBytes());
+            bytesSinceRetention += open.takeGrownBytes();
             sureLast = last;
             gaps.forced();
             noteForced(open);

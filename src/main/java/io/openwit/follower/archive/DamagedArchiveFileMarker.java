@@ -46,7 +46,7 @@ final class DamagedArchiveFileMarker {
                 stream, 0, -1, "the catalogue does not list all of its batches, see " + noteOf(stream));
     }
 
-    private static Path noteOf(Path stream) {
+    static Path noteOf(Path stream) {
         return stream.resolveSibling(stream.getFileName() + SUFFIX);
     }
 }

@@ -70,10 +70,8 @@ public record TenantArchiveFiles(Disk disk, Path dir, TenantId tenant) {
                     state.read().orElseThrow(() -> new IOException(dir + " has lost its state"));
             ArchiveCheckpoint checkpoint = ArchiveCheckpoint.decode(value.note());
             try (ArchiveDayWriter recovered = ArchiveDayWriter.open(
-                    ArchiveConfig.at(dir, 1), disk, new ArchiveStreamAppender(), date, checkpoint.catalogueBytes(),
-                    checkpoint.last(),
-                    false,
-                    damage)) {
+                    ArchiveConfig.at(dir, Long.MAX_VALUE), disk, new ArchiveStreamAppender(), date,
+                    checkpoint.catalogueBytes(), checkpoint.last(), false, damage)) {
                 recovered.force();
             }
             Path catalogue = folder.resolve(ArchiveCatalogueFormat.NAME);

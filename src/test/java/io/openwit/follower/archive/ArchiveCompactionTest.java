@@ -215,8 +215,21 @@ class ArchiveCompactionTest {
         for (int i = 0; i < 4; i++) {
             assertThat(compaction.step()).isTrue(); // checks the day, begins a merge, copies
         }
-        new ArchiveRetention(SmallArchives.keeping(dir, 1, 1), new FileSystemDisk(), telemetry.alarms())
-                .enforce(DAY.plusDays(1), true, days -> assertThat(days).containsExactly(DAY));
+        ArchiveConfig oneDay = SmallArchives.keeping(dir, 1, 1);
+        ArchiveRetention.Days writer = new ArchiveRetention.Days() {
+            @Override
+            public void abandon(LocalDate day) {
+                assertThat(day).isEqualTo(DAY);
+            }
+
+            @Override
+            public void close(LocalDate day) {
+                throw new AssertionError("an expired day goes as a whole");
+            }
+        };
+        ArchiveReach reach = new ArchiveReach(oneDay, new FileSystemDisk(), telemetry);
+        new ArchiveRetention(oneDay, new FileSystemDisk(), telemetry.alarms(), reach, writer)
+                .enforce((DAY.toEpochDay() + 1) * 86_400_000_000_000L, true, ArchiveWriter.Bucket.NONE);
         compaction.abandon();
 
         for (int steps = 0; compaction.step(); steps++) {

@@ -369,9 +369,10 @@ class ArchiveWriterTest {
 
     /// The archive must not fill the disk, not even within one day.
     @Test
-    void batchesOverTheSizeLimitAreSkippedUntilTheNextDay() throws Exception {
+    void batchesOverTheSizeLimitAreSkippedUntilTheBucketHasTheOldestFiles() throws Exception {
         archive.close();
         archive = archive(SmallArchives.lagging(dir, 1, 64 << 10, ArchiveConfig.OnLag.GAP), new FileSystemDisk());
+        archive.uploadsTo(SmallArchives.BUCKET_THAT_IS_DOWN);
         wal.append(TestBatches.logs(ACME, "first"));
         drain();
         assertThat(telemetry.alarms().standing().get("archive-full")).contains("archive.retention.max_bytes is 1");
@@ -383,11 +384,12 @@ class ArchiveWriterTest {
         List<ArchiveGap> gaps = new ArchiveReader(new FileSystemDisk(), dir).gaps();
         assertThat(gaps).isNotEmpty();
 
-        clocks.advanceMillis(86_400_000);
-        wal.append(TestBatches.logs(ACME, "next day"));
+        archive.uploadsTo(ArchiveWriter.Bucket.NONE);
+        clocks.advanceMillis(2_000);
+        wal.append(TestBatches.logs(ACME, "uploaded"));
         drain();
 
-        assertThat(allTexts()).contains("next day").doesNotContain("too much 0");
+        assertThat(allTexts()).contains("uploaded").doesNotContain("too much 0");
         assertThat(telemetry.alarms().standing()).containsKey("archive-gap");
     }
 
@@ -396,6 +398,7 @@ class ArchiveWriterTest {
     void aDayThatIsOverNeverHoldsUpTheNextHoweverFullItIs() throws Exception {
         archive.close();
         archive = archive(SmallArchives.keeping(dir, 7, 1), new FileSystemDisk());
+        archive.uploadsTo(SmallArchives.BUCKET_THAT_IS_DOWN);
         wal.append(TestBatches.logs(ACME, "first"));
         drain();
         assertThat(telemetry.alarms().standing()).containsKey("archive-full");
@@ -409,7 +412,8 @@ class ArchiveWriterTest {
         archive.close();
         archive = archive(SmallArchives.keeping(dir, 7, 1), new FileSystemDisk());
 
-        for (int i = 0; i < 10; i++) {
+        // With this limit, each batch fills a piece and takes a step.
+        for (int i = 0; i < 210; i++) {
             archive.step();
             clocks.advanceMillis(1_000); // causes a force in the middle of the old day
         }

@@ -2,11 +2,20 @@ package io.openwit.follower.archive;
 
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import java.nio.file.Path;
+import java.time.LocalDate;
 import java.util.Base64;
 import java.util.Random;
 
 /// Limits below those that the keys allow, so that a few batches reach them.
 public final class SmallArchives {
+    /// Has no batch of any day, so the archive can evict nothing.
+    static final ArchiveWriter.Bucket BUCKET_THAT_IS_DOWN = new ArchiveWriter.Bucket() {
+        @Override
+        public long oldestWaitingNanos(LocalDate day) {
+            return Long.MIN_VALUE;
+        }
+    };
+
     private SmallArchives() {}
 
     public static ArchiveConfig keeping(Path dir, int days, long bytes) {

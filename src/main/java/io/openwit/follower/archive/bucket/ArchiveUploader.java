@@ -18,7 +18,9 @@ import io.openwit.follower.archive.ArchiveCatalogueTailReader;
 import io.openwit.follower.archive.ArchiveCatalogueTailReader.Located;
 import io.openwit.follower.archive.ArchiveCatalogueTailReader.Slice;
 import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveWriter;
 import io.openwit.follower.handoff.StorageEndpointHistory;
+import io.openwit.follower.sent.SentFileName;
 import io.openwit.follower.sent.SentRecordDirectory;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
@@ -44,8 +46,8 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Copies what the archive has forced to `archive.url`. The archive never waits for it, and the backlog stays in the
-/// archive's files.
+/// Copies what the archive has forced to `archive.url`. The backlog stays in the archive's files, so the archive
+/// waits for the uploader only if it would have to evict them.
 ///
 /// Every [#ROUND] it reads the new entries of each catalogue, and puts their batches as [ArchivePackReader]s, the
 /// oldest day first. The mark of a day is forced after its pack is in the bucket, so a kill can only upload batches
@@ -58,7 +60,7 @@ import org.jspecify.annotations.Nullable;
 /// Retention and erasures in the bucket run on the same thread, so they never meet a pack in flight.
 ///
 /// Owned by the thread that steps it, except for the methods that say otherwise.
-public final class ArchiveUploader implements Stepper {
+public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
     private static final Logger LOG = Logger.getLogger(ArchiveUploader.class.getName());
 
     /// The time between the beginnings of two rounds, and the longest pause after a failure.
@@ -197,7 +199,31 @@ public final class ArchiveUploader implements Stepper {
         return erasure;
     }
 
+    /// Thread-safe.
+    @Override
+    public long oldestWaitingNanos(LocalDate day) throws IOException {
+        ArchiveCatalogueTailReader tail = new ArchiveCatalogueTailReader(archive, day, marks.of(day));
+        tail.refresh();
+        if (tail.isDamaged()) {
+            return Long.MIN_VALUE;
+        }
+        return tail.bytesLeft() > 0 ? tail.oldestNanos() : Long.MAX_VALUE;
+    }
+
+    /// Thread-safe.
+    @Override
+    public boolean has(SentFileName name, long bytes) {
+        return sentRecord.has(name, bytes);
+    }
+
+    /// Thread-safe.
+    @Override
+    public void hurry() {
+        flush();
+    }
+
     /// Raises an alarm if the bucket lacks rows of a day that the node's retention is about to delete. Thread-safe.
+    @Override
     public void beforeDeletion(LocalDate day) {
         ArchiveCatalogueTailReader tail = new ArchiveCatalogueTailReader(archive, day, marks.of(day));
         String deleted = "retention has deleted " + day + " on the node, and ";

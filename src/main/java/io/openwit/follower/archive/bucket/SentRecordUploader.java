@@ -8,12 +8,12 @@ import io.openwit.follower.sent.SentRecordDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.LocalDate;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Copies the files of the sent record to `archive.url`. A file that has grown replaces its object. Owned by the
-/// uploader's thread.
+/// uploader's thread, except for [#has].
 final class SentRecordUploader {
     /// Most rounds look only at the last days, because the others change only with a backlog or a restore.
     private static final int LAST_DAYS = 2;
@@ -24,7 +24,7 @@ final class SentRecordUploader {
     private final Disk disk;
 
     /// The sizes of the objects, for each day that the bucket was asked for.
-    private final Map<LocalDate, Map<SentFileName, Long>> uploaded = new HashMap<>();
+    private final Map<LocalDate, Map<SentFileName, Long>> uploaded = new ConcurrentHashMap<>();
     private int rounds;
 
     SentRecordUploader(ArchiveUploadConfig config, ObjectStore store, Disk disk) {
@@ -44,7 +44,7 @@ final class SentRecordUploader {
             for (SentFileName name : SentRecordDirectory.names(disk, config.archive(), day)) {
                 Path file = SentRecordDirectory.pathOf(config.archive(), name);
                 // After a restore from a backup, the bucket may have more than the disk.
-                if (disk.size(file) > sizes.getOrDefault(name, 0L)) {
+                if (disk.exists(file) && disk.size(file) > sizes.getOrDefault(name, 0L)) {
                     ObjectUploadBody bytes = ObjectUploadBody.of(disk, file);
                     store.put(name.in(config.folder()), bytes);
                     sizes.put(name, bytes.bytes());
@@ -55,12 +55,16 @@ final class SentRecordUploader {
         rounds++;
     }
 
+    boolean has(SentFileName name, long bytes) {
+        return uploaded.getOrDefault(name.day(), Map.of()).getOrDefault(name, 0L) >= bytes;
+    }
+
     private Map<SentFileName, Long> sizesOf(LocalDate day) throws IOException {
         Map<SentFileName, Long> known = uploaded.get(day);
         if (known != null) {
             return known;
         }
-        Map<SentFileName, Long> sizes = new HashMap<>();
+        Map<SentFileName, Long> sizes = new ConcurrentHashMap<>();
         store.list(ArchiveObjectName.dayOf(config.folder(), day), object -> SentFileName
                 .parse(day, object.url().name()).ifPresent(name -> sizes.put(name, object.bytes())));
         uploaded.put(day, sizes);

@@ -126,7 +126,7 @@ public final class ArchiveService implements FollowerService {
                 new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect),
                 wiring.clocks(),
                 wiring.random(), wiring.telemetry());
-        archive.beforeDeletion(own::beforeDeletion);
+        archive.uploadsTo(own);
         return own;
     }
 
@@ -179,7 +179,7 @@ public final class ArchiveService implements FollowerService {
                 new ArchivePostgresIndexer(directory, disk, index, wiring.clocks(), wiring.telemetry()));
     }
 
-    /// A stalled archive needs an operator or the next day.
+    /// A stalled archive needs an operator, or its bucket.
     @Override
     public StopWait stopWait(FollowerCursor cursor) {
         return archive.isStalled() ? StopWait.NONE : StopWait.UNTIL_CAUGHT_UP;

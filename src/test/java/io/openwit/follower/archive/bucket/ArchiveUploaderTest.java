@@ -19,6 +19,7 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.ArchiveConfig;
+import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.ArchiveWriter;
@@ -334,6 +335,12 @@ class ArchiveUploaderTest {
         clocks.advanceMillis(DAY_MILLIS);
         restart();
         round();
+        assertThat(alarms()).as("the size limit spares them").containsKey("archive-full")
+                .doesNotContainKey("archive-not-shipped");
+        for (int day = 1; day < 7; day++) {
+            clocks.advanceMillis(DAY_MILLIS);
+            round();
+        }
         assertThat(alarms().get("archive-not-shipped")).contains("2020-11-24", "up to 2 of its rows");
         restart();
         round();
@@ -343,6 +350,26 @@ class ArchiveUploaderTest {
         round();
 
         assertThat(alarms()).doesNotContainKey("archive-not-shipped");
+    }
+
+    @Test
+    void anArchiveThatEvictsUploadsEachBatchOnceAndWaitsForABucketThatIsDown() throws Exception {
+        localBytes = 100_000;
+        restart();
+        for (int i = 0; i < 90; i++) {
+            store.isAway = i >= 30 && i < 65;
+            append(i % 2 == 0 ? ACME : BETA, "row " + i);
+            round();
+            if (i == 64) {
+                assertThat(alarms().get("archive-full")).contains("wait for archive.url");
+                assertThat(new ArchiveReader(disk, data).bytes()).isLessThan(localBytes * 5 / 4);
+            } else if (i % 20 == 0) {
+                restart();
+            }
+        }
+
+        assertThat(shipped()).containsExactlyInAnyOrderElementsOf(appended);
+        assertThat(alarms()).containsOnlyKeys("archive-reach-short");
     }
 
     @Test
@@ -489,7 +516,7 @@ class ArchiveUploaderTest {
                 new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), clocks,
                 random,
                 telemetry);
-        archive.beforeDeletion(uploader::beforeDeletion);
+        archive.uploadsTo(uploader);
     }
 
     private BatchId append(TenantId tenant, String... texts) {
