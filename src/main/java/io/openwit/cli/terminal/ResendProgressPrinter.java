@@ -9,6 +9,9 @@ import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import java.io.PrintWriter;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -118,6 +121,10 @@ public final class ResendProgressPrinter implements Resend.Listener {
     public void printRows(OutputConfig output) {
         RowResults rows = resend.map(Resend::results).orElse(RowResults.NONE);
         rows.rejectedBy(output.address()).ifPresent(line -> err.println("rejected: " + line));
+        rows.tooOld().ifPresent(time -> err.println("too old: " + output.address() + " refuses rows from "
+                + time.truncatedTo(ChronoUnit.SECONDS) + " or earlier, an age of "
+                + Duration.between(time, Instant.EPOCH.plusNanos(clocks.wallNanos())).toMinutes()
+                + " minutes; let the backend accept older rows, and repeat the command"));
         out.println("rows: " + rows.taken() + " taken, " + rows.refused() + " refused, " + rows.rejected()
                 + " rejected in a partial success");
     }

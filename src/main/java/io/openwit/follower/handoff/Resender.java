@@ -2,6 +2,7 @@ package io.openwit.follower.handoff;
 
 import io.openwit.base.model.MalformedBatchException;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.BitSet;
 import java.util.Optional;
 
@@ -45,12 +46,13 @@ public interface Resender extends AutoCloseable {
     /// @param refused rows of requests that the backend has answered with an error; the metric has this label
     /// @param rejected rows that a `partial_success` has counted, without naming them
     /// @param rejection the backend's words about the last of these; empty if there are none
-    record RowResults(long taken, long refused, long rejected, String rejection) {
-        public static final RowResults NONE = new RowResults(0, 0, 0, "");
+    /// @param tooOld the time of the newest row that the backend has refused for its age
+    record RowResults(long taken, long refused, long rejected, String rejection, Optional<Instant> tooOld) {
+        public static final RowResults NONE = new RowResults(0, 0, 0, "", Optional.empty());
 
         public RowResults plus(RowResults later) {
             return new RowResults(taken + later.taken, refused + later.refused, rejected + later.rejected,
-                    later.rejected > 0 ? later.rejection : rejection);
+                    later.rejected > 0 ? later.rejection : rejection, later.tooOld.or(() -> tooOld));
         }
 
         /// One line about the rejected rows; empty if there are none.

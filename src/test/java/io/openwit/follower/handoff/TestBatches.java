@@ -2,9 +2,12 @@ package io.openwit.follower.handoff;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
+import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -16,8 +19,14 @@ import io.openwit.wire.columnar.LogColumns;
 import io.openwit.wire.columnar.OneRow;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.PointColumns;
+import io.openwit.wire.columnar.SingleBatchProvider;
 import io.openwit.wire.columnar.SpanColumns;
 import io.openwit.wire.columnar.Utf8Column;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.OtlpReader;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
+import io.openwit.wire.rules.RowContentLimits;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,6 +70,21 @@ public final class TestBatches {
     /// @param timeOf gives the time of the row with a text, in nanoseconds since 1970
     public static Batch timed(Signal signal, TenantId tenant, ToLongFunction<String> timeOf, String... texts) {
         return of(signal, List.of(), tenant, Optional.empty(), timeOf, texts);
+    }
+
+    /// Log records as the gateway stores them without rules.
+    public static Batch ofRecords(TenantId tenant, List<LogRecord> logs) throws MalformedRequestException {
+        ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
+        request.addResourceLogsBuilder().addScopeLogsBuilder().addAllLogRecords(logs);
+        byte[] bytes = request.build().toByteArray();
+        OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
+        columns.reset(tenant);
+        columns.beginPart();
+        new OtlpReader(RowContentLimits.DEFAULT, new FingerprintKey(0, 1)).read(
+                Signal.LOGS, Arrays.copyOf(bytes, bytes.length + Bytes.SLACK), 0, bytes.length,
+                logs.getFirst().getTimeUnixNano(), new SingleBatchProvider(columns), new RequestRowOutcomes());
+        columns.endPart();
+        return columns.seal(new BatchSealer());
     }
 
     /// Log records of one service.

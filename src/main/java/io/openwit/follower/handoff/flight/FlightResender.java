@@ -63,7 +63,7 @@ public final class FlightResender implements Resender {
 
     @Override
     public RowResults results() {
-        return new RowResults(takenRows, refusedRows, 0, "");
+        return new RowResults(takenRows, refusedRows, 0, "", Optional.empty());
     }
 
     @Override

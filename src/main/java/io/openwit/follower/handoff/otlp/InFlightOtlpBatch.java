@@ -64,6 +64,12 @@ abstract class InFlightOtlpBatch {
     /// No row counts as younger than this. Nanoseconds since 1970; `Long.MAX_VALUE` if it is not known.
     abstract long newestNanos();
 
+    /// For the [BackendAgeLimit]: the time of each row, or `Long.MAX_VALUE` for a recent one. Empty if the limit does
+    /// not apply. Called after [#wanted].
+    long[] times() {
+        return new long[0];
+    }
+
     /// The sealed rows. They may be read several times, and are borrowed until another batch is asked.
     ///
     /// @return null if they are lost; the sender then forgets the batch

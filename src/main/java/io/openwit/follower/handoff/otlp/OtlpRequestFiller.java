@@ -23,23 +23,35 @@ final class OtlpRequestFiller implements AutoCloseable {
     private record Opened(InFlightOtlpBatch inFlightBatch, DecodedBatchRows rows) {}
 
     /// Takes rows out of the queue and writes them into [#request]. Rows that are sent again stay together as they
-    /// were, whatever `maxBytes` says, unless the queue's [ThrottledRequestRowLimit] allows fewer.
+    /// were, whatever `maxBytes` says, unless the queue's [ThrottledRequestRowLimit] allows fewer, or its
+    /// [BackendAgeLimit] divides them.
     ///
     /// @return null if the batches that were looked at have no rows to send
     /// @throws IOException a batch cannot be read; the queue still has all rows
     @Nullable
     OtlpRequestRowIndices fill(OutputRowQueue queue, int maxBytes) throws IOException {
+        OtlpRequestRowIndices rows = fillOldest(queue, maxBytes);
+        List<OtlpRequestRowIndices> parts = rows == null ? List.of() : queue.ageLimit.divide(rows);
+        if (parts.size() < 2) {
+            return rows;
+        }
+        queue.putBackParts(parts);
+        writer.begin();
+        return fillAgain(queue, parts.getFirst());
+    }
+
+    private @Nullable OtlpRequestRowIndices fillOldest(OutputRowQueue queue, int maxBytes) throws IOException {
         writer.begin();
         queue.cutOldestRetry();
         if (!queue.retries.isEmpty()) {
-            return fillAgain(queue);
+            return fillAgain(queue, queue.retries.getFirst());
         }
         OtlpRequestRowIndices rows = fillFresh(queue, maxBytes);
         if (rows == null || rows.rows() <= queue.rowLimit.maxRows()) {
             return rows;
         }
         queue.retries.add(rows);
-        return fill(queue, maxBytes);
+        return fillOldest(queue, maxBytes);
     }
 
     /// Valid until the next [#fill].
@@ -47,15 +59,15 @@ final class OtlpRequestFiller implements AutoCloseable {
         return writer.request();
     }
 
-    private @Nullable OtlpRequestRowIndices fillAgain(OutputRowQueue queue) throws IOException {
-        OtlpRequestRowIndices group = queue.retries.getFirst();
+    private @Nullable OtlpRequestRowIndices fillAgain(OutputRowQueue queue, OtlpRequestRowIndices group)
+            throws IOException {
         for (Piece piece : group.livePieces()) {
             DecodedBatchRows rows = open(piece.inFlightBatch());
             if (rows != null) {
                 append(piece.inFlightBatch(), rows, piece.rows(), Integer.MAX_VALUE);
             }
         }
-        queue.retries.removeFirst();
+        queue.retries.remove(group);
         List<Piece> written = group.livePieces();
         if (written.isEmpty()) {
             queue.retries.addAll(group.represented());

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /// The rows of one request, oldest first. It holds their indices, and no data. Immutable.
@@ -75,14 +76,23 @@ record OtlpRequestRowIndices(List<Piece> pieces, List<OtlpRequestRowIndices> rep
         return new OtlpRequestRowIndices(slice(place, place + 1).pieces, others);
     }
 
+    /// The rows at the chosen places, and the others. A group without rows is left out.
+    List<OtlpRequestRowIndices> partition(IntPredicate isChosen) {
+        return Stream.of(at(isChosen), at(isChosen.negate())).filter(group -> !group.pieces.isEmpty()).toList();
+    }
+
     /// The rows between two places in this group.
     private OtlpRequestRowIndices slice(int from, int end) {
+        return at(place -> place >= from && place < end);
+    }
+
+    private OtlpRequestRowIndices at(IntPredicate isChosen) {
         List<Piece> chosen = new ArrayList<>();
         int place = 0;
         for (Piece piece : pieces) {
             BitSet rows = new BitSet();
-            for (int row = piece.rows.nextSetBit(0); row >= 0 && place < end; row = piece.rows.nextSetBit(row + 1)) {
-                if (place++ >= from) {
+            for (int row = piece.rows.nextSetBit(0); row >= 0; row = piece.rows.nextSetBit(row + 1)) {
+                if (isChosen.test(place++)) {
                     rows.set(row);
                 }
             }

@@ -8,6 +8,7 @@ import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.DecodedColumn;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import java.util.Queue;
 import java.util.SequencedSet;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /// The [Resender] for an OTLP backend. It retries, halves and narrows down as the output itself does.
 ///
@@ -34,6 +36,9 @@ public final class OtlpResender implements Resender {
 
     /// A backend that throttles gets this many times the patience.
     private static final int THROTTLED_PATIENCES = 6;
+
+    /// No backend is expected to reject a row of this age as too old.
+    private static final long RECENT_NANOS = Duration.ofMinutes(5).toNanos();
 
     private final String endpoint;
     private final Duration patience;
@@ -82,7 +87,7 @@ public final class OtlpResender implements Resender {
         this.clocks = clocks;
         progressNanos = clocks.monotonicNanos();
         OtlpSender.Observer observer = (signal, rows, _) -> reply -> replied(signal, rows.rows(), reply);
-        // An operator asks for these rows, so the search for the rejected ones takes no short cut.
+        // An operator asks for these rows, so no random row decides for others.
         sender = new OtlpSender(endpoint, client, Integer.MAX_VALUE, observer, random, wakeup::wake, progressNanos);
     }
 
@@ -145,7 +150,7 @@ public final class OtlpResender implements Resender {
 
     @Override
     public RowResults results() {
-        return new RowResults(takenRows, refusedRows, rejectedRows, rejection);
+        return new RowResults(takenRows, refusedRows, rejectedRows, rejection, sender.tooOld());
     }
 
     @Override
@@ -253,6 +258,7 @@ public final class OtlpResender implements Resender {
 
         private boolean isRejection;
         private boolean mayLackRows;
+        private long[] times = {};
 
         HeldBatch(BatchToResend kept, Listener listener) {
             super(kept.id(), Optional.empty(), kept.tenant(), kept.signal());
@@ -278,12 +284,24 @@ public final class OtlpResender implements Resender {
         }
 
         @Override
+        long[] times() {
+            return times;
+        }
+
+        @Override
         ByteBuffer sealed() {
             return kept.sealed().duplicate();
         }
 
         @Override
         BitSet wanted(DecodedBatchRows rows) {
+            DecodedColumn time = rows.column(signal == Signal.TRACES ? "start_time" : "time");
+            DecodedColumn fallback = signal == Signal.LOGS ? rows.column("observed_time") : time;
+            long recentNanos = clocks.wallNanos() - RECENT_NANOS;
+            times = IntStream.range(0, rows.rows())
+                    .mapToLong(row -> !time.isNull(row) ? time.number(row)
+                            : !fallback.isNull(row) ? fallback.number(row) : Long.MAX_VALUE)
+                    .map(nanos -> nanos > 0 && nanos < recentNanos ? nanos : Long.MAX_VALUE).toArray();
             undelivered.set(0, rows.rows());
             return (BitSet) undelivered.clone();
         }

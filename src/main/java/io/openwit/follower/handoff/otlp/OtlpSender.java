@@ -7,6 +7,7 @@ import io.openwit.follower.handoff.otlp.OtlpRequestRowIndices.Piece;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// | `Failed` and throttled | the same, in requests that the queue's [ThrottledRequestRowLimit] may make smaller |
 /// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is rejected |
 ///
-/// For an exception to the last case, see [BackendMisconfigurationProbe].
+/// For exceptions to the last case, see [BackendMisconfigurationProbe] and [BackendAgeLimit].
 ///
 /// Times are those of the monotonic clock. Owned by one thread.
 final class OtlpSender implements AutoCloseable {
@@ -88,6 +89,7 @@ final class OtlpSender implements AutoCloseable {
     private int probes;
     private long nextProbeNanos;
     private long lastNanos;
+    private long tooOldNanos = Long.MIN_VALUE;
 
     /// Is told of each request, on the sender's thread.
     interface Observer {
@@ -304,7 +306,7 @@ final class OtlpSender implements AutoCloseable {
         switch (reply) {
             case BackendRequestOutcome.Taken _ -> taken(request, now);
             case BackendRequestOutcome.Failed failure -> failed(request, failure, now);
-            case BackendRequestOutcome.Invalid(_, String why) -> refused(request, why, now);
+            case BackendRequestOutcome.Invalid(_, String why) -> invalid(request, why, now);
             case BackendRequestOutcome.TooLarge large when isOneRow -> {
                 request.rows.first().rowIsTooLarge(request.bytes, large);
                 refused(request, large.why(), now);
@@ -319,6 +321,7 @@ final class OtlpSender implements AutoCloseable {
     private void taken(Request request, long now) {
         OutputRowQueue queue = request.queue;
         queue.rejectedInARow = 0;
+        queue.ageLimit.taken(request.rows);
         queue.rowLimit.taken(request.rows.rows());
         queue.retries.addAll(request.rows.represented());
         recovered(queue, now);
@@ -346,6 +349,16 @@ final class OtlpSender implements AutoCloseable {
         if (queue.isStalled(request.sentAtNanos)) {
             long seconds = reply.delay().orElse(Duration.ZERO).toSeconds();
             noteTrouble(request, reply.why() + (seconds > 0 ? "; the queue pauses for " + seconds + " s" : ""));
+        }
+    }
+
+    private void invalid(Request request, String why, long now) {
+        if (request.queue.ageLimit.refused(request.rows, why)) {
+            tooOldNanos = Math.max(tooOldNanos, request.queue.ageLimit.refusedNanos());
+            recovered(request.queue, now);
+            refuse(request.rows, why);
+        } else {
+            refused(request, why, now);
         }
     }
 
@@ -406,6 +419,11 @@ final class OtlpSender implements AutoCloseable {
     /// The queues that stand still, the latest failure last.
     SequencedCollection<Trouble> troubles() {
         return troubles.sequencedValues();
+    }
+
+    /// The time of the newest row that the backend has rejected for its age; empty if there is none.
+    Optional<Instant> tooOld() {
+        return tooOldNanos == Long.MIN_VALUE ? Optional.empty() : Optional.of(Instant.EPOCH.plusNanos(tooOldNanos));
     }
 
     long inFlightBytes() {

@@ -43,6 +43,7 @@ final class OutputRowQueue {
 
     final ThrottledRequestRowLimit rowLimit = new ThrottledRequestRowLimit();
     final BackendMisconfigurationProbe setUpProbe = new BackendMisconfigurationProbe();
+    final BackendAgeLimit ageLimit = new BackendAgeLimit();
 
     /// Null unless the [#rowLimit] has cut the last request out of a group.
     private @Nullable Cut cut;
@@ -84,7 +85,8 @@ final class OutputRowQueue {
     /// When the next request may leave; `Long.MAX_VALUE` if no rows wait, or if an answer has to come first.
     long nanosUntilDue(long now) {
         boolean triesLargerSize = cut != null && !rowLimit.isSteady();
-        int limit = key.signal == Signal.METRICS || isFailing() || triesLargerSize ? 1 : MAX_IN_FLIGHT;
+        boolean isProbing = isFailing() || triesLargerSize || ageLimit.isProbing();
+        int limit = key.signal == Signal.METRICS || isProbing ? 1 : MAX_IN_FLIGHT;
         if (inFlight.size() >= limit || oldest() == null) {
             return Long.MAX_VALUE;
         }
@@ -113,6 +115,12 @@ final class OutputRowQueue {
             retries.addAll(parts);
             cut = new Cut(whole, parts.getLast());
         }
+    }
+
+    /// Takes the rows of the last request back in parts, before it has left.
+    void putBackParts(List<OtlpRequestRowIndices> parts) {
+        cut = null;
+        retries.addAll(parts);
     }
 
     /// Takes the rows of a failed request back. Those of the last request join the rest of their group, so that
