@@ -1,5 +1,6 @@
 package io.openwit.cli;
 
+import com.google.common.collect.MapMaker;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Clocks;
@@ -16,6 +17,7 @@ import io.openwit.config.ClusterSettings;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
 import io.openwit.config.rules.LakeConfigCheck;
+import io.openwit.config.rules.RowRulesReader;
 import io.openwit.config.rules.SingleOutputConfigReader;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.handoff.HandoffConfig;
@@ -25,10 +27,14 @@ import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.otlp.client.BackendClient;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.resend.HidingResender;
 import io.openwit.follower.resend.ResendTarget;
+import io.openwit.wire.rules.StoredRowRules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -49,6 +55,9 @@ final class OutputResendOptions {
     private static final Set<String> FOR_STORAGE = Set.of(
             "--endpoint", "--all", "--assume-endpoints", "--token-file", "--ca", "--cert", "--key", "--server-cert",
             "--acknowledge", "--compression");
+
+    /// The configuration of each output that [#read] has returned. The keys are weak, and are compared by identity.
+    private static final Map<OutputConfig, Config> SOURCES = new MapMaker().weakKeys().makeMap();
 
     @Option(names = "--output", paramLabel = "NAME", description = "Sends to this output of the node, not to storage.")
     private @Nullable String name;
@@ -137,21 +146,32 @@ final class OutputResendOptions {
         if (!isOutput) {
             return Optional.empty();
         }
-        return Optional.of(configuration.output(name == null ? FORWARD : name, Optional.ofNullable(forward)));
+        String chosen = name == null ? FORWARD : name;
+        Config config = SingleOutputConfigReader.config(chosen, Optional.ofNullable(configuration.file),
+                configuration.overrides(Optional.ofNullable(forward)), System::getenv);
+        OutputConfig output = SingleOutputConfigReader.of(config, chosen);
+        SOURCES.put(output, config);
+        RowRulesReader.notInHiding(config)
+                .ifPresent(line -> command.commandLine().getErr().println("openwit: warning: " + line));
+        return Optional.of(output);
     }
 
-    /// @throws CommandException a file with a certificate or a token cannot be used
+    /// The way to an output. It hides the values that the output's configuration hides.
+    ///
+    /// @param output from [#read]
+    /// @throws CommandException a file with a certificate, a token or the key of hashes cannot be used
     static ResendTarget target(OutputConfig output, OutputRowSelection selection) throws CommandException {
         try {
             Optional<ClientTls> tls = output.usesTls() ? Optional.of(ClientTls.of(output.tls())) : Optional.empty();
             Clocks clocks = new SystemClocks();
-            return new ResendTarget(selection, () -> switch (output.backend()) {
+            StoredRowRules rules = RowRulesReader.hiding(Objects.requireNonNull(SOURCES.get(output)));
+            return new ResendTarget(selection, () -> new HidingResender(switch (output.backend()) {
                 case OutputConfig.Backend.Otlp(OtlpBackendConfig endpoint) -> new OtlpResender(
                         endpoint, BackendClient.to(endpoint, tls, clocks), OtlpResender.PATIENCE, clocks,
                         new SplittableRandom());
                 case OutputConfig.Backend.Flight(HandoffConfig flight) ->
                     new FlightResender(flight.forOutput(tls), clocks);
-            }).checked();
+            }, rules)).checked();
         } catch (InvalidConfigFileException | IOException e) {
             throw CommandException.usage("output " + output.name() + ": " + FailureText.of(e), e);
         }

@@ -46,8 +46,12 @@ public final class RedactConfigCheck {
 
     /// Reads the key, which only gateways need. What editors add around a line is no part of it.
     public static Optional<SecretKey> readKey(Config config) throws InvalidConfigFileException {
+        return config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway() ? readKeyInAnyRole(config) : Optional.empty();
+    }
+
+    public static Optional<SecretKey> readKeyInAnyRole(Config config) throws InvalidConfigFileException {
         Optional<Path> file = config.get(HASH_KEY_FILE);
-        if (file.isEmpty() || !config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway()) {
+        if (file.isEmpty()) {
             return Optional.empty();
         }
         String key =

@@ -14,6 +14,8 @@ import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputConfigEntry;
 import io.openwit.follower.output.OutputHeadersReader;
 import io.openwit.follower.output.OutputSource;
+import io.openwit.wire.rules.StoredRowRules;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,6 +36,11 @@ public record ConfiguredOutputs(Config config, Clocks clocks, Telemetry telemetr
         } catch (IllegalArgumentException e) {
             throw new InvalidConfigFileException(String.valueOf(e.getMessage()));
         }
+    }
+
+    @Override
+    public StoredRowRules hidingRules() throws IOException {
+        return RowRulesReader.hiding(config);
     }
 
     @Override

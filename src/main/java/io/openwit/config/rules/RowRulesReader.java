@@ -32,6 +32,8 @@ import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.RedactionRules;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping;
+import io.openwit.wire.rules.StoredRowRules;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -41,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import javax.crypto.SecretKey;
 
 /// Makes the gateway's rules for rows from the configuration.
 public final class RowRulesReader {
@@ -66,7 +69,33 @@ public final class RowRulesReader {
     }
 
     static RowRuleSet read(Config config) throws InvalidConfigFileException {
-        AttributeNormalisation all = normalisation(config).with(RedactConfigCheck.readKey(config), redaction(config))
+        return read(config, RedactConfigCheck.readKey(config));
+    }
+
+    /// The rules for rows that are sent to an output again.
+    ///
+    /// @throws IOException they need the key of hashes, which cannot be read
+    public static StoredRowRules hiding(Config config) throws IOException {
+        boolean hashes = !config.get(HASH).isEmpty() || config.get(REDACT_WITH) == RowRuleSettings.Replacement.HASH;
+        try {
+            return new StoredRowRules(
+                    read(config, hashes ? RedactConfigCheck.readKeyInAnyRole(config) : Optional.empty())::of);
+        } catch (InvalidConfigFileException e) {
+            throw new IOException("nothing is sent without " + HASH_KEY_FILE.name()
+                    + ", because the rows may be older than the rules that hash values: " + e.getMessage(), e);
+        }
+    }
+
+    /// One line about the rules that may hide values, but are no part of [#hiding]; empty if there are none.
+    public static Optional<String> notInHiding(Config config) {
+        boolean replaces = config.get(SET).stream().anyMatch(rule -> rule.overwrite() || !rule.columns().isEmpty());
+        return !replaces && config.get(DISCARD).isEmpty() ? Optional.empty()
+                : Optional.of(DISCARD.name() + " and " + SET.name() + " do not apply to stored rows, so rows that are"
+                        + " older than these rules are sent without them");
+    }
+
+    private static RowRuleSet read(Config config, Optional<SecretKey> key) {
+        AttributeNormalisation all = normalisation(config).with(key, redaction(config))
                 .with(new RowShaping(config.get(PARSE), config.get(DISCARD), config.get(SET)));
         return new RowRuleSet(
                 config.get(SCHEMAS), config.get(TYPE_CONFLICTS) == OnConflict.REJECT, all);

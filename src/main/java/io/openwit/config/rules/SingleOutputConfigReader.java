@@ -23,8 +23,19 @@ public final class SingleOutputConfigReader {
     public static OutputConfig read(
             String name, Optional<Path> file, ConfigOverrides overrides, Function<String, @Nullable String> environment)
             throws ConfigException {
-        Config config = ConfigReader.read(file, overrides, environment,
+        return of(config(name, file, overrides, environment), name);
+    }
+
+    /// The first half of [#read].
+    public static Config config(
+            String name, Optional<Path> file, ConfigOverrides overrides, Function<String, @Nullable String> environment)
+            throws ConfigException {
+        return ConfigReader.read(file, overrides, environment,
                 read -> ConfigMistake.allOf(OutputSettings.OUTPUTS.name(), mistakes(read, name)));
+    }
+
+    /// @param config from [#config]
+    public static OutputConfig of(Config config, String name) {
         return OutputConfigFactory.of(find(config, name).orElseThrow());
     }
 

@@ -15,6 +15,9 @@ import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.metastore.DeadLetteredBatch;
+import io.openwit.follower.resend.HidingResender;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.StoredRowRules;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,6 +53,12 @@ public final class RecipientDeadLetters {
     private final Semaphore sending = new Semaphore(1, true);
 
     private volatile @Nullable OtlpResender running;
+    private volatile PresentRules rules = () -> new StoredRowRules((_, _) -> RowRules.NONE);
+
+    /// Gives the rules in force.
+    public interface PresentRules {
+        StoredRowRules read() throws IOException;
+    }
     private volatile boolean isStopped;
 
     public RecipientDeadLetters(Optional<String> output, BatchDeadLetterStore deadLetters, RedriveTarget route,
@@ -136,6 +145,17 @@ public final class RecipientDeadLetters {
         }
     }
 
+    /// Lets an operator's redrive hide values that are older than the rules.
+    public void hideBy(PresentRules present) {
+        rules = present;
+    }
+
+    private List<String> resend(Resender delivery, List<BatchDeadLetter> chosen)
+            throws IOException, InterruptedException {
+        return DeadLetterResender.of(new HidingResender(delivery, rules.read()), selection, deadLetters, chosen)
+                .refused();
+    }
+
     private boolean isKept(BatchDeadLetter deadLetter) {
         return deadLetters.find(deadLetter.batch()).isPresent();
     }
@@ -148,7 +168,7 @@ public final class RecipientDeadLetters {
         List<String> reasons = new ArrayList<>();
         for (Map.Entry<HandoffConfig, List<BatchDeadLetter>> of : byEndpoint.entrySet()) {
             try (Resender delivery = new FlightResender(of.getKey(), clocks)) {
-                reasons.addAll(DeadLetterResender.of(delivery, selection, deadLetters, of.getValue()).refused());
+                reasons.addAll(resend(delivery, of.getValue()));
             } catch (IOException e) {
                 reasons.addFirst(String.valueOf(e.getMessage()));
             }
@@ -165,7 +185,7 @@ public final class RecipientDeadLetters {
                 delivery.abort();
             }
             try {
-                reasons.addAll(DeadLetterResender.of(delivery, selection, deadLetters, chosen).refused());
+                reasons.addAll(resend(delivery, chosen));
             } catch (IOException e) {
                 reasons.add(e.getMessage() + "; the rows that were not taken stay in the dead letters");
             }

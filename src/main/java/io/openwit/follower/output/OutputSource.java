@@ -4,6 +4,8 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
+import io.openwit.wire.rules.StoredRowRules;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,6 +22,9 @@ public interface OutputSource {
     /// @return empty if the entry has no such file
     Optional<WatchedConfigFiles<OtlpBackendConfig>> headers(OutputConfigEntry entry, OtlpBackendConfig started)
             throws InvalidConfigFileException;
+
+    /// @throws IOException the key of hashes cannot be read
+    StoredRowRules hidingRules() throws IOException;
 
     /// @throws CommandException the heap of this process is too small for the outputs
     void checkHeap() throws CommandException;

@@ -32,11 +32,17 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Copies parts of a request without the values that the operator's rules keep out of storage: it leaves out
 /// dropped attributes, and replaces hashed values by their hash. Everything else stays as received. Not thread-safe.
 final class RedactingRequestCopier {
+    private static final Set<String> ROW_FIELDS = Set.of("logRecords", "spans", "dataPoints");
+
+    /// Whether the schema applies to the rows inside a field.
+    boolean findsRows;
+
     /// Reads values as the reader of the request did. Its fingerprints are not used.
     private final RequestReaderState row;
 
@@ -133,7 +139,9 @@ final class RedactingRequestCopier {
             values.value(tag, ofBody, 1, out);
         } else {
             int start = out.openMessage(tag);
-            message(message, content, inside, out);
+            Field field = type.field(tag >>> 3);
+            boolean isRow = findsRows && field != null && ROW_FIELDS.contains(field.name());
+            message(message, content, isRow ? row.rules.ofRows() : inside, out);
             out.closeMessage(start);
         }
     }

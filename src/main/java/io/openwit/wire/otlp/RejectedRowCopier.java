@@ -50,6 +50,11 @@ public final class RejectedRowCopier {
         redacted.rules(rules, keepsHashes);
     }
 
+    /// Lets [#whole] also leave out the attributes of rows that a schema drops.
+    public void applySchemaToWholeRequests() {
+        redacted.findsRows = true;
+    }
+
     /// Whether copies do not have all values of their requests.
     public boolean isRedacted() {
         return redacted.isNeeded();
