@@ -1,7 +1,5 @@
 package io.openwit.follower.handoff;
 
-import static java.util.Objects.requireNonNull;
-
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.BatchHeader;
@@ -14,7 +12,6 @@ import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.RowCapper;
 import io.openwit.follower.handoff.select.RowChoice;
 import io.openwit.follower.handoff.select.RowChooser;
-import io.openwit.follower.sent.SentNote;
 import io.openwit.follower.sent.SentRecordStore;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
@@ -78,8 +75,8 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
         reader = new HandoffBatchReader(follower);
         capper = new RowCapper(recipient.selection(), clocks);
         sent = new OutputSentNotes(Optional.empty(), false, clocks);
-        window = new DeliveryWindow<>(
-                maxBatches, follower, batch -> sent.passed(batch.id, batch.arrivalNanos, batch.position));
+        window = new DeliveryWindow<>(maxBatches, follower,
+                batch -> sent.passed(batch.id, batch.tenant, batch.signal, batch.arrivalNanos, batch.position));
         this.deadLetters = new DeadLetterWriter(deadLetters, deadLetterThreads, this::news);
     }
 
@@ -169,7 +166,7 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
             BatchHeader header = frame.header();
             recipient.countLeftOut(header.signal(),
                     Map.of(recipient.selection().keyAgainst(header.signal()), header.rows() - frame.duplicates()));
-            sent.passed(frame.id(), frame.arrivalNanos(), frame.position());
+            sent.passed(frame.id(), header.tenant(), header.signal(), frame.arrivalNanos(), frame.position());
             window.pass(frame.end());
             return null;
         }
@@ -189,10 +186,8 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
         BatchDeadLetter deadLetter = new BatchDeadLetter(
                 frame.id(), frame.origin(), frame.header().tenant(), frame.header().signal(), rows.count(),
                 Instant.ofEpochSecond(0, clocks.wallNanos() - ageNanos), stage, recipient.endpoint(), why, 0, 0);
-        BatchDelivery delivery = requireNonNull(window.find(frame.id()));
         deadLetters.write(deadLetter, rows.sealed(), (whyNot, now) -> {
             if (whyNot.isEmpty()) {
-                sent.note(SentNote.Kind.REJECTED, delivery);
                 recipient.count(deadLetter.signal(), HandoffRecipient.Result.REFUSED, deadLetter.rows());
             }
             listener.written(whyNot, now);

@@ -3,6 +3,8 @@ package io.openwit.follower.handoff;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.follower.sent.SentNote;
 import io.openwit.follower.sent.SentRecordStore;
 import io.openwit.wal.WalPosition;
@@ -24,7 +26,6 @@ public final class OutputSentNotes {
     private static final long MAX_WAITING_BYTES = 4 << 20;
     private static final int NOTE_BYTES = 128;
     private static final long RETRY_NANOS = 5_000_000_000L;
-    private static final BitSet NO_ROWS = new BitSet(0);
 
     /// Empty for storage, and without an archive.
     private final Optional<SentRecordStore> store;
@@ -39,11 +40,24 @@ public final class OutputSentNotes {
     private long notedPosition = -1;
     private long lostPosition = -1;
 
+    private Sharers sharers = (_, _, _) -> 0;
+
+    /// The other outputs that send to the same account.
+    public interface Sharers {
+        /// How many of them have not passed a batch; 0 if none of those may send rows of it.
+        int behind(TenantId tenant, Signal signal, WalPosition position);
+    }
+
     /// @param isForced false if the output leaves out no rows, so that its record is not worth a wait for the disk
     OutputSentNotes(Optional<SentRecordStore> store, boolean isForced, Clocks clocks) {
         this.store = store;
         this.isForced = isForced;
         this.clocks = clocks;
+    }
+
+    /// Call this before the first step.
+    public void shareWith(Sharers others) {
+        sharers = others;
     }
 
     /// @param rows as the WAL counts them; borrowed until this returns
@@ -60,10 +74,14 @@ public final class OutputSentNotes {
         }
     }
 
-    void passed(BatchId batch, long arrivalNanos, WalPosition position) {
+    void passed(BatchId batch, TenantId tenant, Signal signal, long arrivalNanos, WalPosition position) {
         // Without its other notes, the batch would count as left out.
         if (store.isPresent() && position.bytes() > lostPosition) {
-            add(new SentNote(SentNote.Kind.PASSED, batch, arrivalNanos, NO_ROWS), position);
+            int behind = sharers.behind(tenant, signal, position);
+            BitSet outputs = new BitSet(0);
+            outputs.set(0, behind == 0 ? 0 : behind + 1);
+            add(new SentNote(behind == 0 ? SentNote.Kind.PASSED : SentNote.Kind.SHARED, batch, arrivalNanos, outputs),
+                    position);
         }
     }
 

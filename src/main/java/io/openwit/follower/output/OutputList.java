@@ -271,7 +271,7 @@ final class OutputList {
         List<RunningOutput> all = new ArrayList<>(kept);
         try {
             for (PreparedOutput output : fresh) {
-                all.add(new RunningOutput(context, output, openingOf(output.config, source)));
+                all.add(new RunningOutput(context, output, openingOf(output.config, source), this::running));
             }
             directories = OutputDirectory.all(context.disk(), wiring.directory().path());
             gaps = files.gapsOf(all.stream().map(output -> output.directory).toList());

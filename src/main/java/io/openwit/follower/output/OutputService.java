@@ -73,7 +73,8 @@ public final class OutputService extends RecipientDeliveryService {
         this.configured = configured;
         watch = wiring.threads();
         outputs = new OutputList(
-                new RunningOutput.Context(wiring, disk, node, walBytes, deadLetters, database, liveIngestNodes),
+                new RunningOutput.Context(
+                        wiring, disk, node, walBytes, deadLetters, database, liveIngestNodes, configured),
                 configured.get());
     }
 

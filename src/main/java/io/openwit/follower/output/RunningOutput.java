@@ -2,6 +2,8 @@ package io.openwit.follower.output;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
@@ -19,6 +21,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffDeliveryContext;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.follower.handoff.OutputSentNotes;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.flight.FlightDelivery;
 import io.openwit.follower.handoff.flight.FlightHandoff;
@@ -35,9 +38,11 @@ import io.openwit.follower.metastore.KeptTraceTables;
 import io.openwit.follower.metastore.OutputStateAtStart;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.follower.sent.SentRecordDirectory;
+import io.openwit.follower.sent.SentRecordOwner;
 import io.openwit.follower.traces.KeptTraceFinder;
 import io.openwit.follower.traces.OutputSampling;
 import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wire.flight.SenderEpochAnnouncement;
@@ -77,6 +82,8 @@ final class RunningOutput {
     private final Context context;
     private final Wiring wiring;
     private final OutputConfig config;
+    private final SentRecordOwner recordOwner;
+    private final Supplier<List<RunningOutput>> all;
     private final HandoffRecipient.Output recipient;
     private final RecipientDeadLetters refused;
     private final StepperThreads.Group threads;
@@ -89,14 +96,19 @@ final class RunningOutput {
     /// @param walBytes `processing.wal.max_bytes`
     record Context(
             Wiring wiring, Disk disk, IngestNode node, long walBytes, RecipientDeadLetterService deadLetters,
-            MetadataDatabase database, Supplier<Set<NodeId>> liveIngestNodes) {}
+            MetadataDatabase database, Supplier<Set<NodeId>> liveIngestNodes, Supplier<OutputSource> configured) {}
 
     /// Sends nothing before [#start].
-    RunningOutput(Context context, PreparedOutput prepared, OutputSampling.Opening opening) throws IOException {
+    ///
+    /// @param all gives the open outputs of the node, to any thread
+    RunningOutput(Context context, PreparedOutput prepared, OutputSampling.Opening opening,
+            Supplier<List<RunningOutput>> all) throws IOException {
+        this.all = all;
         this.context = context;
         this.prepared = prepared;
         wiring = context.wiring;
         config = prepared.config;
+        recordOwner = config.recordOwner();
         threads = wiring.threads();
         directory = OutputDirectory.of(context.disk, wiring.directory().path(), name());
         follower = context.node.wal().follower(directory.follower(), true);
@@ -131,6 +143,7 @@ final class RunningOutput {
         recordGaps();
         sampling.guard(handoff);
         refused.takeFrom(handoff);
+        refused.hideBy(() -> context.configured.get().hidingRules());
         replay = WalCopyReplayTarget.of(config.selection(), connector, refused.letters());
         opened = new OutputStateAtStart(
                 name(), config.identity(), config.selection().signals(), config.selection().tenants(),
@@ -174,9 +187,24 @@ final class RunningOutput {
                 wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
         if (wiring.get(ArchiveSettings.ARCHIVE_ENABLED)) {
             delivery.noteIn(new SentRecordDirectory(
-                    context.disk, wiring.directory().resolve("archive"), config.recordOwner(), wiring.random()));
+                    context.disk, wiring.directory().resolve("archive"), recordOwner, wiring.random()));
+            delivery.sent().shareWith(this::sharersBehind);
         }
         return delivery;
+    }
+
+    /// As [OutputSentNotes.Sharers#behind]. An output writes its notes before it forces its position.
+    private int sharersBehind(TenantId tenant, Signal signal, WalPosition position) {
+        int behind = 0;
+        boolean maySend = false;
+        for (RunningOutput other : all.get()) {
+            if (!other.name().equals(name()) && other.recordOwner.sharesAccountWith(recordOwner)
+                    && other.follower.durable().bytes() <= position.bytes()) {
+                behind++;
+                maySend |= other.config.selection().takes(tenant, signal);
+            }
+        }
+        return maySend ? behind : 0;
     }
 
     /// The names of capped groups are users' text, so an erasure ends them. Thread-safe.

@@ -11,13 +11,13 @@ import io.openwit.wire.encoding.ByteSink;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Encodes one file of the sent record, which grows by blocks, and decodes files. Not thread-safe.
@@ -31,27 +31,41 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// Numbers without a width are varints, the step is zigzag-encoded, and a text is as [DataOutput#writeUTF] writes it.
+///
+/// Version 2 adds the kind SHARED. Only the files that need it have that version, so that 0.6.0 can read the others.
 final class SentFileFormat {
     private static final int OWNER = 0x10;
     private static final int START = 0x11;
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
+    private static final int MAX_LENGTH_BYTES = 5;
     private static final List<SentNote.Kind> KINDS = List.of(SentNote.Kind.values());
 
     private final SentRecordOwner owner;
     private @Nullable BatchId last;
+    private int version;
 
     SentFileFormat(SentRecordOwner owner) {
         this.owner = owner;
     }
 
+    /// Whether the version of the file, which its first block decides, allows these notes.
+    boolean allows(List<SentNote> notes) {
+        return last == null || versionFor(notes) <= version;
+    }
+
+    private static int versionFor(List<SentNote> notes) {
+        return notes.stream().anyMatch(note -> note.kind() == SentNote.Kind.SHARED) ? VERSION : 1;
+    }
+
     /// The next bytes of the file.
     ///
-    /// @param notes at least one
+    /// @param notes at least one, and as [#allows] says
     byte[] block(List<SentNote> notes) {
         ByteArrayDataOutput out = ByteStreams.newDataOutput();
         if (last == null) {
+            version = versionFor(notes);
             out.write(OWNER);
-            out.write(VERSION);
+            out.write(version);
             List.of(owner.name(), owner.address(), owner.account()).forEach(out::writeUTF);
             out.writeBoolean(owner.isRestore());
         }
@@ -99,12 +113,35 @@ final class SentFileFormat {
         out.write(varint, 0, ByteSink.putVarint(varint, 0, number));
     }
 
+    /// Where the entries of a block are, if its length is right.
+    private record Block(int from, long length) {
+        /// The block ends beyond the file if the file ends within its length.
+        static Block at(byte[] file, int start) {
+            long length = 0;
+            int at = start;
+            for (boolean hasMore = true; hasMore && at < Math.min(file.length, start + MAX_LENGTH_BYTES); at++) {
+                length |= (file[at] & 0x7fL) << 7 * (at - start);
+                hasMore = file[at] < 0;
+            }
+            return new Block(at, length);
+        }
+
+        long end() {
+            return from + length + Integer.BYTES;
+        }
+
+        boolean isWhole(byte[] file) {
+            return length > 0 && end() <= file.length && ByteBuffer.wrap(file).getInt(from + (int) length)
+                    == Crc32cCombiner.of(ByteBuffer.wrap(file, from, (int) length));
+        }
+    }
+
     /// The entries of a file, up to a torn end or damage.
     static final class Content {
         /// Empty if the file has no whole block.
         final Optional<SentRecordOwner> owner;
 
-        /// Whether a block before the last one is damaged.
+        /// Whether the entries end at damage, and not at the end of the file or at a torn end.
         final boolean isDamaged;
 
         private final DataInputStream in;
@@ -114,9 +151,9 @@ final class SentFileFormat {
         Content(byte[] file, long slot) throws IOException {
             this.slot = slot;
             ByteArrayOutputStream entries = new ByteArrayOutputStream();
-            isDamaged = !copyEntries(new DataInputStream(new ByteArrayInputStream(file)), entries);
+            isDamaged = !copyEntries(file, entries);
             in = new DataInputStream(new ByteArrayInputStream(entries.toByteArray()));
-            if (entries.size() > 0 && (in.read() != OWNER || in.read() != VERSION)) {
+            if (entries.size() > 0 && (in.read() != OWNER || in.read() > VERSION)) {
                 throw new IOException("a later release has written it");
             }
             owner = entries.size() == 0 ? Optional.empty()
@@ -124,21 +161,31 @@ final class SentFileFormat {
         }
 
         /// @return false at damage
-        private static boolean copyEntries(DataInputStream file, ByteArrayOutputStream entries) throws IOException {
-            try {
-                // A power cut can leave zeros at the end.
-                for (long length = readNumber(file); length > 0 && length < file.available();
-                        length = readNumber(file)) {
-                    byte[] block = file.readNBytes((int) length);
-                    if (file.readInt() != Crc32cCombiner.of(ByteBuffer.wrap(block))) {
-                        return file.available() == 0;
-                    }
-                    entries.write(block);
-                }
-            } catch (EOFException _) {
-                // The file ends here, or its last block is being written.
+        private static boolean copyEntries(byte[] file, ByteArrayOutputStream entries) {
+            int at = 0;
+            for (Block block = Block.at(file, at); block.isWhole(file); block = Block.at(file, at)) {
+                entries.write(file, block.from, (int) block.length);
+                at = (int) block.end();
             }
-            return true;
+            return isTornEnd(file, at);
+        }
+
+        /// A torn end is the beginning of a block, or nothing. A power cut can leave zeros after it. A damaged length
+        /// can look the same, but the file then still ends with the checksum of its last block.
+        private static boolean isTornEnd(byte[] file, int from) {
+            int end = file.length;
+            while (end > from && file[end - 1] == 0) {
+                end--;
+            }
+            if (end > from && Block.at(file, from).end() <= (file.length - end < Integer.BYTES ? file.length : end)) {
+                return false;
+            }
+            return IntStream.range(from + 1, end).noneMatch(at -> {
+                Block last = at - from <= MAX_LENGTH_BYTES
+                        ? new Block(at, file.length - Integer.BYTES - at)
+                        : Block.at(file, at);
+                return last.end() == file.length && last.isWhole(file);
+            });
         }
 
         /// Call this once.

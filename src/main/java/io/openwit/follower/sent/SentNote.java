@@ -20,7 +20,11 @@ public record SentNote(Kind kind, BatchId batch, long arrivalNanos, BitSet rows)
         /// one too, so it certainly has only the rows that were in all versions.
         OFFERED,
 
-        /// The output sends nothing more of the batch. The note has no rows.
-        PASSED
+        /// No output of the account sends any more of the batch. The note has no rows.
+        PASSED,
+
+        /// This output sends no more of the batch, but another one of its account may. In place of rows, the note has
+        /// a bit for each output that has to pass the batch, including this one.
+        SHARED
     }
 }

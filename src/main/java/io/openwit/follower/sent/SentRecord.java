@@ -1,5 +1,6 @@
 package io.openwit.follower.sent;
 
+import com.google.common.collect.Sets;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// An output keeps its record through a new name, or through a new account or address. Files with its address and
 /// account count first, and those with only its name count for the other batches.
 public final class SentRecord {
-    private static final Rows UNKNOWN = new Rows(false, false, new BitSet(), new BitSet());
+    private static final Rows UNKNOWN = new Rows(false, false, false, new BitSet(), new BitSet());
 
     /// The heap for the notes on one batch, without the bits of its rows.
     private static final int BATCH_BYTES = 256;
@@ -42,10 +44,12 @@ public final class SentRecord {
 
     /// What has become of the rows of a batch. The caller does not change the sets.
     ///
-    /// @param isPassed whether the output is done with the batch; if not, it may have sent further rows, or yet do so
+    /// @param isPassed whether all outputs of the account are done with the batch; if not, they may have sent further
+    ///     rows, or yet do so
+    /// @param isAwaited whether only some of these outputs are done with it
     /// @param wasOffered whether a Flight server may know the id of the batch
     /// @param rejected as [SentNote.Kind#REJECTED], and not sent later
-    public record Rows(boolean isPassed, boolean wasOffered, BitSet sent, BitSet rejected) {}
+    public record Rows(boolean isPassed, boolean isAwaited, boolean wasOffered, BitSet sent, BitSet rejected) {}
 
     private record Place(NodeId node, long slot) {}
 
@@ -58,7 +62,13 @@ public final class SentRecord {
         private boolean isPassed;
         private boolean isPassedInAccount;
 
-        void add(SentNote note, boolean isRestore, boolean hasAccount) {
+        /// The outputs that have noted [SentNote.Kind#SHARED], and how many of them pass the batch together.
+        private Set<String> sharers = Set.of();
+
+        private int neededSharers;
+
+        void add(SentNote note, SentRecordOwner owner, boolean hasAccount) {
+            boolean isRestore = owner.isRestore();
             switch (note.kind()) {
                 case TAKEN -> (isRestore ? restored : taken).or(note.rows());
                 case REJECTED -> rejected.or(note.rows());
@@ -70,6 +80,13 @@ public final class SentRecord {
                     isPassed = true;
                     isPassedInAccount |= hasAccount && !isRestore;
                 }
+                case SHARED -> {
+                    sharers = Sets.union(sharers, Set.of(owner.name())).immutableCopy();
+                    neededSharers = Math.max(neededSharers, note.rows().cardinality());
+                    // The other outputs of a former account send nothing to the present one.
+                    isPassed |= !hasAccount;
+                    isPassedInAccount |= hasAccount;
+                }
             }
         }
 
@@ -78,7 +95,9 @@ public final class SentRecord {
             sent.and(Objects.requireNonNullElse(inAllOffers, taken));
             sent.or(restored);
             rejected.andNot(sent);
-            return new Rows(isPassed, inAllOffers != null || !sent.isEmpty() || !rejected.isEmpty(), sent, rejected);
+            boolean isAwaited = !isPassed && sharers.size() < neededSharers;
+            return new Rows(!isAwaited && (isPassed || neededSharers > 0), isAwaited,
+                    inAllOffers != null || !sent.isEmpty() || !rejected.isEmpty(), sent, rejected);
         }
     }
 
@@ -127,7 +146,7 @@ public final class SentRecord {
                 if (isAsked.test(note.batch()) && hasRoomFor(note, batches)) {
                     Notes notes = batches.computeIfAbsent(note.batch(), _ -> new Notes());
                     if (hasAccount(owner) || owner.isRestore() || !notes.isPassedInAccount) {
-                        notes.add(note, owner.isRestore(), hasAccount(owner));
+                        notes.add(note, owner, hasAccount(owner));
                     }
                 }
             });
@@ -174,6 +193,6 @@ public final class SentRecord {
     }
 
     private boolean hasAccount(SentRecordOwner owner) {
-        return owner.address().equals(output.address()) && owner.account().equals(output.account());
+        return owner.sharesAccountWith(output);
     }
 }

@@ -96,6 +96,10 @@ public final class SentRecordDirectory implements SentRecordStore {
                 while (end < notes.size() && SentFileName.slotOf(notes.get(end).arrivalNanos()) == slot) {
                     end++;
                 }
+                if (!fileOf(slot).format.allows(notes.subList(from, end))) {
+                    force();
+                    close();
+                }
                 OpenFile to = fileOf(slot);
                 byte[] block = to.format.block(notes.subList(from, end));
                 to.file.write(new ByteBuffer[] {ByteBuffer.wrap(block)}, 1, to.length);

@@ -9,4 +9,8 @@ public record SentRecordOwner(String name, String address, String account, boole
     public SentRecordOwner asRestore() {
         return new SentRecordOwner(name, address, account, true);
     }
+
+    public boolean sharesAccountWith(SentRecordOwner other) {
+        return address.equals(other.address) && account.equals(other.account);
+    }
 }

@@ -2,6 +2,7 @@ package io.openwit.follower.sent;
 
 import static io.openwit.follower.sent.SentNote.Kind.OFFERED;
 import static io.openwit.follower.sent.SentNote.Kind.PASSED;
+import static io.openwit.follower.sent.SentNote.Kind.SHARED;
 import static io.openwit.follower.sent.SentNote.Kind.TAKEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -64,6 +65,30 @@ class SentRecordTest {
     }
 
     @Test
+    void eachFlippedBitIsReportedAndNoTornEnd() throws IOException {
+        try (SentRecordStore store = new SentRecordDirectory(disk, archive, VENDOR, random)) {
+            for (int batch = 0; batch < 3; batch++) {
+                store.write(List.of(note(TAKEN, batch, rows(0, 2, 1_100 * batch)), note(PASSED, batch, rows())));
+            }
+        }
+        LocalDate day = SentRecordDirectory.days(disk, archive).getFirst();
+        byte[] whole = Files.readAllBytes(
+                SentRecordDirectory.pathOf(archive, SentRecordDirectory.names(disk, archive, day).getFirst()));
+
+        for (int bit = 0; bit < whole.length * Byte.SIZE; bit++) {
+            byte[] flipped = whole.clone();
+            flipped[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
+            assertThat(new SentFileFormat.Content(flipped, 0).isDamaged).as("bit %d", bit).isTrue();
+        }
+        for (int end = 0; end <= whole.length; end++) {
+            byte[] torn = Arrays.copyOf(whole, end);
+            assertThat(new SentFileFormat.Content(torn, 0).isDamaged).as("end %d", end).isFalse();
+            assertThat(new SentFileFormat.Content(Arrays.copyOf(torn, 512), 0).isDamaged).as("zeros from %d", end)
+                    .isFalse();
+        }
+    }
+
+    @Test
     void aFlightServerHasOnlyTheRowsThatWereInEachVersionOfABatch() throws IOException {
         write(VENDOR, note(OFFERED, 1, rows(0, 1)));
         write(VENDOR, note(OFFERED, 1, rows(1, 2)), note(TAKEN, 1, rows(1, 2)), note(PASSED, 1, rows()));
@@ -100,6 +125,24 @@ class SentRecordTest {
         assertThat(read(new SentRecordOwner("vendor", "here", "key3", false), 1).sent()).isEqualTo(rows(0));
         assertThat(read(new SentRecordOwner("vendor", "here", "key2", false), 1).sent()).isEqualTo(rows(1));
         assertThat(read(new SentRecordOwner("new", "here", "key4", false), 1).isPassed()).isFalse();
+    }
+
+    @Test
+    void aBatchIsPassedWhenAllOutputsOfTheAccountHavePassedIt() throws IOException {
+        SentRecordOwner second = new SentRecordOwner("second", "here", "key1", false);
+        try (SentRecordStore store = new SentRecordDirectory(disk, archive, VENDOR, random)) {
+            store.write(List.of(note(PASSED, 0, rows())));
+            store.write(List.of(note(TAKEN, 1, rows(0)), note(SHARED, 1, rows(0, 1, 2))));
+        }
+        write(second, note(TAKEN, 1, rows(1)), note(SHARED, 1, rows(0, 1)));
+        write(second, note(SHARED, 1, rows(0, 1)));
+        assertThat(List.of(read(VENDOR, 1), read(second, 1))).allMatch(rows -> rows.isAwaited() && !rows.isPassed());
+        assertThat(read(VENDOR, 0).isPassed()).isTrue();
+
+        write(new SentRecordOwner("third", "here", "key1", false), note(SHARED, 1, rows(0, 1)));
+
+        assertThat(read(VENDOR, 1)).isEqualTo(new SentRecord.Rows(true, false, true, rows(0, 1), rows()));
+        assertThat(read(new SentRecordOwner("vendor", "here", "key2", false), 1).isPassed()).isTrue();
     }
 
     private static BitSet rows(int... indexes) {

@@ -294,6 +294,7 @@ final class NextFlightBatchChooser {
         long ageNanos = delivery.history.nanosSinceRejection(context.clocks.monotonicNanos());
         context.writeDeadLetter(frame, rows, stage, why, ageNanos, (whyNot, now) -> {
             if (whyNot.isEmpty()) {
+                context.sent().note(SentNote.Kind.REJECTED, delivery);
                 sendQueues.count("failed");
                 leave(delivery, result);
             } else {

@@ -22,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.logging.Logger;
@@ -56,8 +57,9 @@ public final class OtlpHandoff implements HandoffProtocol {
     /// Batches of the window whose dead letter could not be kept.
     private int rejectedBatches;
 
-    /// Whether the last reply has a `partial_success`. The sender tells its batches directly after it.
-    private boolean isPartlyRejected;
+    /// What the sent record says of the rows of the last reply; empty if the backend has none of them. The sender tells
+    /// its batches directly after the reply.
+    private Optional<SentNote.Kind> lastNote = Optional.empty();
 
     private long nextPostponedNanos;
     private long nextAheadNanos;
@@ -81,13 +83,17 @@ public final class OtlpHandoff implements HandoffProtocol {
         nextAheadNanos = now;
         OtlpSender.Observer observer = (signal, rows, bytes) -> {
             writeProgress(clocks.monotonicNanos()); // before the request leaves, so that a kill cannot hide it
-            return outputTelemetry.began(signal, rows, bytes).andThen(
-                    reply -> isPartlyRejected =
-                            reply instanceof BackendRequestOutcome.Taken(long count, _) && count > 0);
+            return outputTelemetry.began(signal, rows, bytes).andThen(reply -> lastNote = noteOn(reply, rows.rows()));
         };
         sender = new OtlpSender(
                 endpoint, client, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, context.random, context::news, now);
         progress.forgetBefore(context.follower.durable());
+    }
+
+    private static Optional<SentNote.Kind> noteOn(BackendRequestOutcome reply, int rows) {
+        return reply instanceof BackendRequestOutcome.Taken(long rejected, _) && rejected < rows
+                ? Optional.of(rejected > 0 ? SentNote.Kind.REJECTED : SentNote.Kind.TAKEN)
+                : Optional.empty();
     }
 
     @Override
@@ -205,6 +211,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         postponed.remove(delivery);
         context.writeDeadLetter(frame, rows, rejection.stage, rejection.why, 0, (whyNot, now) -> {
             if (whyNot.isEmpty()) {
+                context.sent().note(SentNote.Kind.REJECTED, delivery, undelivered);
                 nextPostponedNanos = now;
                 end(delivery);
                 result.complete(new DeadLetterMoveResult.Done());
@@ -351,9 +358,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         @Override
         void answered(BitSet rows, boolean isTaken) {
             progress.answered(delivery, rows, isTaken);
-            if (isTaken) {
-                context.sent().note(isPartlyRejected ? SentNote.Kind.REJECTED : SentNote.Kind.TAKEN, delivery, rows);
-            }
+            lastNote.ifPresent(kind -> context.sent().note(kind, delivery, rows));
         }
 
         @Override

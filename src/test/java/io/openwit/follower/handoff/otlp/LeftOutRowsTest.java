@@ -151,7 +151,7 @@ class LeftOutRowsTest {
         start(where("body not like '<out%'"));
         append("bad", "out1", "good");
         output.drain(call -> call.rows().contains("bad") ? SteppedOutput.INVALID : SteppedOutput.TAKEN);
-        append("perhaps", "out2");
+        append("perhaps", "possibly", "out2");
         output.drain(_ -> new BackendRequestOutcome.Taken(1, "too old"));
         append("waits", "out3");
 
@@ -159,9 +159,24 @@ class LeftOutRowsTest {
 
         assertThat(fetched).containsExactly("out1", "out2");
         assertThat(result.sentBefore()).isEqualTo(1);
-        assertThat(result.rejected()).singleElement().extracting(ArrivalTimes.Range::rows).isEqualTo(2L);
+        assertThat(result.rejected()).singleElement().extracting(ArrivalTimes.Range::rows).isEqualTo(3L);
         assertThat(result.ahead()).singleElement().extracting(ArrivalTimes.Range::rows).isEqualTo(2L);
         assertThat(result.unknown()).isEmpty();
+    }
+
+    @Test
+    void rowsOfARequestThatAPartialSuccessRejectsAsAWholeAreFetched() throws Exception {
+        start(where("body not like '<out%'"));
+        append("a", "b", "out1");
+        output.drain(call -> new BackendRequestOutcome.Taken(call.rows().size(), "over the quota"));
+        append("bad", "c");
+        output.drain(call -> call.rows().contains("bad") ? SteppedOutput.INVALID
+                : new BackendRequestOutcome.Taken(1, "over the quota"));
+
+        fetch(Map.of());
+
+        assertThat(fetched).containsExactly("a", "b", "out1", "c");
+        assertThat(output.refused()).containsExactly("bad");
     }
 
     @Test
