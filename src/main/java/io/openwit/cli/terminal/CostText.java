@@ -38,8 +38,9 @@ public final class CostText {
         }
         for (Suggestion entry : report.suggestions()) {
             lines.add(String.format(Locale.ROOT, "  # %s: saves ~%s (%s), %s", entry.title(),
-                    sizeOf(new Total(entry.rows(), entry.bytes())), UnitFormat.percent(entry.share()),
-                    droppedErrors(entry.errors())));
+                    entry.rows() > 0 ? sizeOf(new Total(entry.rows(), entry.bytes()))
+                            : UnitFormat.bytes((double) entry.bytes()),
+                    UnitFormat.percent(entry.share()), droppedErrors(entry.errors())));
             entry.yaml().lines().forEach(line -> lines.add("  " + line));
         }
         return lines;

@@ -81,7 +81,9 @@ public final class CostScan {
         /// @return the rows that the output would send
         MeasuredRows add(Joined joined, MeasuredRows all) throws IOException, MalformedBatchException {
             MeasuredRows sending = output.measure(joined, all.rows(), output.choose(joined, all.rows()));
-            wouldSend.add(sending);
+            if (!sending.counted().isEmpty()) {
+                wouldSend.add(sending);
+            }
             BitSet lost = (BitSet) all.errors().clone();
             lost.andNot(sending.counted());
             errorsLeftOut.addAll(all, lost);

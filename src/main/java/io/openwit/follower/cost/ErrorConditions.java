@@ -29,7 +29,10 @@ final class ErrorConditions {
     private static final List<String> FAILURE_IN_LOG = List.of(
             "coalesce(" + HTTP_STATUS + ", attributes['status'], attributes['status_code'], '') like '5%'",
             "coalesce(attributes['exception.type'], attributes['error.type'], attributes['error']) is not null",
-            "regexp_matches(body, '(?i)(^|[^\\w.])5\\d\\d\\b|\\b(err|fail|fatal|crit|panic)|exception')");
+            "contains(body, 'error') or contains(body, 'ERROR') or contains(body, 'Exception')"
+                    + " or contains(body, 'fail')",
+            // The first pattern begins with a literal, so it rules out most lines many times as fast as the second.
+            "regexp_matches(body, '5\\d\\d\\b') and regexp_matches(body, '(^|[^\\w.])5\\d\\d\\b')");
 
     /// The highest level that a suggestion leaves out.
     enum Level {

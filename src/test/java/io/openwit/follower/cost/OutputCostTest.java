@@ -138,5 +138,6 @@ class OutputCostTest {
         assertThat(report.by().get("log_pattern")).map(Line::key).containsExactly("polled", "served");
         assertThat(report.wouldSendBy().orElseThrow().get("log_pattern")).extracting("key", "bytes", "share")
                 .containsExactly(tuple("served", report.wouldSend().orElseThrow().bytes(), 1.0));
+        assertThat(archive.costWith("min_severity: WARN").wouldSendBy().orElseThrow().values()).allMatch(List::isEmpty);
     }
 }
