@@ -224,8 +224,8 @@ final class ArchiveRestoreCommand extends Subcommand {
         // The configuration may have only the output's entry, so it does not show that there is no cluster.
         if (request.filter().trace().isPresent()
                 || request.isOfSingleRows() && outputOptions.configuration.isCluster()) {
-            say("note: this directory has the rows of one node. In a cluster, the other nodes have the rest, also of one"
-                    + " trace: run the command on each, or give archive.url in place of the directory");
+            say("note: this directory has the rows of one node. In a cluster, the other nodes have the rest, also of"
+                    + " one trace: run the command on each, or give archive.url in place of the directory");
         }
     }
 

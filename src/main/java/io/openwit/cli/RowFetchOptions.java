@@ -128,9 +128,9 @@ final class RowFetchOptions {
         command.say((request.isDryRun() ? "would send " : "found ") + found.rows() + " rows, " + found.bytes()
                 + " bytes, for output " + request.output().name()
                 + (leftOut ? "; " + found.sentBefore() + " rows were already sent" : ""));
-        found.rejected().forEach(rows -> command.tell("not confirmed: " + rows + " are dead letters, or were in requests"
-                + " of which the backend has rejected a part. When the backend accepts such rows, --left-out --rejected"
-                + " sends them all again, also those that it had taken or that `deadletter redrive` has sent"));
+        found.rejected().forEach(rows -> command.tell("not confirmed: " + rows + " are dead letters, or were in"
+                + " requests of which the backend has rejected a part. When the backend accepts such rows, --left-out"
+                + " --rejected sends them all again, also those that it had taken or that a redrive has sent"));
         found.ahead().stream().reduce(ArrivalTimes.Range::plus).ifPresent(rows -> command.say(
                 "not sent: " + rows + ", because the output has not processed them yet; repeat the command later"));
         found.unknown().forEach(rows -> command.tell(isBucket

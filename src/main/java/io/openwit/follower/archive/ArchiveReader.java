@@ -155,18 +155,19 @@ public final class ArchiveReader {
     public List<WalRange> skipped() throws IOException {
         Set<WalRange> skipped = new LinkedHashSet<>();
         gaps().forEach(gap -> skipped.add(new WalRange(gap.first(), gap.end())));
-        for (LocalDate date : days()) {
-            try (DiskFile file = disk.openForReading(dayState(date).catalogue())) {
-                ArchiveCatalogueReader.read(file, file.size(), entry -> {
-                    if (entry instanceof ArchiveCatalogueEntry.LeftOut gap) {
-                        skipped.add(new WalRange(gap.first(), gap.end()));
-                    }
-                });
-            } catch (NoSuchFileException _) {
-                // The day was deleted in the meantime, or [#list] reports the damage.
+        forEachEntry(entry -> {
+            if (entry instanceof ArchiveCatalogueEntry.LeftOut gap) {
+                skipped.add(new WalRange(gap.first(), gap.end()));
             }
-        }
+        });
         return List.copyOf(skipped);
+    }
+
+    /// Gives the entries of all days as to [ArchivedRows.Observer#listed]. It leaves damage to the next reading.
+    public void forEachEntry(Consumer<ArchiveCatalogueEntry> entries) throws IOException {
+        for (LocalDate date : days()) {
+            new ArchiveDayReader(this, date, ArchiveSelection.ALL, entries::accept, _ -> {}).close();
+        }
     }
 
     /// The streams of a day that have [DamagedArchiveFileMarker]; none if the day has been deleted.

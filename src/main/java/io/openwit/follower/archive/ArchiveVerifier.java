@@ -77,8 +77,8 @@ public final class ArchiveVerifier {
                 lostRows.merge(rows.place(), rows.batches().stream().mapToLong(Archived::rows).sum(), Long::sum);
             } catch (MalformedBatchException e) {
                 for (Archived batch : rows.batches()) {
-                    damages.accept(new ArchiveDamage(
-                            Path.of(rows.place()), rows.offset(), batch.rows(), ArchiveDamage.wordsFor(batch, words(e))));
+                    damages.accept(new ArchiveDamage(Path.of(rows.place()), rows.offset(), batch.rows(),
+                            ArchiveDamage.wordsFor(batch, words(e))));
                 }
             }
         }

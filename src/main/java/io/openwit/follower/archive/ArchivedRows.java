@@ -34,10 +34,10 @@ public record ArchivedRows(
 
     /// Is told what a [Source] finds beside the selected rows.
     public interface Observer {
-        Observer NONE = new Observer() {};
+        Observer NONE = _ -> {};
 
         /// Called for the entries of all tenants and signals, possibly more than once.
-        default void listed(ArchiveCatalogueEntry entry) {}
+        void listed(ArchiveCatalogueEntry entry);
 
         /// Called after a catalogue was read. From this arrival on, the source passes over what retention has deleted.
         default void refreshed(long arrivalNanos) throws IOException {}

@@ -3,9 +3,6 @@ package io.openwit.follower.restore;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.WalEpochStart;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
-import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.scan.ArchiveScan;
-import io.openwit.follower.archive.scan.ArchiveScan.Joined;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.output.OutputGap;
@@ -40,15 +37,14 @@ final class GapBatchFinder {
     static GapBatchFinder read(ScannedArchive.OnDisk archive, List<OutputGap> gaps, long fromNanos) throws IOException {
         Disk disk = archive.disk();
         Map<WalEpochStart, ArchivedWalBatchRanges.Extent> extents = new HashMap<>();
-        // The restore and the review of the gaps report the damage.
-        try (ArchiveScan scan = new ArchiveScan(
-                archive, ArchiveSelection.ALL.between(fromNanos, Long.MAX_VALUE), _ -> {})) {
-            for (Joined joined = gaps.isEmpty() ? null : scan.next(); joined != null; joined = scan.next()) {
-                joined.parts().stream().map(ArchiveScan.Part::batch).forEach(batch -> extents.merge(
-                        WalEpochStart.of(batch.id()),
-                        new ArchivedWalBatchRanges.Extent(batch.position(), batch.position()),
-                        ArchivedWalBatchRanges.Extent::with));
-            }
+        if (!gaps.isEmpty()) {
+            archive.reader().forEachEntry(entry -> {
+                if (entry instanceof Archived batch && batch.arrivalNanos() >= fromNanos) {
+                    extents.merge(WalEpochStart.of(batch.id()),
+                            new ArchivedWalBatchRanges.Extent(batch.position(), batch.position()),
+                            ArchivedWalBatchRanges.Extent::with);
+                }
+            });
         }
         // A damaged file does not name its start, and is taken for a gap of the present WAL.
         Optional<WalEpochStart> latest = extents.keySet().stream().max(Comparator.comparingLong(WalEpochStart::epoch));

@@ -13,6 +13,8 @@ import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.archive.scan.ArchiveScan;
+import io.openwit.follower.archive.scan.MissingTimes;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.FakeStorage.Received;
@@ -483,6 +485,26 @@ class ArchiveFilesTest {
             assertThat(counts.complete()).isFalse();
         }
         assertThat(unsent).singleElement().asString().contains(", 1 rows lost: ");
+    }
+
+    @Test
+    void aScanNamesADayThatIsDeletedWhileItReads() throws Exception {
+        for (String row : List.of("a", "b", "c")) {
+            wal.append(TestBatches.logs(new TenantId(row), row));
+            drain();
+        }
+        ScannedArchive scanned = new ScannedArchive.OnDisk(new FileSystemDisk(), data);
+        MissingTimes times = new MissingTimes(scanned, ArchiveSelection.ALL, Long.MAX_VALUE);
+
+        try (ArchiveScan scan = new ArchiveScan(scanned, ArchiveSelection.ALL, times, unsent::add)) {
+            assertThat(scan.next()).isNotNull();
+            clocks.advanceMillis(Duration.ofDays(30).toMillis());
+            drain();
+            assertThat(scan.next()).isNull();
+        }
+
+        assertThat(unsent).isEmpty();
+        assertThat(times.lost()).singleElement().asString().contains("lacks the time before");
     }
 
     private static final Acknowledge PER_BATCH = Acknowledge.PER_BATCH;

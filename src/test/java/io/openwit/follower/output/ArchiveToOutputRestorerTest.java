@@ -10,12 +10,14 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.rules.SingleOutputConfigReader;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.follower.archive.TestUploads;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.FollowedWal;
@@ -75,6 +77,7 @@ class ArchiveToOutputRestorerTest {
     private final Map<String, WalRange> places = new HashMap<>();
 
     private Path data;
+    private String source;
     private FollowedWal wal;
     private ArchiveWriter archive;
     private String entry = "otlp: {endpoint: \"" + backend.url() + "\"}";
@@ -82,6 +85,7 @@ class ArchiveToOutputRestorerTest {
     @BeforeEach
     void open() throws IOException {
         data = dir.resolve("data");
+        source = data.toString();
         wal = new FollowedWal(data, clocks);
         openArchive();
         Files.createDirectories(directory().path());
@@ -446,7 +450,7 @@ class ArchiveToOutputRestorerTest {
         append(ACME, "a");
         archive();
         append(ACME, "b");
-        // The archive moves when the command has read its position for the first time.
+        // The archive moves only when the restore has read its position, and looks into the WAL.
         ScannedArchive watched = new ScannedArchive.OnDisk(new DelegatingDisk(disk) {
             @Override
             public DiskFile openForReading(Path path) throws IOException {
@@ -541,6 +545,22 @@ class ArchiveToOutputRestorerTest {
         assertThat(restore(0, "--where", "body = 'a'", "--set", "networking.gossip.seeds=[127.0.0.1:7946]").out())
                 .contains("the rows of one node");
         assertThat(restore(0, "--where", "body = 'a'").out()).doesNotContain("one node");
+    }
+
+    @Test
+    void aBackfillFromTheBucketNamesTheBacklogAndTheEndOfTheBucket() throws Exception {
+        append(ACME, "waits in the backlog");
+        archive();
+        ObjectUrl bucket = ObjectUrl.of(Files.createDirectories(dir.resolve("bucket")));
+        TestUploads.upload(data.resolve("archive"), bucket, clocks);
+        source = bucket.toString();
+
+        assertThat(restore(1, "--left-out").errors()).contains("1 rows that arrived", "backlog")
+                .doesNotContain("--all-rows");
+        assertThat(restore(1, "--dry-run", "--from", "2026-11-24 09:00").errors())
+                .contains("the bucket has no rows that arrived from 2026-11-24T10:00:00.001Z on");
+        restore(0, "--dry-run", "--from", "2026-11-24 09:00", "--to", "2026-11-24T10:00:00.001Z");
+        assertThat(backend.requests()).isEmpty();
     }
 
     @ParameterizedTest
@@ -686,7 +706,7 @@ class ArchiveToOutputRestorerTest {
     private Ended restore(int exitCode, String... options) throws Exception {
         Path config = config();
         Ended ended = Ended.openwit(dir, Stream.concat(
-                Stream.of("archive", "restore", data.toString(), "--output", "vendor", "--config", config.toString()),
+                Stream.of("archive", "restore", source, "--output", "vendor", "--config", config.toString()),
                 Stream.of(options)).toArray(String[]::new));
         assertThat(ended.code()).as(ended.out() + ended.errors()).isEqualTo(exitCode);
         return ended;
