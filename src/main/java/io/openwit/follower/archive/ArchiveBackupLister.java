@@ -89,7 +89,7 @@ public final class ArchiveBackupLister {
             return Optional.of(Map.of());
         }
         Path path = folder(day).resolve(ArchiveCatalogueFormat.NAME);
-        ArchiveDayCatalogue catalogue = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        ArchiveDayCatalogue catalogue = new ArchiveDayCatalogue();
         Map<Path, Long> files = new TreeMap<>();
         try (DiskFile file = disk.openForReading(path)) {
             long bytes =

@@ -36,7 +36,7 @@ public final class ArchiveCatalogueTailReader {
     private final Disk disk;
     private final LocalDate date;
     private final Path dir;
-    private ArchiveDayCatalogue files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+    private ArchiveDayCatalogue files = new ArchiveDayCatalogue();
     private final ByteBuffer encoded = ByteBuffer.allocate(ArchiveCatalogueFormat.MAX_ENTRY_BYTES);
 
     private Mark done;
@@ -126,7 +126,7 @@ public final class ArchiveCatalogueTailReader {
 
     private void forget() {
         doneOffset = 0;
-        files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        files = new ArchiveDayCatalogue();
         scanned = Mark.START;
         hasMetDone = false;
         bytesLeft = 0;

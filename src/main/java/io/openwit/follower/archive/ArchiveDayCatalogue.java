@@ -30,17 +30,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ObjLongConsumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The files of a day, built from the entries of its catalogue.
+/// The files of a day, built from the entries of its catalogue. It keeps only the totals of their batches.
 ///
 /// Owned by the thread that reads the catalogue.
 final class ArchiveDayCatalogue {
-    /// For readers that need only totals: no batches are kept in memory.
-    static final Predicate<Key> SUMS = _ -> false;
-
-    private final Predicate<Key> withBatches;
     private final Map<Integer, Listed> files = new TreeMap<>();
     /// The files that were merged, erased or evicted, by number.
     private final Map<Integer, Listed> gone = new HashMap<>();
@@ -56,11 +51,6 @@ final class ArchiveDayCatalogue {
         final Key key;
         final String name;
         final long schemaBytes;
-
-        /// The file's batches; empty if they are not kept in memory.
-        final List<Archived> batches = new ArrayList<>();
-
-        final boolean withBatches;
 
         long length;
         boolean ended;
@@ -85,10 +75,9 @@ final class ArchiveDayCatalogue {
         /// How far the batches have moved in the merged file.
         private long shift;
 
-        private Listed(int file, Key key, String name, long schemaBytes, boolean withBatches) {
+        private Listed(int file, Key key, String name, long schemaBytes) {
             this.file = file;
             this.key = key;
-            this.withBatches = withBatches;
             this.name = name;
             this.schemaBytes = schemaBytes;
             length = schemaBytes;
@@ -104,9 +93,6 @@ final class ArchiveDayCatalogue {
             maxArrivalNanos = Math.max(maxArrivalNanos, batch.arrivalNanos());
             first = first == null ? batch : first;
             last = batch;
-            if (withBatches) {
-                batches.add(batch);
-            }
         }
 
         /// Adds the totals of a source file, whose batches follow those already in this file.
@@ -173,10 +159,8 @@ final class ArchiveDayCatalogue {
     }
 
     /// Reads a catalogue up to its last valid entry.
-    ///
-    /// @param withBatches selects the streams whose batches are kept in memory
-    static Read read(Disk disk, Path path, Predicate<Key> withBatches) throws IOException {
-        ArchiveDayCatalogue catalogue = new ArchiveDayCatalogue(withBatches);
+    static Read read(Disk disk, Path path) throws IOException {
+        ArchiveDayCatalogue catalogue = new ArchiveDayCatalogue();
         if (!disk.exists(path)) {
             return new Read(catalogue, 0, 0);
         }
@@ -184,10 +168,6 @@ final class ArchiveDayCatalogue {
             long size = file.size();
             return new Read(catalogue, ArchiveCatalogueReader.read(file, size, catalogue::add), size);
         }
-    }
-
-    ArchiveDayCatalogue(Predicate<Key> withBatches) {
-        this.withBatches = withBatches;
     }
 
     /// Adds the entries behind those of earlier calls.
@@ -244,8 +224,7 @@ final class ArchiveDayCatalogue {
     }
 
     private Listed listed(int file, TenantId tenant, Signal signal, String name, long schemaBytes) {
-        Key key = new Key(tenant, signal);
-        return new Listed(file, key, name, schemaBytes, withBatches.test(key));
+        return new Listed(file, new Key(tenant, signal), name, schemaBytes);
     }
 
     private void add(Listed listed) {
@@ -262,10 +241,6 @@ final class ArchiveDayCatalogue {
             Listed source = files.remove(number);
             if (source != null) {
                 long moved = into.length - source.schemaBytes;
-                for (Archived batch : source.batches) {
-                    into.batches.add(batch.movedTo(into.file, batch.offset() + moved));
-                }
-                source.batches.clear();
                 into.length += source.contentEnd() - source.schemaBytes;
                 into.add(source);
                 source.mergedInto = into;

@@ -43,7 +43,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
 
     /// The entries that were read and not given yet: a piece of the catalogue at most.
     private final Deque<Archived> pending = new ArrayDeque<>();
-    private ArchiveDayCatalogue files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+    private ArchiveDayCatalogue files = new ArchiveDayCatalogue();
 
     /// It stays open, because an eviction or a rebuild replaces the file. Null if it is damaged.
     private @Nullable DiskFile catalogue;
@@ -101,7 +101,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
 
     private ArchiveDayCatalogue.Read readCatalogue() throws IOException {
         close();
-        files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        files = new ArchiveDayCatalogue();
         at = Long.MAX_VALUE;
         end = 0;
         try {
@@ -130,7 +130,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
 
     private void readStreams(Consumer<ArchiveDamage> damages) throws IOException {
         close();
-        files = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        files = new ArchiveDayCatalogue();
         new ArchiveDayScanner(disk, day.dir(), selection::holds, null, entry -> {
             files.add(entry);
             observer.listed(entry);
@@ -236,12 +236,12 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
     void refresh() throws IOException {
         try (DiskFile file = catalogue == null ? null : disk.openForReading(day.catalogue())) {
             if (file != null) {
-                files = files.isContinuedBy(file) ? files : new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+                files = files.isContinuedBy(file) ? files : new ArchiveDayCatalogue();
                 files.readOn(file, file.size(), (_, _) -> {});
             }
         } catch (NoSuchFileException _) {
             // Retention renames the whole day. Otherwise the catalogue is being rebuilt, and the files stay.
-            files = disk.exists(day.dir()) ? files : new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+            files = disk.exists(day.dir()) ? files : new ArchiveDayCatalogue();
         }
     }
 

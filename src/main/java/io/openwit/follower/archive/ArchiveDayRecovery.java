@@ -99,7 +99,7 @@ final class ArchiveDayRecovery {
 
     /// @return the end of the last valid entry within the limit
     private long learn(long limit) throws IOException {
-        ArchiveDayCatalogue listed = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        ArchiveDayCatalogue listed = new ArchiveDayCatalogue();
         long catalogueBytes = ArchiveCatalogueReader.read(catalogue, limit, listed::add);
         files = listed.nextFile();
         for (ArchiveDayCatalogue.Listed file : listed.files()) {

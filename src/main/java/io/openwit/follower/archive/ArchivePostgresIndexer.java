@@ -69,7 +69,7 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
     /// A day whose catalogue is read incrementally.
     private static final class Followed {
         final LocalDate day;
-        final ArchiveDayCatalogue catalogue = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        final ArchiveDayCatalogue catalogue = new ArchiveDayCatalogue();
 
         /// The file lengths that Postgres has, by path below the archive.
         final Map<String, Long> known = new HashMap<>();

@@ -212,9 +212,9 @@ public final class ArchiveReader {
     }
 
     private ArchiveDayCatalogue.Read catalogue(DayState dayState) throws IOException {
-        ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, dayState.catalogue(), ArchiveDayCatalogue.SUMS);
+        ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, dayState.catalogue());
         for (int i = 1; i < MAX_ATTEMPTS && !dayState.whole(read, disk); i++) {
-            read = ArchiveDayCatalogue.read(disk, dayState.catalogue(), ArchiveDayCatalogue.SUMS);
+            read = ArchiveDayCatalogue.read(disk, dayState.catalogue());
         }
         return read;
     }

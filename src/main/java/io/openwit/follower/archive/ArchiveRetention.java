@@ -193,7 +193,7 @@ final class ArchiveRetention {
     private void evict(LocalDate day, boolean isToday, long waitingNanos) throws IOException {
         Path dir = config.dir().resolve(ArchiveDayPaths.folderOf(day));
         ArchiveDayCatalogue.Read read =
-                ArchiveDayCatalogue.read(disk, dir.resolve(ArchiveCatalogueFormat.NAME), ArchiveDayCatalogue.SUMS);
+                ArchiveDayCatalogue.read(disk, dir.resolve(ArchiveCatalogueFormat.NAME));
         ArchiveDayCatalogue catalogue = read.catalogue();
         if (!read.whole() || catalogue.withdrawnFiles(dir).stream().anyMatch(disk::exists)) {
             // An earlier eviction was interrupted, or the catalogue is damaged.

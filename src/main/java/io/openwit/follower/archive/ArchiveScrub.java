@@ -108,7 +108,7 @@ public final class ArchiveScrub implements ScrubPacer.Check {
         boolean isDamaged;
 
         private final ArchiveReader.DayState dayState;
-        private final ArchiveDayCatalogue catalogue = new ArchiveDayCatalogue(ArchiveDayCatalogue.SUMS);
+        private final ArchiveDayCatalogue catalogue = new ArchiveDayCatalogue();
         private final Deque<ArchiveFileVerifier> streams = new ArrayDeque<>();
         private long catalogueAt;
         private boolean isListed;

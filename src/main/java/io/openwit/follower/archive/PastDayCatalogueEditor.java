@@ -29,7 +29,7 @@ final class PastDayCatalogueEditor {
     /// @param damage receives a one-line description of each damage found
     static ArchiveDayCatalogue repair(Disk disk, Path dir, Consumer<String> damage) throws IOException {
         Path path = dir.resolve(ArchiveCatalogueFormat.NAME);
-        ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, path, ArchiveDayCatalogue.SUMS);
+        ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, path);
         if (!read.whole() || read.catalogue().isCutShort(disk, dir)) {
             if (!read.whole() && read.tornMerge(disk, dir)) {
                 LOG.info("archive catalogue truncated after its last valid entry: file=" + path + " from="
@@ -42,7 +42,7 @@ final class PastDayCatalogueEditor {
                 damage.accept(path + " is damaged or missing; it is rebuilt from the files of the day");
                 ArchiveCatalogueRebuilder.run(disk, dir, null, damage);
             }
-            read = ArchiveDayCatalogue.read(disk, path, ArchiveDayCatalogue.SUMS);
+            read = ArchiveDayCatalogue.read(disk, path);
         }
         return read.catalogue();
     }

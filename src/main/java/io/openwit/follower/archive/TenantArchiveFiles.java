@@ -75,7 +75,7 @@ public record TenantArchiveFiles(Disk disk, Path dir, TenantId tenant) {
                 recovered.force();
             }
             Path catalogue = folder.resolve(ArchiveCatalogueFormat.NAME);
-            withdraw(folder, ArchiveDayCatalogue.read(disk, catalogue, ArchiveDayCatalogue.SUMS).catalogue());
+            withdraw(folder, ArchiveDayCatalogue.read(disk, catalogue).catalogue());
             byte[] covering =
                     new ArchiveCheckpoint(checkpoint.last(), date, disk.size(catalogue), checkpoint.gapsTo()).encoded();
             // Both slots are written, as after a commit.
