@@ -158,6 +158,10 @@ class ConsoleTest {
                 browser.run("fill", "textarea", "select:\n  min_severity: FATAL");
                 browser.clicks("button.primary");
                 browser.sees(".note", "would leave out 2 error");
+                browser.sees(".heading", "It reaches back");
+                browser.run("open", capping.url("admin", "/") + "#/flow");
+                browser.sees("[data-stage=archive]", "reaches back");
+                saveInBothThemes("flow-with-output");
                 browser.run("open", capping.url("admin", "/") + "#/find?id=" + TRACE);
                 browser.sees(".badge", "partly sent");
 

@@ -57,7 +57,7 @@ class OmittedAttributesTest {
     @MethodSource("seeds")
     void theBackendGetsWhatWasSentWithoutTheListedKeysOverOtlpAndFlight(int seed) throws Exception {
         random.setSeed(seed);
-        boolean omitsService = random.nextBoolean();
+        boolean omitsService = seed % 2 == 0;
         OutputRowSelection selection =
                 select("omit: [log.file.path, \"process.*\"" + (omitsService ? ", service.name]" : "]"));
         Predicate<String> isOmitted = key -> key.equals("log.file.path") || key.startsWith("process.")
@@ -95,6 +95,17 @@ class OmittedAttributesTest {
         assertThat(choice.rows()).hasToString("{1, 3}");
         assertThat(written(choice.outgoing(rows), request).toString()).contains("openwit.capped")
                 .doesNotContain("\"path\"");
+    }
+
+    @Test
+    void theNameOfTheServiceStaysOnlyIfItIsNotListed() throws Exception {
+        Message request = logs(log().build());
+        DecodedBatchRows rows = open(Signal.LOGS, new Reading(Signal.LOGS).read(request).seal().rows());
+
+        assertThat(written(select("omit: [host.name]").omitted().removeFrom(rows), request).toString())
+                .contains("key: \"service.name");
+        assertThat(written(select("omit: [service.*]").omitted().removeFrom(rows), request).toString())
+                .doesNotContain("key: \"service.name");
     }
 
     @Test
