@@ -47,7 +47,9 @@ class OmittingOutputTest {
                 log(node, "debug", "left out");
                 List.of("archive", "output:vendor").forEach(follower -> node.awaitDone(follower, LIMIT));
                 run("deadletter", "redrive", "--url", node.url("admin", "").toString());
-                for (List<String> how : List.of(List.of("--left-out"), List.of("--all-rows"), List.of("--trace", TRACE))) {
+                for (List<String> how : List.of(
+                        List.of("--left-out", "--where", "body = 'left out'"), List.of("--all-rows"),
+                        List.of("--trace", TRACE))) {
                     run(Stream.concat(Stream.of("archive", "restore", data.toString(), "--config", file.toString(),
                             "--output", "vendor"), how.stream()).toArray(String[]::new));
                 }
