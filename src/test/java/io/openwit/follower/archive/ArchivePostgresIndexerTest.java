@@ -156,6 +156,18 @@ class ArchivePostgresIndexerTest {
     }
 
     @Test
+    void evictedFilesAreForgotten() throws Exception {
+        archive.close();
+        archive = archive(SmallArchives.keeping(dir, 2, 40_000));
+        for (int i = 0; i < 8; i++) {
+            fill(1);
+            assertAgrees();
+        }
+
+        assertThat(rows("select file from openwit_archive_files")).hasSizeLessThan(8);
+    }
+
+    @Test
     void aPostgresThatHasLostRowsIsToldAnew() throws Exception {
         fill(5);
         change("delete from openwit_archive_files where batches = 1 and rows = 1");
