@@ -29,6 +29,7 @@ import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.resend.HidingResender;
 import io.openwit.follower.resend.ResendTarget;
+import io.openwit.follower.restore.DryRunResender;
 import io.openwit.wire.rules.StoredRowRules;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -161,10 +162,19 @@ final class OutputResendOptions {
     /// @param output from [#read]
     /// @throws CommandException a file with a certificate, a token or the key of hashes cannot be used
     static ResendTarget target(OutputConfig output, OutputRowSelection selection) throws CommandException {
+        return target(output, selection, false);
+    }
+
+    /// @param isDryRun whether the way ends before the backend, whose certificates and token it then does not need
+    static ResendTarget target(OutputConfig output, OutputRowSelection selection, boolean isDryRun)
+            throws CommandException {
         try {
+            StoredRowRules rules = RowRulesReader.hiding(Objects.requireNonNull(SOURCES.get(output)));
+            if (isDryRun) {
+                return new ResendTarget(selection, () -> new HidingResender(new DryRunResender(), rules));
+            }
             Optional<ClientTls> tls = output.usesTls() ? Optional.of(ClientTls.of(output.tls())) : Optional.empty();
             Clocks clocks = new SystemClocks();
-            StoredRowRules rules = RowRulesReader.hiding(Objects.requireNonNull(SOURCES.get(output)));
             return new ResendTarget(selection, () -> new HidingResender(switch (output.backend()) {
                 case OutputConfig.Backend.Otlp(OtlpBackendConfig endpoint) -> new OtlpResender(
                         endpoint, BackendClient.to(endpoint, tls, clocks), OtlpResender.PATIENCE, clocks,

@@ -104,14 +104,13 @@ public final class ArchiveToOutputRestorer {
 
     /// Sends the rows, waits for the answers, and reviews the gaps.
     ///
-    /// @param backend has [Request#selection]
+    /// @param to has [Request#selection]; in a dry run, it ends in a [DryRunResender]
     /// @param state empty for the usual file. Requests that send other rows have other files
     /// @throws IOException the backend or the disk failed; the same request continues
-    public Result run(ResendTarget backend, Optional<Path> state, Listener listener)
+    public Result run(ResendTarget to, Optional<Path> state, Listener listener)
             throws IOException, InterruptedException {
         boolean gapsOnly = request.kind == Request.Kind.GAPS;
         boolean fillsGaps = !request.isDryRun && !request.isOfSingleRows();
-        ResendTarget to = request.isDryRun ? new ResendTarget(backend.selection(), DryRunResender::new) : backend;
         Path file = state.orElse(usualState(gapsOnly));
         boolean hasState = fillsGaps || !request.isOfSingleRows() && disk.exists(file);
         Set<String> damages = new LinkedHashSet<>();

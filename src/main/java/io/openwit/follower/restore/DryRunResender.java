@@ -5,7 +5,7 @@ import io.openwit.follower.handoff.Resender;
 import java.io.IOException;
 
 /// The backend of `--dry-run`, which confirms each batch at once.
-final class DryRunResender implements Resender {
+public final class DryRunResender implements Resender {
     @Override
     public void send(BatchToResend batch, Listener listener) throws IOException {
         listener.answered(new Answer.Taken(batch));
