@@ -191,7 +191,7 @@ final class ArchiveRestoreCommand extends Subcommand {
         if (!isDryRun) {
             rowOptions.lock(disk, archive, output, locks);
         }
-        ResendTarget target = OutputResendOptions.target(output, request.selection(), isDryRun);
+        ResendTarget target = outputOptions.target(output, request.selection(), isDryRun);
         ArchiveToOutputRestorer.Result result;
         boolean isFound = true;
         try {

@@ -85,7 +85,8 @@ final class ArchiveSelectionOptions {
             } catch (DateTimeException | ArithmeticException | IllegalArgumentException e) {
                 throw CommandException.usage(
                         option + " must be a time such as '2026-11-24 10:00' in UTC or 2026-11-24T10:00:00Z, or an age"
-                                + " such as 2h, not " + text, e);
+                                + " such as 2h, not " + text,
+                        e);
             }
         }
 

@@ -11,8 +11,6 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.CostText;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.config.ConfigOverrides;
-import io.openwit.config.ConfigReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.cost.CostReport;
@@ -23,7 +21,6 @@ import io.openwit.follower.output.OutputSettings;
 import io.openwit.follower.traces.OutputSampling;
 import io.openwit.wal.BadSectorTolerantDisk;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -104,9 +101,7 @@ final class CostCommand extends Subcommand {
             return named;
         }
         try {
-            Config config = ConfigReader.read(Optional.<Path>ofNullable(spec.findOption("--config").getValue()),
-                    new ConfigOverrides(System.getenv(), spec.findOption("--set").getValue(), Optional.empty(), url),
-                    System::getenv, _ -> List.of());
+            Config config = configuration.unchecked(url);
             if (config.written().map(Config.Setting::name)
                     .anyMatch(key -> key.startsWith("normalisation.") || key.startsWith("derive."))) {
                 notes.add("`normalisation` and `derive` of this configuration are not counted: the archive has the rows"

@@ -1,6 +1,5 @@
 package io.openwit.cli;
 
-import com.google.common.collect.MapMaker;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Clocks;
@@ -34,7 +33,6 @@ import io.openwit.wire.rules.StoredRowRules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -57,9 +55,6 @@ final class OutputResendOptions {
             "--endpoint", "--all", "--assume-endpoints", "--token-file", "--ca", "--cert", "--key", "--server-cert",
             "--acknowledge", "--compression");
 
-    /// The configuration of each output that [#read] has returned. The keys are weak, and are compared by identity.
-    private static final Map<OutputConfig, Config> SOURCES = new MapMaker().weakKeys().makeMap();
-
     @Option(names = "--output", paramLabel = "NAME", description = "Sends to this output of the node, not to storage.")
     private @Nullable String name;
 
@@ -71,6 +66,9 @@ final class OutputResendOptions {
             paramLabel = "URL",
             description = "As for run: adds an output named forward, which is then the default of --output.")
     private @Nullable String forward;
+
+    /// The configuration from which [#read] has taken the output.
+    private @Nullable Config source;
 
     /// The configuration of an output, or of an archive in a bucket.
     static final class Configuration {
@@ -97,18 +95,18 @@ final class OutputResendOptions {
         }
 
         Optional<ObjectUrl> archiveUrl() throws ConfigException {
-            return unchecked().get(ArchiveSettings.ARCHIVE_URL);
+            return unchecked(Optional.empty()).get(ArchiveSettings.ARCHIVE_URL);
         }
 
         boolean isCluster() throws ConfigException {
-            Config config = unchecked();
+            Config config = unchecked(Optional.empty());
             return config.get(ClusterSettings.GOSSIP_LISTEN).isPresent()
                     || !config.get(ClusterSettings.GOSSIP_SEEDS).isEmpty();
         }
 
-        private Config unchecked() throws ConfigException {
-            return ConfigReader
-                    .read(Optional.ofNullable(file), overrides(Optional.empty()), System::getenv, _ -> List.of());
+        /// Reads each key, but does not check the keys against each other.
+        Config unchecked(Optional<String> forward) throws ConfigException {
+            return ConfigReader.read(Optional.ofNullable(file), overrides(forward), System::getenv, _ -> List.of());
         }
 
         /// Empty if no configuration is given.
@@ -151,7 +149,7 @@ final class OutputResendOptions {
         Config config = SingleOutputConfigReader.config(chosen, Optional.ofNullable(configuration.file),
                 configuration.overrides(Optional.ofNullable(forward)), System::getenv);
         OutputConfig output = SingleOutputConfigReader.of(config, chosen);
-        SOURCES.put(output, config);
+        source = config;
         RowRulesReader.notInHiding(config)
                 .ifPresent(line -> command.commandLine().getErr().println("openwit: warning: " + line));
         return Optional.of(output);
@@ -161,15 +159,14 @@ final class OutputResendOptions {
     ///
     /// @param output from [#read]
     /// @throws CommandException a file with a certificate, a token or the key of hashes cannot be used
-    static ResendTarget target(OutputConfig output, OutputRowSelection selection) throws CommandException {
+    ResendTarget target(OutputConfig output, OutputRowSelection selection) throws CommandException {
         return target(output, selection, false);
     }
 
     /// @param isDryRun whether the way ends before the backend, whose certificates and token it then does not need
-    static ResendTarget target(OutputConfig output, OutputRowSelection selection, boolean isDryRun)
-            throws CommandException {
+    ResendTarget target(OutputConfig output, OutputRowSelection selection, boolean isDryRun) throws CommandException {
         try {
-            StoredRowRules rules = RowRulesReader.hiding(Objects.requireNonNull(SOURCES.get(output)));
+            StoredRowRules rules = RowRulesReader.hiding(Objects.requireNonNull(source));
             if (isDryRun) {
                 return new ResendTarget(selection, () -> new HidingResender(new DryRunResender(), rules));
             }

@@ -137,7 +137,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             if (copy.hasEndpoints() || !known.isEmpty()) {
                 requireAmong(known.keySet(), output.get());
             }
-            ResendTarget to = OutputResendOptions.target(output.get(), output.get().selection());
+            ResendTarget to = outputOptions.target(output.get(), output.get().selection());
             warnOfRepeats(output.get());
             isComplete = send(copy.toOutput(output.get().name(), to), output, before, report).complete();
         } else if (!copy.hasEndpoints() && !known.isEmpty()) {
@@ -203,7 +203,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         }
         warnOfRepeats(output);
         WalReplay replay = WalReplay.toOutput(
-                wal, recipients.position(name), progress, OutputResendOptions.target(output, output.selection()));
+                wal, recipients.position(name), progress, outputOptions.target(output, output.selection()));
         boolean isComplete = fromDirectory(replay, Optional.of(output), Map.of());
         long gaps = recipients.gapsOf(name);
         if (gaps > 0) {

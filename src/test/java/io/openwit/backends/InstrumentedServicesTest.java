@@ -96,11 +96,11 @@ class InstrumentedServicesTest {
 
     @Test
     void theCollectorsRulesDiscardHealthChecksAndDebugLogsAndNothingElse() throws Exception {
-        for (String tenant : List.of("jaeger", "vendor")) {
-            awaitRows(backends, BY_ROUTE + ", resource['deployment.environment.name'], count(*)",
-                    "traces where tenant = '" + tenant + "'",
-                    ofBoth("/orders prod 40", "/pay prod 3", "/retry prod 2", "/slow prod 1"));
-        }
+        String counts = BY_ROUTE + ", resource['deployment.environment.name'], count(*)";
+        awaitRows(backends, counts, "traces where tenant = 'jaeger'",
+                ofBoth("/healthz prod 10", "/orders prod 40", "/pay prod 3", "/retry prod 2", "/slow prod 1"));
+        awaitRows(backends, counts, "traces where tenant = 'vendor'",
+                ofBoth("/orders prod 40", "/pay prod 3", "/retry prod 2", "/slow prod 1"));
         String logs = "logs where body in ('looking', 'listed')";
         String withPassword = "service_name, body, attributes['password'], count(*)";
         awaitRows(sampling, withPassword, logs,

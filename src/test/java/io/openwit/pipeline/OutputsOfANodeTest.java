@@ -59,7 +59,8 @@ class OutputsOfANodeTest {
                 assertThat(flight.received()).singleElement().matches(batch -> batch.texts().size() == 5);
                 assertThat(rows(node, "spans", "left_out", "logs")).isEqualTo(10);
                 assertThat(rows(node, "warehouse", "left_out", "logs")).isEqualTo(5);
-                assertThat(node.metric("openwit_output_bytes_total{output=\"warehouse\",signal=\"logs\"}")).isPositive();
+                assertThat(node.metric("openwit_output_bytes_total{output=\"warehouse\",signal=\"logs\"}"))
+                        .isPositive();
                 await().untilAsserted(() -> assertThat(
                         Ended.openwit(directory, "top", "--url", node.url("admin", "").toString()).out())
                         .contains("sent 5 of 17 rows; left out: 12 by services",

@@ -53,7 +53,9 @@ class OutputsOfOneAccountTest {
         await().atMost(LIMIT).until(() -> backend.takenRows() == 1
                 && restore("second", "--dry-run").out().contains("would send 1 rows"));
 
-        assertThat(restore(asked, "--left-out", "--dry-run").out()).contains("would send 0 rows");
+        Ended waiting = restore(asked, "--left-out", "--dry-run");
+        assertThat(waiting.out()).contains("would send 0 rows", "has not processed them yet");
+        assertThat(waiting.code()).as(waiting.toString()).isZero();
 
         backend.answerWith(_ -> Answer.ok());
         await().atMost(LIMIT).until(() -> restore(asked, "--left-out", "--signal", "traces").out()

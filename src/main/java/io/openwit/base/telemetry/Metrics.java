@@ -283,7 +283,8 @@ public final class Metrics {
     public final Gauge outputCapGroups = gauge(
             "openwit_output_cap_groups", "groups",
             "Groups that the rate limit select.cap tracks; the limit is 65,536, and one tenant gets about"
-                    + " half", OUTPUT);
+                    + " half",
+            OUTPUT);
     public final Gauge keptTraces = gauge(
             "openwit_output_kept_traces", "traces",
             "Kept and dropped traces that an output has in memory; the limit is 1,572,864", OUTPUT);

@@ -209,7 +209,7 @@ final class ArchiveDayCatalogue {
                     listed.ended = true;
                 }
             }
-            case LeftOut _, Trimmed _ -> {
+            case LeftOut _,Trimmed _ -> {
                 // These describe no file.
             }
             case Merged merged -> merge(merged);

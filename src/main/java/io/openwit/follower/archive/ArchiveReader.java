@@ -40,7 +40,7 @@ public final class ArchiveReader {
 
     private final Disk disk;
     private final Path dir;
-    
+
     /// Decides whether a day's catalogue is intact.
     ///
     /// @param open whether the day may still be written to

@@ -12,14 +12,10 @@ import io.openwit.follower.sent.SentRecordDirectory;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.time.LocalDate;
-import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -117,8 +113,8 @@ final class ArchiveRetention {
         } catch (IOException e) {
             failed(e);
         }
-        alarms.set(Alarm.ARCHIVE_RETENTION_FAILING, "", Optional.ofNullable(trouble).map(first ->
-                config.dir() + ": " + FailureText.of(first) + "; the files are kept for now, and deletion is retried"));
+        alarms.set(Alarm.ARCHIVE_RETENTION_FAILING, "", Optional.ofNullable(trouble).map(first -> config.dir() + ": "
+                + FailureText.of(first) + "; the files are kept for now, and deletion is retried"));
         return Optional.ofNullable(obstacle).filter(_ -> bytes() > config.maxBytes());
     }
 
@@ -277,20 +273,13 @@ final class ArchiveRetention {
                 disk.deleteTree(SentRecordDirectory.folderOf(config.dir(), day));
             }
         }
-        long firstSlot = slotOf(reach.emptyBeforeNanos());
+        long firstSlot = SentFileName.slotOf(reach.emptyBeforeNanos());
         for (SentFileName name : SentRecordDirectory.names(disk, config.dir(), first)) {
             Path file = SentRecordDirectory.pathOf(config.dir(), name);
             if (name.slot() < firstSlot && bucket.has(name, disk.size(file))) {
                 disk.delete(file);
             }
         }
-    }
-
-    /// The slot of the sent record that covers this time.
-    private static long slotOf(long nanos) {
-        OffsetDateTime time = Instant.ofEpochSecond(0, Math.max(0, nanos)).atOffset(ZoneOffset.UTC);
-        String name = String.format(Locale.ROOT, "%1$tH%1$tM-%2$016x.sent", time, 0);
-        return SentFileName.parse(time.toLocalDate(), name).orElseThrow().slot();
     }
 
     /// The size of a file, or of all files below a directory, including foreign ones.

@@ -30,7 +30,7 @@ public final class ArchiveVerifier {
     private final ArchiveReader reader;
     private final ArchiveSelection selection;
     private final Consumer<ArchiveDamage> damages;
-    
+
     /// The rows that the missing and short files of the present day have lost, by path.
     private final Map<String, Long> lostRows = new HashMap<>();
 

@@ -67,7 +67,8 @@ public final class RecipientDeadLetterService implements FollowerService {
         BatchDeadLetterStore deadLetters =
                 new BatchDeadLetterStore(disk, wiring.deadLetters(), maxBytes, wiring.telemetry());
         kinds.addFirst(
-                new RecipientDeadLetters(Optional.empty(), deadLetters, route, OutputRowSelection.ALL, wiring.clocks()));
+                new RecipientDeadLetters(Optional.empty(), deadLetters, route, OutputRowSelection.ALL,
+                        wiring.clocks()));
         return kinds.getFirst();
     }
 

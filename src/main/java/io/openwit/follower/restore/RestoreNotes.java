@@ -88,9 +88,9 @@ final class RestoreNotes implements Closeable {
         }
     }
 
-    /// Whether the output may yet reach a batch about which nothing is known.
-    boolean isAhead(Archived batch) {
-        return isAhead.test(batch);
+    /// Whether the output, or another one of its account, may yet reach a batch for which [#of] is empty.
+    boolean isAhead(Archived batch) throws IOException {
+        return isAhead.test(batch) || !hasFailed && record.of(batch.id(), batch.arrivalNanos()).isAwaited();
     }
 
     /// The gaps of the output when the restore began. A bucket knows none.

@@ -24,7 +24,7 @@ public record SentFileName(long slot, long writer) {
     private static final Pattern FORM = Pattern.compile("([01]\\d|2[0-3])([0-5]\\d)-([0-9a-f]{16})\\.sent");
     private static final Pattern DAY = Pattern.compile("day=([\\d-]{10})/[^/]+$");
 
-    static long slotOf(long arrivalNanos) {
+    public static long slotOf(long arrivalNanos) {
         return Math.floorDiv(arrivalNanos, SLOT_NANOS);
     }
 

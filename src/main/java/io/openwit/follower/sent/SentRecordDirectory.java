@@ -30,12 +30,14 @@ public final class SentRecordDirectory implements SentRecordStore {
     private final SequencedMap<Long, OpenFile> open = new LinkedHashMap<>();
 
     private static final class OpenFile {
+        private final Path path;
         private final DiskFile file;
         private final SentFileFormat format;
         private long length;
         private long forcedLength;
 
-        OpenFile(DiskFile file, SentFileFormat format) {
+        OpenFile(Path path, DiskFile file, SentFileFormat format) {
+            this.path = path;
             this.file = file;
             this.format = format;
         }
@@ -96,11 +98,12 @@ public final class SentRecordDirectory implements SentRecordStore {
                 while (end < notes.size() && SentFileName.slotOf(notes.get(end).arrivalNanos()) == slot) {
                     end++;
                 }
-                if (!fileOf(slot).format.allows(notes.subList(from, end))) {
+                OpenFile to = fileOf(slot);
+                if (!to.format.allows(notes.subList(from, end))) {
                     force();
                     close();
+                    to = fileOf(slot);
                 }
-                OpenFile to = fileOf(slot);
                 byte[] block = to.format.block(notes.subList(from, end));
                 to.file.write(new ByteBuffer[] {ByteBuffer.wrap(block)}, 1, to.length);
                 to.length += block.length;
@@ -110,9 +113,14 @@ public final class SentRecordDirectory implements SentRecordStore {
 
     private OpenFile fileOf(long slot) throws IOException {
         OpenFile known = open.get(slot);
-        if (known != null) {
+        if (known != null && disk.exists(known.path)) {
             open.putLast(slot, known);
             return known;
+        }
+        if (known != null) {
+            // The archive has evicted this time, but the bucket still needs the notes.
+            open.remove(slot);
+            known.file.close();
         }
         if (open.size() == MAX_OPEN) {
             OpenFile oldest = open.pollFirstEntry().getValue();
@@ -122,7 +130,8 @@ public final class SentRecordDirectory implements SentRecordStore {
         }
         SentFileName name = new SentFileName(slot, random.nextLong());
         disk.createDirectories(folderOf(archive, name.day()));
-        OpenFile created = new OpenFile(disk.create(pathOf(archive, name)), new SentFileFormat(owner));
+        Path path = pathOf(archive, name);
+        OpenFile created = new OpenFile(path, disk.create(path), new SentFileFormat(owner));
         open.put(slot, created);
         disk.syncDirectory(folderOf(archive, name.day()));
         return created;

@@ -56,7 +56,8 @@ final class CostArchive implements AutoCloseable {
     String draft(String select) throws IOException {
         return Files.writeString(data.resolve("draft.yaml"),
                 "outputs:\n- name: vendor\n  otlp.endpoint: http://127.0.0.1:1\n"
-                        + (select.isBlank() ? "" : "  select:\n" + select.indent(4))).toString();
+                        + (select.isBlank() ? "" : "  select:\n" + select.indent(4)))
+                .toString();
     }
 
     CostReport costWith(String select) throws Exception {

@@ -104,7 +104,8 @@ class CostScanTest {
         }
 
         CostReport report = new CostScan(new ScannedArchive.OnDisk(new FileSystemDisk(), data),
-                new CostScan.Request(ArchiveSelection.ALL, Optional.empty(), 200, 16), random, archive.clocks).run(_ -> {});
+                new CostScan.Request(ArchiveSelection.ALL, Optional.empty(), 200, 16), random, archive.clocks)
+                .run(_ -> {});
 
         assertThat(report.readShare()).isEqualTo(0.25);
         assertThat(report.by().get("log_pattern")).extracting("rows", "estimate").containsExactly(tuple(800L, true));

@@ -89,7 +89,8 @@ class SafeAdviceTest {
             String pasted = CostArchive.pasted(select, suggestion.yaml());
             CostReport tried = archive.costWith(pasted);
             Total after = tried.wouldSend().orElseThrow();
-            assertThat(before.rows() - after.rows()).as("seed %d: %s", Effort.SEED, pasted).isEqualTo(suggestion.rows());
+            assertThat(before.rows() - after.rows()).as("seed %d: %s", Effort.SEED, pasted)
+                    .isEqualTo(suggestion.rows());
             assertThat(before.bytes() - after.bytes()).as(pasted).isCloseTo(suggestion.bytes(), withinPercentage(2));
             assertThat(suggestion.errors()).isZero();
             assertThat(tried.suggestions()).map(Suggestion::yaml).doesNotContain(suggestion.yaml());
@@ -102,7 +103,8 @@ class SafeAdviceTest {
         int errors = traffic.sendTo(archive);
 
         for (String pasted : calmRows.keySet()) {
-            assertThat(sentWith(pasted) - calmRows.get(pasted)).as("seed %d: %s", Effort.SEED, pasted).isEqualTo(errors);
+            assertThat(sentWith(pasted) - calmRows.get(pasted)).as("seed %d: %s", Effort.SEED, pasted)
+                    .isEqualTo(errors);
         }
     }
 
@@ -143,7 +145,8 @@ class SafeAdviceTest {
         assertThat(sentWithExample(page)).isZero();
 
         trace[0] = 1;
-        traffic.child(traffic.request(sdk, "/orders", 200).setTraceId(ByteString.copyFrom(trace)), sdk, "/healthz", 200);
+        traffic.child(traffic.request(sdk, "/orders", 200).setTraceId(ByteString.copyFrom(trace)), sdk, "/healthz",
+                200);
         traffic.sendTo(archive);
 
         assertThat(sentWithExample(page)).isEqualTo(2);
@@ -259,7 +262,8 @@ class SafeAdviceTest {
                     .addAttributes(entry("log.file.path", "/var/log/pods/shop_cart/cart/0.log")));
             traffic.sendTo(archive);
         }
-        repeat(random.nextInt(200), () -> traffic.log("tick", INFO).addAttributes(entry("thread.dump", "x".repeat(60))));
+        repeat(random.nextInt(200),
+                () -> traffic.log("tick", INFO).addAttributes(entry("thread.dump", "x".repeat(60))));
         repeat(random.nextInt(200), () -> traffic.log("cache hit", DEBUG));
         Sdk sdk = Sdk.values()[random.nextInt(2)];
         repeat(random.nextInt(50, 200), () -> traffic.child(traffic.request(sdk, "/healthz", 200), sdk, "/db", 200));
@@ -312,7 +316,8 @@ class SafeAdviceTest {
 
     /// Runs the output `vendor` of the page's first configuration that has one.
     private long sentWithExample(String page) throws Exception {
-        String example = Pattern.compile("(?s)```yaml\n(.*?)```").matcher(Files.readString(Path.of("docs", page + ".md")))
+        String example = Pattern.compile("(?s)```yaml\n(.*?)```")
+                .matcher(Files.readString(Path.of("docs", page + ".md")))
                 .results().map(found -> found.group(1)).filter(yaml -> yaml.contains("name: vendor")).findFirst()
                 .orElseThrow();
         Path file = Files.writeString(data.resolve("example.yaml"), example);

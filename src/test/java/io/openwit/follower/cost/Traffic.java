@@ -116,7 +116,8 @@ final class Traffic {
         int rows = logs.size() + spans.size();
         if (!logs.isEmpty()) {
             ExportLogsServiceRequest.Builder request =
-                    OtlpRequests.logs(logs.stream().map(LogRecord.Builder::build).toArray(LogRecord[]::new)).toBuilder();
+                    OtlpRequests.logs(logs.stream().map(LogRecord.Builder::build).toArray(LogRecord[]::new))
+                            .toBuilder();
             request.getResourceLogsBuilder(0).getResourceBuilder().addAllAttributes(resource);
             archive.append(Signal.LOGS, request.build());
         }

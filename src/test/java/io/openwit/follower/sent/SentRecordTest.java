@@ -65,6 +65,18 @@ class SentRecordTest {
     }
 
     @Test
+    void notesGoToANewFileAfterTheArchiveHasEvictedTheOpenOne() throws IOException {
+        try (SentRecordStore store = new SentRecordDirectory(disk, archive, VENDOR, random)) {
+            store.write(List.of(note(PASSED, 0, rows())));
+            disk.deleteTree(SentRecordDirectory.folderOf(archive, SentRecordDirectory.days(disk, archive).getFirst()));
+
+            store.write(List.of(note(PASSED, 1, rows())));
+        }
+
+        assertThat(read(VENDOR, 1).isPassed()).isTrue();
+    }
+
+    @Test
     void eachFlippedBitIsReportedAndNoTornEnd() throws IOException {
         try (SentRecordStore store = new SentRecordDirectory(disk, archive, VENDOR, random)) {
             for (int batch = 0; batch < 3; batch++) {

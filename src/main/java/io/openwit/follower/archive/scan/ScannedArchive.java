@@ -85,7 +85,7 @@ public sealed interface ScannedArchive {
             Optional<WalPosition> position = wal.followers().getOrDefault(ArchiveWriter.NAME, Optional.empty());
             return position.isPresent() ? wal.firstArrival(position.get())
                     : wal.released().contains(ArchiveWriter.NAME) ? OptionalLong.of(Long.MIN_VALUE)
-                    : OptionalLong.empty();
+                            : OptionalLong.empty();
         }
 
         @Override

@@ -112,7 +112,8 @@ class OmittedAttributesTest {
     void metricPointsKeepTheirAttributesAndAreNotOpened() throws Exception {
         Message request = OtlpRequests.metrics(Metric.newBuilder().setName("m").setGauge(Gauge.newBuilder()
                 .addDataPoints(NumberDataPoint.newBuilder().setTimeUnixNano(OtlpRequests.TIME).setAsInt(1)
-                        .addAttributes(entry("path", "/")))).build());
+                        .addAttributes(entry("path", "/"))))
+                .build());
         DecodedBatchRows rows = open(Signal.METRICS, new Reading(Signal.METRICS).read(request).seal().rows());
         OutputRowSelection selection = select("omit: [\"*\"]");
 
