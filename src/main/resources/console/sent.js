@@ -1,4 +1,4 @@
-// Whether the backend of each output has a trace.
+// Whether the backend of each output has confirmed a trace. It may still have dropped rows that it found too old.
 
 import * as api from './api.js';
 import {h, show} from './dom.js';
@@ -29,8 +29,8 @@ function outputs({rows, outputs: all}, traceId, otherBatches) {
   const count = (title, name) => [title, each => format.count(each[name]), 'number'];
   const columns = [
     ['Output', each => each.output],
-    ['Trace', each => badge(each.state.replace('_', ' '), LEVELS[each.state])],
-    count('Sent', 'sent'),
+    ['Trace', each => badge(each.state.replace('_', ' ').replace('sent', 'confirmed'), LEVELS[each.state])],
+    count('Confirmed', 'sent'),
     count('Left out', 'left_out'),
     count('Rejected', 'rejected'),
     count('Waiting or unknown', 'unknown'),

@@ -163,7 +163,7 @@ class ConsoleTest {
                 browser.sees("[data-stage=archive]", "reaches back");
                 saveInBothThemes("flow-with-output");
                 browser.run("open", capping.url("admin", "/") + "#/find?id=" + TRACE);
-                browser.sees(".badge", "partly sent");
+                browser.sees(".badge", "partly confirmed");
 
                 for (int call = 0; call < 2; call++) {
                     assertThat(
@@ -175,7 +175,7 @@ class ConsoleTest {
                         .containsExactly(List.of(MARKUP + " 1"), List.of(MARKUP + " 2"));
                 assertThat(backend.timesReceived()).as("batch ids").hasSize(2);
                 browser.run("reload");
-                browser.sees("tr:has-text('vendor') .badge.ok", "sent");
+                browser.sees("tr:has-text('vendor') .badge.ok", "confirmed");
                 browser.run("open", "about:blank");
             }
         }
