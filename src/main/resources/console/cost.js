@@ -9,6 +9,7 @@ import {remember} from './route.js';
 const REFRESH_MILLIS = 5000;
 const LINES = 10;
 const DRAFT_LINES = 12;
+const DRAFT_COLUMNS = 60;
 const PERIODS = [
   ['1h', 'last hour'],
   ['24h', 'last day'],
@@ -70,7 +71,7 @@ function question(submit, {from, output}, outputs, selects) {
   const showPresent = () => {
     present = Object.hasOwn(selects || {}, outputChoice.value) ? selects[outputChoice.value] : '';
     box.value = present;
-    box.rows = Math.min(DRAFT_LINES, present.split('\n').length + 1);
+    box.rows = Math.min(DRAFT_LINES, present.split('\n').length + 1 + Math.floor(present.length / DRAFT_COLUMNS));
   };
   outputChoice.addEventListener('change', showPresent);
   showPresent();
@@ -153,7 +154,8 @@ function bill(cost, output) {
   const line = (key, size) => ({key, ...size, share: size.bytes / cost.total.bytes, estimate: cost.read_share < 1});
   const lost = cost.errors_left_out.rows;
   const lines = [
-    output && line('has sent', cost.sent),
+    output && line(cost.sent_without_omit ? 'has sent, if it had this omit' : 'has sent', cost.sent),
+    output && cost.sent_without_omit && line('has sent, if it had no omit', cost.sent_without_omit),
     output && cost.sent_unknown.rows > 0 && line('not processed yet, or without a record', cost.sent_unknown),
     line('the node has received', cost.total),
     line('this selection would send', cost.would_send),
@@ -174,14 +176,16 @@ function bill(cost, output) {
 const suggestions = entries =>
   panel(
     'Suggestions',
-    entries.map(({title, yaml, bytes, share, errors}) => [
+    entries.map(({title, yaml, rows, bytes, share, errors}) => [
       h(
         'p',
         h('b', title[0].toUpperCase() + title.slice(1)),
-        `: saves ~${format.bytes(bytes)} (${format.percent(share)}), `,
-        errors > 0 ? `but drops ${format.plural(errors, 'error')}.` : 'and drops no errors.',
+        `: saves ~${format.bytes(bytes)} (${format.percent(share)})`,
+        rows > 0 && (errors > 0 ? `, but drops ${format.plural(errors, 'error')}` : ', and drops no errors'),
+        '.',
       ),
       code(yaml),
     ]),
     h('p.muted', 'The savings overlap. Put one into the draft, and count again.'),
+    h('p.muted', 'They spare errors by level, status and common words. Add any other sign of failure in your rows.'),
   );

@@ -141,10 +141,9 @@ final class ArchiveRestoreCommand extends Subcommand {
         try (ProgressBar bar = openBar("restoring", Unit.ROWS); Closer resources = Closer.create()) {
             ResendProgressPrinter report = new ResendProgressPrinter(ResendProgressPrinter.Source.ARCHIVE,
                     spec.commandLine(), Optional.of(bar), new SystemClocks());
-            ScannedArchive archive = open(selection, bar, resources);
             boolean hasEverything = output.isPresent()
-                    ? toOutput(archive, output.get(), selection, report, resources)
-                    : toStorage(archive, selection, report);
+                    ? toOutput(open(selection, bar, resources), output.get(), selection, report, resources)
+                    : toStorage(config(), open(selection, bar, resources), selection, report);
             return hasEverything ? ExitCode.DONE : ExitCode.FAILED;
         } catch (IOException e) {
             String same = times.absolute(selection);
@@ -266,9 +265,9 @@ final class ArchiveRestoreCommand extends Subcommand {
 
     // --- to storage
 
-    private boolean toStorage(ScannedArchive archive, ArchiveSelection part, ResendProgressPrinter report)
-            throws CommandException, ConfigException, IOException, InterruptedException {
-        HandoffConfig config = config();
+    private boolean toStorage(
+            HandoffConfig config, ScannedArchive archive, ArchiveSelection part, ResendProgressPrinter report)
+            throws CommandException, IOException, InterruptedException {
         FlightEndpoint address = config.endpoint();
         // By the name of each node in a bucket; a disk has the empty name.
         Map<String, RestoreBatchFilter> shares = new LinkedHashMap<>();
@@ -287,7 +286,9 @@ final class ArchiveRestoreCommand extends Subcommand {
         ArchiveRestore.Scope scope = (joined, batch) -> Objects
                 .requireNonNull(shares.get(archiveOptions.isBucket() ? ArchiveBucketReader.nodeOf(joined.place()) : ""))
                 .takes(joined, batch);
-        RestoreResult result = new ArchiveRestore(archive, part, ArchiveRestore.Asks.SELECTED_TIME, scope,
+        ArchiveRestore.Asks asks =
+                archiveOptions.isBucket() ? ArchiveRestore.Asks.UP_TO_ITS_END : ArchiveRestore.Asks.SELECTED_TIME;
+        RestoreResult result = new ArchiveRestore(archive, part, asks, scope,
                 ResendTarget.storage(config, clocks).checked(), clocks)
                 .toStorage(address, disk, state == null ? usual : state, report::resume);
         shares.forEach((node, filter) -> filter.leftOut()

@@ -129,8 +129,9 @@ final class RowFetchOptions {
                 + " bytes, for output " + request.output().name()
                 + (leftOut ? "; " + found.sentBefore() + " rows were already sent" : ""));
         found.rejected().forEach(rows -> command.tell("not confirmed: " + rows + " are dead letters, or were in"
-                + " requests of which the backend has rejected a part. When the backend accepts such rows, --left-out"
-                + " --rejected sends them all again, also those that it had taken or that a redrive has sent"));
+                + " requests of which the backend has rejected a part. When the backend accepts such rows, redrive"
+                + " those that `deadletter ls` shows. Otherwise --left-out --rejected sends them all again, also those"
+                + " that the backend had taken or that a redrive has sent"));
         found.ahead().stream().reduce(ArrivalTimes.Range::plus).ifPresent(rows -> command.say(
                 "not sent: " + rows + ", because the output has not processed them yet; repeat the command later"));
         found.unknown().forEach(rows -> command.tell(isBucket
@@ -139,7 +140,9 @@ final class RowFetchOptions {
                         + " caught up, or give the node's data directory, which knows the backlog"
                 : "missing: no record says what the output has sent of " + rows + "; they are not sent. A restore of"
                         + " that time range with --all-rows sends them, including those that the backend already has"));
-        if (isBucket && request.part().toArrivalNanos() > new SystemClocks().wallNanos() - archive.delay().toNanos()) {
+        long now = new SystemClocks().wallNanos();
+        if (isBucket && request.part().toArrivalNanos() > now - archive.delay().toNanos()
+                && request.part().touches(ArchiveSelection.dayOf(now))) {
             command.say("not sent: rows that a node has not uploaded yet, normally those of the last minute;"
                     + " repeat the command later");
         }

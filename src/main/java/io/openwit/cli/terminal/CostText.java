@@ -34,13 +34,14 @@ public final class CostText {
         report.wouldSendBy().orElse(report.by())
                 .forEach((name, largest) -> table(subject + "by " + wordsOf(name), largest, CostText::keyOf, lines));
         if (!report.suggestions().isEmpty()) {
-            lines.addAll(List.of("", "suggestions for select; the savings overlap, so paste one and ask again"));
+            lines.addAll(List.of("", "suggestions for select; the savings overlap, so paste one and ask again",
+                    "they spare errors by level, status and common words; add any other sign of failure in your rows"));
         }
         for (Suggestion entry : report.suggestions()) {
-            lines.add(String.format(Locale.ROOT, "  # %s: saves ~%s (%s), %s", entry.title(),
+            lines.add(String.format(Locale.ROOT, "  # %s: saves ~%s (%s)%s", entry.title(),
                     entry.rows() > 0 ? sizeOf(new Total(entry.rows(), entry.bytes()))
                             : UnitFormat.bytes((double) entry.bytes()),
-                    UnitFormat.percent(entry.share()), droppedErrors(entry.errors())));
+                    UnitFormat.percent(entry.share()), entry.rows() > 0 ? droppedErrors(entry.errors()) : ""));
             entry.yaml().lines().forEach(line -> lines.add("  " + line));
         }
         return lines;
@@ -51,8 +52,12 @@ public final class CostText {
                 .map(total -> String.format(Locale.ROOT, "; it is unknown whether it has sent %,d more rows",
                         total.rows()))
                 .orElse("");
+        String whole = report.sentWithoutOmit()
+                .map(total -> " if it had this omit, or " + UnitFormat.bytes((double) total.bytes())
+                        + " if it had none")
+                .orElse("");
         return List.of(
-                "the output has sent " + shareOf(report.sent().orElseThrow(), report) + unknown,
+                "the output has sent " + shareOf(report.sent().orElseThrow(), report) + whole + unknown,
                 "the node has received " + received,
                 "with this select, the output would send " + shareOf(report.wouldSend().orElseThrow(), report),
                 String.format(Locale.ROOT, "it would leave out %,d error logs and failed spans",
@@ -61,8 +66,8 @@ public final class CostText {
 
     private static String droppedErrors(long errors) {
         return errors == 0
-                ? "and drops no errors"
-                : String.format(Locale.ROOT, "but drops %,d %s", errors, errors == 1 ? "error" : "errors");
+                ? ", and drops no errors"
+                : String.format(Locale.ROOT, ", but drops %,d %s", errors, errors == 1 ? "error" : "errors");
     }
 
     private static void table(String title, List<Line> largest, Function<Line, String> label, List<String> into) {

@@ -100,6 +100,12 @@ public final class ArchiveReader {
         return timeAfter("(" + EXPIRED_BEFORE + "|" + EVICTED_BEFORE + ")");
     }
 
+    /// Whether the size limit was the cause of [#deletedBefore], so that the rows had not expired.
+    public boolean hasEvicted() throws IOException {
+        OptionalLong evicted = timeAfter(EVICTED_BEFORE);
+        return evicted.isPresent() && evicted.equals(deletedBefore());
+    }
+
     /// The latest time in the names that begin with this regular expression.
     OptionalLong timeAfter(String prefix) throws IOException {
         return disk.listIfExists(dir).stream().filter(name -> name.matches(prefix + "[0-8]?\\d{1,18}"))

@@ -12,9 +12,11 @@ import java.util.stream.Stream;
 /// @param total all rows that have arrived; `largest` and `by` break them down
 /// @param largest the largest lines of the dimensions that name a kind of row or a key
 /// @param by the largest lines of each dimension
-/// @param wouldSend by the selection of the output; like the next six, empty without an output
+/// @param wouldSend by the selection of the output; like the next seven, empty without an output
 /// @param wouldSendLargest as `largest`, and `wouldSendBy` as `by`, for the rows as the output would send them
-/// @param sent what the sent record shows
+/// @param sent what the sent record shows, with the selection's `omit`
+/// @param sentWithoutOmit the same rows with all attributes, if the selection has an `omit`; the record does not say
+///     which attributes the output has omitted
 /// @param sentUnknown rows about which the record says nothing, or not yet
 /// @param errorsLeftOut error logs and failed spans that the selection would leave out
 /// @param errorsLeftOutBy their log patterns and span names
@@ -23,14 +25,15 @@ import java.util.stream.Stream;
 public record CostReport(
         Optional<String> from, Optional<String> to, double readShare, Total total, List<Line> largest,
         Map<String, List<Line>> by, Optional<Total> wouldSend, Optional<List<Line>> wouldSendLargest,
-        Optional<Map<String, List<Line>>> wouldSendBy, Optional<Total> sent, Optional<Total> sentUnknown,
-        Optional<Total> errorsLeftOut, Optional<List<Line>> errorsLeftOutBy, List<Suggestion> suggestions,
+        Optional<Map<String, List<Line>>> wouldSendBy, Optional<Total> sent, Optional<Total> sentWithoutOmit,
+        Optional<Total> sentUnknown, Optional<Total> errorsLeftOut, Optional<List<Line>> errorsLeftOutBy,
+        List<Suggestion> suggestions,
         List<String> missing, List<String> notes) {
 
     /// This report with further suggestions and notes.
     public CostReport with(List<Suggestion> moreSuggestions, List<String> moreNotes) {
         return new CostReport(from, to, readShare, total, largest, by, wouldSend, wouldSendLargest, wouldSendBy, sent,
-                sentUnknown, errorsLeftOut, errorsLeftOutBy,
+                sentWithoutOmit, sentUnknown, errorsLeftOut, errorsLeftOutBy,
                 Stream.concat(suggestions.stream(), moreSuggestions.stream()).toList(), missing,
                 Stream.concat(notes.stream(), moreNotes.stream()).toList());
     }

@@ -69,6 +69,7 @@ public final class CostScan {
         private final SentRecord record;
         private final CostBreakdown wouldSend = new CostBreakdown();
         private final RowTally sent = new RowTally();
+        private final RowTally sentWithoutOmit = new RowTally();
         private final RowTally unknown = new RowTally();
         private final RowTally errorsLeftOut = new RowTally();
         private final LargestKeys errors = new LargestKeys("error", CostBreakdown.MAX_KEYS);
@@ -84,7 +85,8 @@ public final class CostScan {
             if (!sending.counted().isEmpty()) {
                 wouldSend.add(sending);
             }
-            BitSet lost = (BitSet) all.errors().clone();
+            BitSet lost =
+                    selection.takes(joined.tenant(), joined.signal()) ? (BitSet) all.errors().clone() : new BitSet();
             lost.andNot(sending.counted());
             errorsLeftOut.addAll(all, lost);
             all.only(lost, all.sizes()).countByKind(errors);
@@ -98,6 +100,10 @@ public final class CostScan {
             }
             sent.addAll(confirmed.equals(sending.counted()) ? sending
                     : all.only(confirmed, meter.measure(sending.rows(), joined.parts(), confirmed)), confirmed);
+            if (omits()) {
+                sentWithoutOmit.addAll(
+                        all.only(confirmed, meter.measure(all.rows(), joined.parts(), confirmed)), confirmed);
+            }
             return sending;
         }
     }
@@ -113,6 +119,10 @@ public final class CostScan {
     private PredictedOutput newOutput() {
         return new PredictedOutput(selection, Optional.empty(),
                 own -> new PredictedTraces(own, request.maxTraces, random, clocks), meter, clocks);
+    }
+
+    private boolean omits() {
+        return !selection.omitted().keys().isEmpty();
     }
 
     private void noteMissing(String line) {
@@ -204,20 +214,25 @@ public final class CostScan {
             received.add(all);
             candidates.add(all, draft.isPresent() ? draft.get().add(joined, all) : all);
         });
-        lacked.lost().forEach(this::noteMissing);
-        lacked.notReached().ifPresent(this::noteMissing);
+        lacked.skipped().forEach(this::noteMissing);
+        // A healthy archive may begin later than the selected time, and an idle bucket ends earlier.
+        List<String> notes = new ArrayList<>();
+        lacked.deleted().ifPresent(notes::add);
+        lacked.notReached().ifPresent(notes::add);
         RowTally total = received.total;
         double scale = unreadRows == 0 ? 1 : 1 + (double) unreadRows / Math.max(1, total.rows);
         Optional<LongSummaryStatistics> times = Optional.of(arrivals).filter(own -> own.getCount() > 0);
         Optional<CostBreakdown> wouldSend = draft.map(own -> own.wouldSend);
+        notes.addAll(notes(wouldSend.orElse(received).logsWithoutLevel(), scale));
         return new CostReport(
                 times.map(own -> ArchiveScan.timeOf(own.getMin())), times.map(own -> ArchiveScan.timeOf(own.getMax())),
                 1 / scale, total.total(scale), received.largest(scale), received.lines(scale),
                 wouldSend.map(own -> own.total.total(scale)), wouldSend.map(own -> own.largest(scale)),
                 wouldSend.map(own -> own.lines(scale)), draft.map(own -> own.sent.total(scale)),
+                draft.filter(_ -> omits()).map(own -> own.sentWithoutOmit.total(scale)),
                 draft.map(own -> own.unknown.total(scale)), draft.map(own -> own.errorsLeftOut.total(scale)),
                 draft.map(own -> own.errors.lines(CostBreakdown.LINES, total, scale, false)), List.of(),
-                List.copyOf(missing), notes(wouldSend.orElse(received).logsWithoutLevel(), scale));
+                List.copyOf(missing), notes);
     }
 
     private List<String> notes(long logsWithoutLevel, double scale) {
@@ -230,9 +245,6 @@ public final class CostScan {
             notes.add(String.format(Locale.ROOT, "Logs without a level: %,d. They may be errors, so the suggestions"
                     + " keep them. `normalisation.parse` can read the level from the line.",
                     Math.round(logsWithoutLevel * scale)));
-        }
-        if (!selection.omitted().keys().isEmpty()) {
-            notes.add("The bytes that the output has sent are counted as if it had always had this `omit`.");
         }
         return notes;
     }

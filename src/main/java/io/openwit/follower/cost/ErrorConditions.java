@@ -1,5 +1,8 @@
 package io.openwit.follower.cost;
 
+import static java.util.stream.Collectors.joining;
+
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -12,8 +15,6 @@ final class ErrorConditions {
     /// Source: OpenTelemetry semantic conventions for HTTP, the stable name and the former one.
     private static final String HTTP_STATUS = "attributes['http.response.status_code'], attributes['http.status_code']";
 
-    static final String ERROR_LEVEL = "severity >= 17";
-
     static final List<String> FAILED_SPAN =
             List.of("status_code = 2", "exception_type is not null", "coalesce(" + HTTP_STATUS + ") >= 500");
 
@@ -21,18 +22,21 @@ final class ErrorConditions {
     static final List<String> PASSED_HEALTH_CHECK = List.of(
             "parent_span_id is null and coalesce(status_code, 0) != 2",
             "coalesce(" + HTTP_STATUS + ", '200') < 400",
-            "split_part(split_part(coalesce(attributes['url.path'], attributes['http.target'],"
-                    + " attributes['http.route'], name), '?', 1), '/', -1)\n    in ('health', 'healthz', 'healthcheck',"
-                    + " 'ready', 'readyz', 'readiness', 'live', 'livez', 'liveness', 'ping')");
+            "regexp_matches(coalesce(attributes['url.path'], attributes['http.target'], attributes['http.route'],"
+                    + " name), '^(GET )?(/actuator|/q|/-|/health)*/((api/)?health(z|y|check)?|ready|readyz|readiness"
+                    + "|live|livez|liveness|ping)(\\?|$)')");
+
+    private static final List<String> FAILURE_WORDS = List.of("error", "exception", "fail", "fatal", "panic");
 
     /// Many access logs have one level for all requests, and the pattern of a line lacks its status.
     private static final List<String> FAILURE_IN_LOG = List.of(
             "coalesce(" + HTTP_STATUS + ", attributes['status'], attributes['status_code'], '') like '5%'",
-            "coalesce(attributes['exception.type'], attributes['error.type'], attributes['error']) is not null",
-            "contains(body, 'error') or contains(body, 'ERROR') or contains(body, 'Exception')"
-                    + " or contains(body, 'fail')",
+            anyNotNull("exception.type", "exception.message", "exception.stacktrace"),
+            anyNotNull("error", "error.type", "error.message", "err", "err.message"),
+            FAILURE_WORDS.stream().map(word -> "contains(lower(body), '" + word + "')").collect(joining(" or ")),
             // The first pattern begins with a literal, so it rules out most lines many times as fast as the second.
-            "regexp_matches(body, '5\\d\\d\\b') and regexp_matches(body, '(^|[^\\w.])5\\d\\d\\b')");
+            // A colour code ends with a digit and an `m`.
+            "regexp_matches(body, '5\\d\\d\\b') and regexp_matches(body, '(^|[^\\w.]|\\dm)5\\d\\d\\b')");
 
     /// The highest level that a suggestion leaves out.
     enum Level {
@@ -52,14 +56,24 @@ final class ErrorConditions {
     private ErrorConditions() {}
 
     /// The logs that are above a level, have no level, or tell of a failure.
-    static List<String> logsAbove(Level level) {
-        return Stream.concat(Stream.of("severity >= " + level.nextSeverity,
-                "coalesce(severity, 0) < 1 and lower(coalesce(severity_text, '')) not in (" + level.names + ")"),
-                FAILURE_IN_LOG.stream()).toList();
+    ///
+    /// @param resultKeys further attributes that may tell of a failure; they need no quoting
+    static List<String> logsAbove(Level level, List<String> resultKeys) {
+        List<String> terms = new ArrayList<>(List.of("severity >= " + level.nextSeverity,
+                "coalesce(severity, 0) < 1 and lower(coalesce(severity_text, '')) not in (" + level.names + ")"));
+        terms.addAll(FAILURE_IN_LOG);
+        resultKeys.forEach(key -> terms.add("regexp_matches(coalesce(attributes['" + key + "'], ''), '(?i)^5\\d\\d$|"
+                + String.join("|", FAILURE_WORDS) + "')"));
+        return terms;
+    }
+
+    private static String anyNotNull(String... keys) {
+        return Stream.of(keys).map(key -> "attributes['" + key + "']")
+                .collect(joining(", ", "coalesce(", ") is not null"));
     }
 
     /// The terms, each on a line of its own.
     static String anyOf(Stream<String> terms) {
-        return terms.collect(Collectors.joining("\n    or "));
+        return terms.collect(joining("\n    or "));
     }
 }

@@ -5,6 +5,7 @@ import io.openwit.follower.archive.scan.ArchiveScan.Part;
 import io.openwit.follower.handoff.select.MinSeverityCondition;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
+import io.openwit.wire.condition.Condition;
 import io.openwit.wire.condition.OperandValue;
 import io.openwit.wire.condition.ValueExpression;
 import java.util.BitSet;
@@ -52,6 +53,12 @@ record MeasuredRows(DecodedBatchRows rows, List<Part> parts, BitSet counted, int
     /// Some of these rows, with other sizes.
     MeasuredRows only(BitSet some, int[] theirSizes) {
         return new MeasuredRows(rows, parts, some, theirSizes, errors);
+    }
+
+    MeasuredRows meeting(Condition condition) {
+        BitSet some = new BitSet();
+        counted.stream().filter(condition.on(rows)).forEach(some::set);
+        return only(some, sizes);
     }
 
     /// Adds each row to the line of its log pattern, or else of its name.

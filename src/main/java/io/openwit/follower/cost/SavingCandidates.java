@@ -4,7 +4,6 @@ import io.openwit.base.model.Signal;
 import io.openwit.follower.cost.ErrorConditions.Level;
 import io.openwit.wire.condition.Condition;
 import java.time.Duration;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
@@ -18,6 +17,7 @@ final class SavingCandidates {
     private static final double DOMINANT_SHARE = 0.1;
     private static final double LARGE_SHARE = 0.02;
     private static final int MAX_OMITTED = 5;
+    private static final int MAX_RESULT_KEYS = 8;
 
     /// An attribute with fewer bytes beside its key may be a flag or a code that tells whether a request has failed.
     private static final int MIN_OMITTED_BYTES = 24;
@@ -32,7 +32,7 @@ final class SavingCandidates {
 
     private static final Condition DOUBTFUL = Condition.parse(Signal.LOGS,
             "trace_id is not null and coalesce(severity, 0) < 17 and ("
-                    + ErrorConditions.anyOf(ErrorConditions.logsAbove(Level.WARN).stream()) + ")");
+                    + ErrorConditions.anyOf(ErrorConditions.logsAbove(Level.WARN, List.of()).stream()) + ")");
 
     /// `omit` reads no `*` in such a key, and YAML needs no quotes for it.
     private static final Pattern PLAIN_KEY = Pattern.compile("[A-Za-z][\\w./-]*");
@@ -48,10 +48,17 @@ final class SavingCandidates {
             "url|uri|route|target|endpoint|method|operation|otel|openwit|telemetry|sampling"));
 
     /// `code.file.path` is a place in the source, whereas `exit_code` is a result and `request_path` a request.
-    private static final Pattern NEEDED_KEY = Pattern.compile("(?i).*code|(?!.*(file|executable)).*path|(.*\\W)?user");
+    /// Shippers put a line's text under the last names.
+    private static final Pattern NEEDED_KEY = Pattern.compile("(?i).*code|(?!.*(file|executable)).*path|(.*\\W)?user"
+            + "|(.*\\W)?(text|statement)|log|line|body|content|log.record.original");
+
+    /// The keys of the HTTP conventions are in each suggestion anyway.
+    private static final Pattern RESULT_KEY = Pattern.compile("(?i)(?!http\\.).*(status|code|result|outcome|state)");
+    private static final Condition HAS_BODY = Condition.parse(Signal.LOGS, "body != ''");
 
     private final LargestKeys patterns = new LargestKeys("log_pattern", CostBreakdown.MAX_KEYS);
     private final LargestKeys keys = new LargestKeys("key", CostBreakdown.MAX_KEYS);
+    private final LargestKeys keysOfLogs = new LargestKeys("key", CostBreakdown.MAX_KEYS);
     private long sentBytes;
     private long minute = Long.MIN_VALUE;
     private long doubtfulInMinute;
@@ -61,15 +68,15 @@ final class SavingCandidates {
     void add(MeasuredRows all, MeasuredRows sent) {
         sentBytes += sent.bytes();
         if (all.rows().signal() != Signal.METRICS) {
-            sent.countKeys(keys);
+            // A log without a body has its message in an attribute.
+            (all.rows().signal() == Signal.LOGS ? sent.meeting(HAS_BODY) : sent).countKeys(keys);
             sent.countResourceKeys(keys);
         }
         if (all.rows().signal() != Signal.LOGS) {
             return;
         }
-        BitSet whole = new BitSet();
-        sent.counted().stream().filter(WHOLE_INFO_LINE.on(sent.rows())).forEach(whole::set);
-        sent.only(whole, sent.sizes()).countByKind(patterns);
+        sent.countKeys(keysOfLogs);
+        sent.meeting(WHOLE_INFO_LINE).countByKind(patterns);
         IntPredicate isDoubtful = DOUBTFUL.on(all.rows());
         all.parts().forEach(part -> {
             long own = part.batch().arrivalNanos() / MINUTE_NANOS;
@@ -92,6 +99,13 @@ final class SavingCandidates {
     Optional<String> dominantPattern() {
         return withShare(patterns, DOMINANT_SHARE).map(pattern -> pattern.key)
                 .filter(key -> key.codePoints().count() < MAX_PATTERN_CHARS && WORD.matcher(key).find()).findFirst();
+    }
+
+    /// The attributes of logs whose names suggest that they tell how a request has ended.
+    List<String> resultKeys() {
+        return keysOfLogs.largest(CostBreakdown.MAX_KEYS).stream().map(entry -> entry.key)
+                .filter(PLAIN_KEY.asMatchPredicate().and(RESULT_KEY.asMatchPredicate())).limit(MAX_RESULT_KEYS)
+                .sorted().toList();
     }
 
     /// The largest first.

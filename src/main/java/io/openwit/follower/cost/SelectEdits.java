@@ -1,7 +1,6 @@
 package io.openwit.follower.cost;
 
 import static io.openwit.follower.cost.ErrorConditions.anyOf;
-import static io.openwit.follower.cost.ErrorConditions.logsAbove;
 import static java.util.stream.Collectors.joining;
 
 import io.openwit.base.model.Signal;
@@ -64,7 +63,7 @@ final class SelectEdits {
                 .ifPresent(isOther -> offer(edits,
                         () -> where("leave out a dominant log line", Stream.of(isOther, IN_TRACE), Level.INFO)));
         if (present.caps().isEmpty()) {
-            edits.add(cap());
+            offer(edits, this::cap);
         }
         if (present.dropping().isEmpty()) {
             Condition passed =
@@ -100,18 +99,22 @@ final class SelectEdits {
                 where.entrySet().stream().map(each -> new WhereCondition(each.getKey(), each.getValue())));
     }
 
-    /// Errors have an entry of their own, because the groups of one entry are merged when there are too many.
+    /// It counts no errors, because the first ones of an incident may have the pattern of those that are always there.
     private Edit cap() {
         // Kept traces are exempt from a cap.
         Stream<String> spared =
                 Stream.concat(Stream.of(IN_TRACE).filter(_ -> keeping.isEmpty()), logsAbove(Level.WARN).stream());
         List<String> by = List.of("service_name", "severity", "log_pattern(body)");
-        List<String> counted = List.of(ErrorConditions.ERROR_LEVEL, "not (" + anyOf(spared) + ")");
-        String entry = "\n  - {signal: logs, by: " + by + ", per_minute: " + LOGS_PER_MINUTE + ", where: ";
+        String counted = "not (" + anyOf(spared) + ")";
         return edit("rate-limit repeated log lines",
-                counted.stream().map(where -> entry + quoted(where) + "}").collect(joining("", "cap:", "")), List.of(),
-                counted.stream().map(where -> new RowCap(Signal.LOGS, Optional.of(Condition.parse(Signal.LOGS, where)),
+                "cap:\n  - {signal: logs, by: " + by + ", per_minute: " + LOGS_PER_MINUTE + ", where: "
+                        + quoted(counted) + "}",
+                List.of(), Stream.of(new RowCap(Signal.LOGS, Optional.of(Condition.parse(Signal.LOGS, counted)),
                         by.stream().map(key -> ValueExpression.ofKey(Signal.LOGS, key)).toList(), LOGS_PER_MINUTE)));
+    }
+
+    private List<String> logsAbove(Level level) {
+        return ErrorConditions.logsAbove(level, candidates.resultKeys());
     }
 
     /// Each edit that leaves out traces also keeps those with an error.
@@ -172,7 +175,7 @@ final class SelectEdits {
     /// A text in the double quotes of YAML, which reads an indented line break as a blank. The configuration would take
     /// `${` for a variable.
     private static String quoted(String text) {
-        return Pattern.compile("(?!\n {4}(or|and|in) )[\"\\\\\\p{C}\\p{Zl}\\p{Zp}]").matcher(text.replace("${", "$${"))
+        return Pattern.compile("(?!\n {4}(or|and) )[\"\\\\\\p{C}\\p{Zl}\\p{Zp}]").matcher(text.replace("${", "$${"))
                 .replaceAll(found -> Matcher.quoteReplacement(switch (found.group()) {
                     case "\"", "\\" -> "\\" + found.group();
                     default -> "\\U%08x".formatted(found.group().codePointAt(0));

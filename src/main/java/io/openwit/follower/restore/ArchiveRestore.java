@@ -20,6 +20,7 @@ import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -51,11 +52,13 @@ public final class ArchiveRestore {
 
     /// The time that the archive must have.
     public enum Asks {
-        /// That of the selection. A selection without a time asks for what the archive has, from end to end.
+        /// That of the selection. A selection without a time ends where the archive ends.
         SELECTED_TIME,
 
         /// Likewise, but a selection without a time ends now.
         UP_TO_NOW,
+        /// Likewise, but a selection without an end ends where the archive ends, because its node may be lost.
+        UP_TO_ITS_END,
         NO_TIME
     }
 
@@ -127,13 +130,16 @@ public final class ArchiveRestore {
                     resend.run(loop -> read(ArchivedRows.Observer.NONE, loop)), List.of(), Optional.empty());
         }
         boolean isOnDisk = archive instanceof ScannedArchive.OnDisk;
-        boolean asksForEnd = part.fromArrivalNanos() != Long.MIN_VALUE || part.toArrivalNanos() != Long.MAX_VALUE
+        boolean asksForEnd = part.toArrivalNanos() != Long.MAX_VALUE
+                || part.fromArrivalNanos() != Long.MIN_VALUE && asks != Asks.UP_TO_ITS_END
                 || isOnDisk && (asks == Asks.UP_TO_NOW || part.day().isPresent());
         MissingTimes times = new MissingTimes(archive, part,
                 isOnDisk && asksForEnd ? awaitArchive() : clocks.wallNanos() - archive.delay().toNanos());
         ResendProgress counts = resend.run(loop -> read(times, loop));
-        RestoreResult result = new RestoreResult(counts, times.lost(), times.notReached().filter(_ -> !asksForEnd));
-        return result.lacking(times.notReached().filter(_ -> asksForEnd).stream().toList());
+        List<String> missing = new ArrayList<>(times.skipped());
+        times.deleted().ifPresent(missing::addFirst);
+        times.notReached().filter(_ -> asksForEnd).ifPresent(missing::add);
+        return new RestoreResult(counts, missing, times.notReached().filter(_ -> !asksForEnd));
     }
 
     /// Gives a healthy archive the time to take the batches that have arrived so far.

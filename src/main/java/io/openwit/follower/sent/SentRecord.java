@@ -137,6 +137,10 @@ public final class SentRecord {
                 read(file, place.slot).ifPresent(files::add);
             }
         }
+        if (files.stream().anyMatch(file -> file.isDamaged)) {
+            // The lost notes may be those of rows that the other files show as left out.
+            return Map.of();
+        }
         files.sort(Comparator.comparing(file -> !hasAccount(file.owner.orElseThrow())));
         Map<BatchId, Notes> batches = new HashMap<>();
         slotBytes = 0;
@@ -180,7 +184,8 @@ public final class SentRecord {
             throw new IOException(file.place() + ": " + FailureText.of(e), e);
         }
         if (content.isDamaged && content.owner.map(this::isOwn).orElse(true)) {
-            damages.accept(file.place() + ": the rest of the record of sent rows cannot be read");
+            damages.accept(file.place() + ": the record of sent rows is damaged, so its five minutes count as unknown");
+            return Optional.of(content);
         }
         return content.owner.filter(this::isOwn).map(_ -> content);
     }

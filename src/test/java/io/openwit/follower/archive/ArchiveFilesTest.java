@@ -504,7 +504,8 @@ class ArchiveFilesTest {
         }
 
         assertThat(unsent).isEmpty();
-        assertThat(times.lost()).singleElement().asString().contains("lacks the time before");
+        assertThat(times.skipped()).isEmpty();
+        assertThat(times.deleted()).get().asString().contains("lacks the time before");
     }
 
     private static final Acknowledge PER_BATCH = Acknowledge.PER_BATCH;

@@ -123,6 +123,16 @@ class OutputCostTest {
     }
 
     @Test
+    void errorsOfASignalThatTheOutputDoesNotTakeAreNotLeftOutByItsSelect() throws Exception {
+        traffic.log("refused", Traffic.ERROR);
+        traffic.sendTo(archive);
+        Path file = Path.of(archive.draft(""));
+        Files.writeString(file, Files.readString(file) + "  signals: [traces]\n");
+
+        assertThat(archive.cost("--config", file.toString()).errorsLeftOut().orElseThrow().rows()).isZero();
+    }
+
+    @Test
     void answerBeginsWithSentAgainstReceivedAndBreaksDownWhatIsSent() throws Exception {
         traffic.resource.add(entry("process.command_args", "java -jar shop.jar"));
         IntStream.range(0, 30).forEach(n -> traffic.log(n < 20 ? "polled" : "served", n < 20 ? DEBUG : INFO)

@@ -178,6 +178,55 @@ class SafeAdviceTest {
     }
 
     @Test
+    void noSuggestionLimitsErrorsHoweverManyThereAre() throws Exception {
+        repeat(600, () -> traffic.log(Shape.ACCESS_LINE, ERROR, 404));
+        traffic.sendTo(archive);
+
+        assertThat(archive.cost().suggestions()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "request completed | res.statusCode | 200 | request completed | res.statusCode | 500",
+        "job finished | outcome | ok | job finished | outcome | Failed",
+        "job finished result=ok | job | 7 | job finished result=FAILED | job | 7",
+        "GET /o/1 \033[32m200\033[0m ms | job | 7 | GET /o/1 \033[31m500\033[0m ms | job | 7",
+        "request completed | job | 7 | request completed | err | reset",
+        "request completed | job | 7 | request completed | exception.message | reset"})
+    void failureThatIsLoggedAtInfoArrives(
+            String calm, String calmKey, String calmValue, String failed, String key, String value) throws Exception {
+        repeat(600, () -> traffic.log(calm, INFO).addAttributes(entry(calmKey, calmValue)));
+        traffic.sendTo(archive);
+        String where = suggested("where:\n");
+        String cap = suggested("cap:");
+
+        repeat(20, () -> traffic.log(failed, INFO).addAttributes(entry(key, value)));
+        traffic.sendTo(archive);
+
+        assertThat(sentWith(where)).isEqualTo(20);
+        assertThat(sentWith(cap)).isEqualTo(100 + 20);
+    }
+
+    @Test
+    void attributeThatHoldsTheMessageIsNotSuggested() throws Exception {
+        repeat(50, () -> traffic.log("", INFO).addAttributes(entry("output", "x".repeat(200))));
+        repeat(50, () -> traffic.log("polled", INFO).addAttributes(entry("log", "x".repeat(200))));
+        traffic.sendTo(archive);
+
+        assertThat(archive.cost().suggestions()).map(Suggestion::yaml).noneMatch(yaml -> yaml.startsWith("omit"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(Sdk.class)
+    void requestWhosePathOnlyEndsLikeAHealthCheckArrives(Sdk sdk) throws Exception {
+        Stream.of("/healthz", "/actuator/health/liveness", "/-/ready", "/orders/7/ready", "/streams/live")
+                .forEach(path -> repeat(20, () -> traffic.request(sdk, path, 200)));
+        traffic.sendTo(archive);
+
+        assertThat(sentWith(suggested("drop_traces:"))).isEqualTo(40);
+    }
+
+    @Test
     void logsWithoutALevelAreCountedAndGetNoSuggestion() throws Exception {
         repeat(300, () -> traffic.log("2026-12-30 22:52:14 ERROR pool: connection 4 refused", 0));
         repeat(300, () -> traffic.log("pool: connection 4 refused", 0));

@@ -428,8 +428,7 @@ class ArchiveToOutputRestorerTest {
         assertThat(restore(1, "--left-out").errors()).contains("has not reached");
         assertThat(restore(0).out()).contains("note: the archive has not reached");
         Ended cost = Ended.openwit(dir, "cost", data.toString(), "--from", "2026-11-24 10:00:01");
-        assertThat(cost.out()).doesNotContain("no rows have arrived");
-        assertThat(cost.errors()).contains("has not reached");
+        assertThat(cost.out()).doesNotContain("no rows have arrived").contains("has not reached");
     }
 
     @Test
@@ -509,13 +508,46 @@ class ArchiveToOutputRestorerTest {
         append(ACME, "b");
         archive();
         long second = Instant.parse("2026-11-24T10:00:01Z").getEpochSecond() * 1_000_000_000L;
-        Files.createFile(data.resolve("archive/evicted-before-" + second));
+        Files.createFile(data.resolve("archive/expired-before-" + second));
 
         assertThat(restore(1, "--from", "2026-11-24 10:00").errors())
                 .contains("lacks the time before 2026-11-24T10:00:01Z");
         restore(1, "--day", "2026-11-24");
+        restore(1, "--to", "2026-11-24T10:00:01Z");
         restore(0, "--from", "2026-11-24T10:00:01Z");
         restore(0);
+    }
+
+    @Test
+    void aRestoreWithoutATimeAsksForRowsThatWereEvictedBeforeTheyExpired() throws Exception {
+        append(ACME, "a");
+        archive();
+        append(ACME, "b");
+        archive();
+        long second = Instant.parse("2026-11-24T10:00:01Z").getEpochSecond() * 1_000_000_000L;
+        Files.createFile(data.resolve("archive/evicted-before-" + second));
+
+        assertThat(restore(1).errors()).contains("lacks the time before 2026-11-24T10:00:01Z");
+        restore(0, "--from", "2026-11-24T10:00:01Z");
+        Ended cost = Ended.openwit(dir, "cost", data.toString(), "--from", "2026-11-24 10:00");
+        assertThat(cost.out()).contains("lacks the time before 2026-11-24T10:00:01Z");
+        assertThat(cost.code()).isZero();
+    }
+
+    @Test
+    void theBucketOfALostNodeRefillsStorageUpToItsEnd() throws Exception {
+        append(ACME, "a");
+        archive();
+        ObjectUrl bucket = ObjectUrl.of(Files.createDirectories(dir.resolve("bucket")));
+        TestUploads.upload(data.resolve("archive"), bucket, clocks);
+
+        try (FakeStorage storage = new FakeStorage(0)) {
+            Ended ended = Ended.openwit(dir, "archive", "restore", bucket.toString(), "--from", "2026-11-24 09:00",
+                    "--endpoint", "grpc://127.0.0.1:" + storage.port(), "--state", dir.resolve("state").toString());
+
+            assertThat(ended.code()).as(ended.errors()).isZero();
+            assertThat(ended.out()).contains("1 answered", "note: the bucket has no rows that arrived from");
+        }
     }
 
     @Test
@@ -559,6 +591,7 @@ class ArchiveToOutputRestorerTest {
                 .doesNotContain("--all-rows");
         assertThat(restore(1, "--dry-run", "--from", "2026-11-24 09:00").errors())
                 .contains("the bucket has no rows that arrived from 2026-11-24T10:00:00.001Z on");
+        restore(1, "--dry-run", "--to", "2026-11-20 00:00");
         restore(0, "--dry-run", "--from", "2026-11-24 09:00", "--to", "2026-11-24T10:00:00.001Z");
         assertThat(backend.requests()).isEmpty();
     }

@@ -77,6 +77,21 @@ class SentRecordTest {
     }
 
     @Test
+    void noRowCountsAsLeftOutIfTheFileOfABackfillIsDamaged() throws IOException {
+        write(VENDOR.asRestore(), note(TAKEN, 1, rows(1)));
+        Path file = SentRecordDirectory.pathOf(archive,
+                SentRecordDirectory.names(disk, archive, SentRecordDirectory.days(disk, archive).getFirst())
+                        .getFirst());
+        write(VENDOR, note(TAKEN, 1, rows(0)), note(PASSED, 1, rows()));
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[bytes.length - 2] ^= 1;
+        Files.write(file, bytes);
+
+        assertThat(read(VENDOR, 1).isPassed()).isFalse();
+        assertThat(damages).isNotEmpty();
+    }
+
+    @Test
     void eachFlippedBitIsReportedAndNoTornEnd() throws IOException {
         try (SentRecordStore store = new SentRecordDirectory(disk, archive, VENDOR, random)) {
             for (int batch = 0; batch < 3; batch++) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// Finds the times in a selection that an archive has deleted, has skipped, or has not reached. Create it before an
 /// [ArchiveScan], pass it to the scan, and ask it afterwards.
 ///
-/// A selection without a beginning begins where the archive begins. Owned by one thread.
+/// A selection without a beginning asks for all rows that have not expired. Owned by one thread.
 public final class MissingTimes implements ArchivedRows.Observer {
     /// A day's first batch may arrive this long after midnight, although the archive has all rows of the day.
     private static final long QUIET_NANOS = Duration.ofMinutes(1).toNanos();
@@ -34,6 +34,9 @@ public final class MissingTimes implements ArchivedRows.Observer {
     private final long fromNanos;
     private final long toNanos;
     private final OptionalLong deletedAtStart;
+
+    /// The archive must not have deleted rows that arrived at this time or later.
+    private final long neededFromNanos;
     private final OptionalLong unarchivedNanos;
 
     /// The parts of the WAL that the archive has skipped, by their first position.
@@ -59,6 +62,9 @@ public final class MissingTimes implements ArchivedRows.Observer {
         // This comes first, because the archive records a skipped part before it moves its position.
         unarchivedNanos = archive.firstUnarchived();
         deletedAtStart = archive.deletedBefore();
+        boolean hasEvicted = archive instanceof ScannedArchive.OnDisk own && own.reader().hasEvicted();
+        neededFromNanos = hasBeginning() || hasEvicted ? fromNanos
+                : Math.min(deletedAtStart.orElse(Long.MIN_VALUE), selection.toArrivalNanos() - 1);
         archive.gaps().forEach(gap -> skipped.put(gap.first(), new Skipped()));
         refreshed(Long.MIN_VALUE);
     }
@@ -98,7 +104,7 @@ public final class MissingTimes implements ArchivedRows.Observer {
     @Override
     public void refreshed(long arrivalNanos) throws IOException {
         long deleted = archive.deletedBefore().orElse(Long.MIN_VALUE);
-        if (deleted > Math.max(arrivalNanos, hasBeginning() ? fromNanos : deletedAtStart.orElse(Long.MIN_VALUE))) {
+        if (deleted > Math.max(arrivalNanos, neededFromNanos)) {
             deletedBeforeNanos = deleted;
         }
     }
@@ -107,20 +113,24 @@ public final class MissingTimes implements ArchivedRows.Observer {
         return fromNanos != Long.MIN_VALUE;
     }
 
-    /// One line for each time that the archive has deleted or skipped. Call this after the scan.
-    public List<String> lost() throws IOException {
+    /// A line about the beginning of the selection, if the archive lacks it. Call this after [#skipped].
+    public Optional<String> deleted() throws IOException {
         List<LocalDate> days = archive.days();
-        readNeighbours(days);
-        List<String> lines = new ArrayList<>();
         long begin = days.isEmpty() ? Long.MIN_VALUE : ArchiveSelection.startOf(days.getFirst());
         if (deletedBeforeNanos != Long.MIN_VALUE) {
-            lines.add("the archive lacks the time before " + timeAfter(Math.max(begin, deletedBeforeNanos))
+            return Optional.of("the archive lacks the time before " + timeAfter(Math.max(begin, deletedBeforeNanos))
                     + ", because it has deleted rows of that time");
-        } else if (!days.isEmpty() && beginsLater(begin)) {
-            lines.add("the archive lacks the time before "
-                    + ArchiveScan.timeOf(earliest == null ? begin : earliest.arrivalNanos())
-                    + ", because it has deleted that time or was enabled later");
         }
+        return days.isEmpty() || !beginsLater(begin) ? Optional.empty() : Optional.of(
+                "the archive lacks the time before "
+                        + ArchiveScan.timeOf(earliest == null ? begin : earliest.arrivalNanos())
+                        + ", because it has deleted that time or was enabled later");
+    }
+
+    /// One line for each time that the archive has skipped. Call this after the scan.
+    public List<String> skipped() throws IOException {
+        readNeighbours(archive.days());
+        List<String> lines = new ArrayList<>();
         Archived before = null;
         for (Map.Entry<Long, Skipped> part : skipped.entrySet()) {
             // Parts without a batch between them are one time.
@@ -152,11 +162,12 @@ public final class MissingTimes implements ArchivedRows.Observer {
     /// For an archive that does not record what it has deleted: a bucket, or the disk of an earlier release.
     private boolean beginsLater(long firstDayNanos) {
         // The first batch of a start may be the first that the node has ever had.
-        if (!hasBeginning() || deletedAtStart.isPresent() || earliest != null && earliest.id().sequence() <= 1) {
+        if (deletedAtStart.isPresent() || earliest != null && earliest.id().sequence() <= 1) {
             return false;
         }
-        return fromNanos < firstDayNanos || archive instanceof ScannedArchive.OnDisk && earliest != null
-                && selection.day().isEmpty() && fromNanos < earliest.arrivalNanos() - QUIET_NANOS;
+        long askedNanos = hasBeginning() ? fromNanos : selection.toArrivalNanos() - 1;
+        return askedNanos < firstDayNanos || archive instanceof ScannedArchive.OnDisk && earliest != null
+                && selection.day().isEmpty() && askedNanos < earliest.arrivalNanos() - QUIET_NANOS;
     }
 
     private Optional<String> lineOf(@Nullable Archived before, @Nullable Archived after) {
@@ -170,7 +181,7 @@ public final class MissingTimes implements ArchivedRows.Observer {
                 + (last == Long.MAX_VALUE ? "" : (before == null ? "" : " and") + " before " + timeAfter(last)));
     }
 
-    /// A line about the end of the selection, if the archive may lack it. Call this after [#lost].
+    /// A line about the end of the selection, if the archive may lack it. Call this after [#skipped].
     public Optional<String> notReached() throws IOException {
         long knownNanos = latest == null ? fromNanos : latest.arrivalNanos() + 1;
         long lackedNanos = unarchivedNanos.orElse(Long.MAX_VALUE);
@@ -184,7 +195,7 @@ public final class MissingTimes implements ArchivedRows.Observer {
         if (archive instanceof ScannedArchive.InBucket && roundedUp(knownNanos) < toNanos
                 && archive.days().stream().noneMatch(ArchiveSelection.dayOf(toNanos - 1)::isBefore)) {
             return Optional.of("the bucket has no rows that arrived from " + timeAfter(knownNanos)
-                    + " on; if its nodes have received none, give that time as --to");
+                    + " on; if its nodes were idle or are gone, give that time as --to");
         }
         return Optional.empty();
     }
