@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -40,6 +41,9 @@ final class RestoreNotes implements Closeable {
     private final Clocks clocks;
     private final GapBatchFinder gaps;
     private final Predicate<Archived> isAhead;
+
+    /// Whether any present output of the node may yet reach a batch. A bucket does not know that.
+    private final Predicate<Archived> isAheadOfAny;
     private final Optional<Consumer<String>> warnings;
     private long forcedNanos;
     private boolean hasFailed;
@@ -62,17 +66,23 @@ final class RestoreNotes implements Closeable {
                 Path data = own.reader().dataDirectory();
                 OutputDirectory directory = OutputDirectory.of(disk, data, output.name());
                 // The output writes its notes and its gaps before it moves its position, so this is read first.
-                long position = new WalVerifier(disk, data).followers()
-                        .getOrDefault(directory.follower(), Optional.empty()).map(WalPosition::bytes)
-                        .orElse(Long.MAX_VALUE);
+                Map<String, Optional<WalPosition>> followers = new WalVerifier(disk, data).followers();
+                long position = followers.getOrDefault(directory.follower(), Optional.empty())
+                        .map(WalPosition::bytes).orElse(Long.MAX_VALUE);
+                long slowest = followers.entrySet().stream()
+                        .filter(follower -> follower.getKey().startsWith(OutputDirectory.FOLLOWER_PREFIX))
+                        .flatMap(follower -> follower.getValue().stream()).mapToLong(WalPosition::bytes)
+                        .min().orElse(Long.MAX_VALUE);
                 gaps = GapBatchFinder.read(own, OutputGap.list(directory), Long.MIN_VALUE);
                 isAhead = batch -> batch.position() >= position;
+                isAheadOfAny = batch -> batch.position() >= slowest;
             }
             case ScannedArchive.InBucket _ -> {
                 Duration wait = output.selection().keptTraces().map(KeptTraceSampler::waitTime).orElse(Duration.ZERO);
                 long passedNanos = clocks.wallNanos() - wait.plus(archive.delay()).toNanos();
                 gaps = GapBatchFinder.NONE;
                 isAhead = batch -> batch.arrivalNanos() > passedNanos;
+                isAheadOfAny = _ -> false;
             }
         }
     }
@@ -81,6 +91,7 @@ final class RestoreNotes implements Closeable {
     Optional<SentRecord.Rows> of(Archived batch) throws IOException {
         try {
             return hasFailed ? Optional.empty() : Optional.of(record.of(batch.id(), batch.arrivalNanos()))
+                    .filter(_ -> !record.isDamaged(batch.id(), batch.arrivalNanos()))
                     .filter(rows -> rows.isPassed() || isInGap(batch) && !isAhead.test(batch));
         } catch (IOException e) {
             failed(e);
@@ -90,7 +101,8 @@ final class RestoreNotes implements Closeable {
 
     /// Whether the output, or another one of its account, may yet reach a batch for which [#of] is empty.
     boolean isAhead(Archived batch) throws IOException {
-        return isAhead.test(batch) || !hasFailed && record.of(batch.id(), batch.arrivalNanos()).isAwaited();
+        return isAhead.test(batch)
+                || !hasFailed && isAheadOfAny.test(batch) && record.of(batch.id(), batch.arrivalNanos()).isAwaited();
     }
 
     /// The gaps of the output when the restore began. A bucket knows none.

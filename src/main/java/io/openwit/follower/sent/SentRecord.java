@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,6 +39,7 @@ public final class SentRecord {
     private final Predicate<BatchId> isAsked;
     private final Consumer<String> damages;
     private final Map<Place, Map<BatchId, Notes>> loaded = new HashMap<>();
+    private final Set<Place> damaged = new HashSet<>();
     private long maxSlotBytes = Long.MAX_VALUE;
     private long slotBytes;
     private boolean hasReportedLimit;
@@ -130,6 +132,11 @@ public final class SentRecord {
         return notes == null ? UNKNOWN : notes.rows();
     }
 
+    /// Whether the notes on a batch are unknown because a file is damaged. Call this after [#of].
+    public boolean isDamaged(BatchId batch, long arrivalNanos) {
+        return damaged.contains(new Place(batch.node(), SentFileName.slotOf(arrivalNanos)));
+    }
+
     private Map<BatchId, Notes> load(Place place) throws IOException {
         List<SentFileFormat.Content> files = new ArrayList<>();
         for (SentRecordStore store : stores) {
@@ -139,6 +146,7 @@ public final class SentRecord {
         }
         if (files.stream().anyMatch(file -> file.isDamaged)) {
             // The lost notes may be those of rows that the other files show as left out.
+            damaged.add(place);
             return Map.of();
         }
         files.sort(Comparator.comparing(file -> !hasAccount(file.owner.orElseThrow())));

@@ -33,8 +33,11 @@ import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.follower.restore.ArchiveRestore;
 import io.openwit.follower.restore.RestoreResult;
+import io.openwit.follower.sent.SentNote;
+import io.openwit.follower.sent.SentRecordDirectory;
 import io.openwit.pipeline.Ended;
 import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import java.io.Closeable;
@@ -43,6 +46,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -392,6 +396,46 @@ class ArchiveToOutputRestorerTest {
     }
 
     @Test
+    void aBackfillSkipsTheRowsOfAGapIfTheirRecordIsDamaged() throws Exception {
+        append(ACME, "a", "b");
+        archive();
+        leaveGap(range("a", "b"));
+        restore(0, "--left-out");
+        try (Stream<Path> files = Files.walk(data.resolve("archive/sent"))) {
+            Path record = files.filter(Files::isRegularFile).findFirst().orElseThrow();
+            byte[] bytes = Files.readAllBytes(record);
+            bytes[bytes.length - 6] ^= 1;
+            Files.write(record, bytes);
+        }
+
+        assertThat(restore(1, "--left-out").errors()).contains("the record of sent rows is damaged");
+
+        assertThat(backend.takenBodies()).containsExactly("a", "b");
+    }
+
+    @Test
+    void rowsThatARemovedOutputOfTheAccountHasNeverPassedAreMissing() throws Exception {
+        wal.wal().followers().begin(OutputDirectory.FOLLOWER_PREFIX + "second", WalPosition.BEGINNING);
+        append(ACME, "a");
+        archive();
+        ConfigOverrides none = new ConfigOverrides(List.of(), Optional.empty(), Optional.empty());
+        OutputConfig output = SingleOutputConfigReader.read("vendor", Optional.of(config()), none, _ -> null);
+        try (SentRecordDirectory record =
+                new SentRecordDirectory(disk, data.resolve("archive"), output.recordOwner(), new Random(1))) {
+            Frame batch = wal.frames().getLast();
+            BitSet twoOutputs = BitSet.valueOf(new byte[] {0b11});
+            record.write(List.of(new SentNote(SentNote.Kind.SHARED, batch.id(), batch.arrivalNanos(), twoOutputs)));
+        }
+        assertThat(restore(0, "--left-out").out()).contains("has not processed them yet");
+
+        Files.createDirectories(OutputDirectory.of(disk, data, "second").path());
+        new OutputReconciler(disk, data, wal.wal()).plan(List.of(), Set.of(), _ -> wal.wal().durable(), true).apply();
+
+        assertThat(restore(1, "--left-out").errors()).contains("no record says what the output has sent of 1 rows");
+        assertThat(backend.requests()).isEmpty();
+    }
+
+    @Test
     void aTimeThatTheRecordOrTheArchiveLacksIsNamed() throws Exception {
         append(ACME, "expires");
         archive();
@@ -590,7 +634,8 @@ class ArchiveToOutputRestorerTest {
         assertThat(restore(1, "--left-out").errors()).contains("1 rows that arrived", "backlog")
                 .doesNotContain("--all-rows");
         assertThat(restore(1, "--dry-run", "--from", "2026-11-24 09:00").errors())
-                .contains("the bucket has no rows that arrived from 2026-11-24T10:00:00.001Z on");
+                .contains("the bucket has no rows that arrived from 2026-11-24T10:00:00.001Z on")
+                .as("a restore with another range sends all rows again").doesNotContain("--to");
         restore(1, "--dry-run", "--to", "2026-11-20 00:00");
         restore(0, "--dry-run", "--from", "2026-11-24 09:00", "--to", "2026-11-24T10:00:00.001Z");
         assertThat(backend.requests()).isEmpty();

@@ -195,7 +195,7 @@ public final class MissingTimes implements ArchivedRows.Observer {
         if (archive instanceof ScannedArchive.InBucket && roundedUp(knownNanos) < toNanos
                 && archive.days().stream().noneMatch(ArchiveSelection.dayOf(toNanos - 1)::isBefore)) {
             return Optional.of("the bucket has no rows that arrived from " + timeAfter(knownNanos)
-                    + " on; if its nodes were idle or are gone, give that time as --to");
+                    + " on; nothing is missing if its nodes have received none");
         }
         return Optional.empty();
     }
