@@ -144,6 +144,10 @@ final class ArchiveRestoreCommand extends Subcommand {
             boolean hasEverything = output.isPresent()
                     ? toOutput(open(selection, bar, resources), output.get(), selection, report, resources)
                     : toStorage(config(), open(selection, bar, resources), selection, report);
+            String same = times.absolute(selection);
+            if (!hasEverything && output.isPresent() && !rowOptions.isGiven() && !gaps && !same.isEmpty()) {
+                tell("to send only the rest, repeat the command with" + same + "; other times begin it again");
+            }
             return hasEverything ? ExitCode.DONE : ExitCode.FAILED;
         } catch (IOException e) {
             String same = times.absolute(selection);

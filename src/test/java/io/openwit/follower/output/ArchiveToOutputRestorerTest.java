@@ -579,6 +579,19 @@ class ArchiveToOutputRestorerTest {
     }
 
     @Test
+    void anIncompleteRestoreOfARelativeTimeNamesTheTimeThatContinuesIt() throws Exception {
+        append(ACME, "archived");
+        archive();
+        append(ACME, "waits");
+
+        String advice = restore(1, "--from", "400000h").errors();
+        archive();
+        restore(0, "--from", advice.replaceFirst("(?s).*repeat the command with --from (\\S+);.*", "$1"));
+
+        assertThat(backend.takenBodies()).containsExactly("archived", "waits");
+    }
+
+    @Test
     void theBucketOfALostNodeRefillsStorageUpToItsEnd() throws Exception {
         append(ACME, "a");
         archive();
