@@ -237,10 +237,14 @@ public final class ArchiveReader {
     }
 
     /// Whether the day may still be written to. Days before the one in the node's note are closed. Without a note, only
-    /// the last day can be open.
+    /// the last day can be open, and only with a catalogue, because the note is written before a day begins.
     private boolean isOpen(LocalDate date, ArchiveCheckpoint checkpoint) throws IOException {
         LocalDate noted = checkpoint.day();
-        return noted == null ? days().stream().noneMatch(date::isBefore) : !date.isBefore(noted);
+        if (noted != null) {
+            return !date.isBefore(noted);
+        }
+        return days().stream().noneMatch(date::isBefore)
+                && disk.exists(dir.resolve(ArchiveDayPaths.folderOf(date)).resolve(ArchiveCatalogueFormat.NAME));
     }
 
     /// The epoch of the last batch that the archive has received from this node. Returns 0 if there is none, or if the

@@ -91,20 +91,20 @@ class LargeArchiveDayTest {
             assertThat(run(0, "restore", data, toStorage)).contains(ASKED + " answered");
             assertThat(run(0, "restore", data, toOutput + time + " --left-out")).contains(taken);
             assertThat(run(0, "restore", data, toOutput + " --gaps")).contains("rows: 0 taken", "1 of 1 filled");
-            if (!Effort.isNightly()) {
-                return;
-            }
-            assertThat(run(0, "restore", data, toOutput + time)).contains(taken);
-            assertThat(run(0, "restore", data, toOutput + time + " --where body>''")).contains(taken);
-            assertThat(run(1, "restore", data, toOutput + time + " --trace abc")).contains("no matching row");
+            if (Effort.isNightly()) {
+                assertThat(run(0, "restore", data, toOutput + time)).contains(taken);
+                assertThat(run(0, "restore", data, toOutput + time + " --where body>''")).contains(taken);
+                assertThat(run(1, "restore", data, toOutput + time + " --trace abc")).contains("no matching row");
 
-            ObjectUrl bucket = upload(data.resolve("archive"));
-            assertThat(run(0, "ls", bucket, "")).contains(BATCHES + " batches");
-            assertThat(run(0, "verify", bucket, "")).contains(BATCHES + " batches", "no damage found");
-            assertThat(run(0, "restore", bucket, toStorage)).contains(ASKED + " answered");
-            assertThat(run(0, "restore", bucket, toOutput + time + " --left-out"))
-                    .contains(ASKED + " rows were already sent");
-            assertThat(run(0, "restore", data, toOutput + " --dry-run")).contains("would send " + BATCHES + " rows");
+                ObjectUrl bucket = upload(data.resolve("archive"));
+                assertThat(run(0, "ls", bucket, "")).contains(BATCHES + " batches");
+                assertThat(run(0, "verify", bucket, "")).contains(BATCHES + " batches", "no damage found");
+                assertThat(run(0, "restore", bucket, toStorage)).contains(ASKED + " answered");
+                assertThat(run(0, "restore", bucket, toOutput + time + " --left-out"))
+                        .contains(ASKED + " rows were already sent");
+                assertThat(run(0, "restore", data, toOutput + " --dry-run"))
+                        .contains("would send " + BATCHES + " rows");
+            }
 
             Files.delete(day.resolve(ArchiveCatalogueFormat.NAME));
             assertThat(run(1, "restore", data, toOutput + time)).contains("the catalogue is missing", taken);
