@@ -290,9 +290,7 @@ final class ArchiveRestoreCommand extends Subcommand {
         ArchiveRestore.Scope scope = (joined, batch) -> Objects
                 .requireNonNull(shares.get(archiveOptions.isBucket() ? ArchiveBucketReader.nodeOf(joined.place()) : ""))
                 .takes(joined, batch);
-        ArchiveRestore.Asks asks =
-                archiveOptions.isBucket() ? ArchiveRestore.Asks.UP_TO_ITS_END : ArchiveRestore.Asks.SELECTED_TIME;
-        RestoreResult result = new ArchiveRestore(archive, part, asks, scope,
+        RestoreResult result = new ArchiveRestore(archive, part, scope,
                 ResendTarget.storage(config, clocks).checked(), clocks)
                 .toStorage(address, disk, state == null ? usual : state, report::resume);
         shares.forEach((node, filter) -> filter.leftOut()

@@ -6,6 +6,7 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.LeftOut;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Trimmed;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,6 +17,7 @@ import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 
@@ -79,8 +81,10 @@ public final class ArchiveCatalogueTailReader {
     /// The batches between two marks, without those that were erased or evicted.
     ///
     /// @param missingRows rows that are left out, because their file is missing or too short
+    /// @param lacks the arrivals of these rows, and of a batch that follows a gap
     /// @param bytes of all batches between the marks; likewise `rows`
-    public record Slice(List<Located> batches, long missingRows, Mark end, long bytes, long rows) {}
+    public record Slice(
+            List<Located> batches, long missingRows, LongSummaryStatistics lacks, Mark end, long bytes, long rows) {}
 
     public ArchiveCatalogueTailReader(ArchiveReader reader, LocalDate date, Mark done) {
         this.reader = reader;
@@ -197,7 +201,14 @@ public final class ArchiveCatalogueTailReader {
         long missingRows = 0;
         long bytes = 0;
         long rows = 0;
+        LongSummaryStatistics lacks = new LongSummaryStatistics();
+        boolean followsGap = false;
         for (ArchiveCatalogueEntry entry : entries) {
+            // A gap begins a slice, so that it stays with the next batch, which gives it a time.
+            if (entry instanceof LeftOut && bytes > 0) {
+                break;
+            }
+            followsGap |= entry instanceof LeftOut;
             if (entry instanceof Archived batch) {
                 boolean isFull = bytes > 0 && bytes + batch.length() > maxBytes
                         || sliceEndOffset - doneOffset >= MAX_SLICE_CATALOGUE_BYTES;
@@ -211,12 +222,17 @@ public final class ArchiveCatalogueTailReader {
                     batches.add(found.get());
                 } else if (found.isPresent()) {
                     missingRows += batch.rows();
+                    lacks.accept(batch.arrivalNanos());
+                }
+                if (followsGap) {
+                    lacks.accept(batch.arrivalNanos());
+                    followsGap = false;
                 }
             }
             end = end.after(entry, encoded);
             sliceEndOffset += encoded.position();
         }
-        return new Slice(batches, missingRows, end, bytes, rows);
+        return new Slice(batches, missingRows, lacks, end, bytes, rows);
     }
 
     private boolean exists(Located batch, Map<Path, Long> sizes) throws IOException {

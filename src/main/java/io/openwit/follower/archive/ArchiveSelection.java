@@ -34,6 +34,11 @@ public record ArchiveSelection(
                 && !candidate.isAfter(dayOf(toArrivalNanos));
     }
 
+    /// Whether it has a day or an earliest arrival.
+    public boolean hasBeginning() {
+        return day.isPresent() || fromArrivalNanos != Long.MIN_VALUE;
+    }
+
     /// The UTC day of a time in nanoseconds since 1970.
     public static LocalDate dayOf(long nanos) {
         return LocalDate.ofInstant(Instant.ofEpochSecond(0, nanos), ZoneOffset.UTC);

@@ -5,7 +5,6 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.ArchivedRows;
 import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.ArchiveScan.Joined;
 import io.openwit.follower.archive.scan.ArchiveScan.Part;
@@ -25,12 +24,13 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.function.Function;
 
 /// Sends the batches of every kind of restore, from a disk or a bucket, the oldest first, and finds the times that the
 /// archive lacks. The progress counts rows.
+///
+/// A restore is complete if the recipient has confirmed all rows, and the archive lacks no part of the time range.
 ///
 /// Owned by one thread, and used for one run.
 public final class ArchiveRestore {
@@ -41,7 +41,6 @@ public final class ArchiveRestore {
 
     private final ScannedArchive archive;
     private final ArchiveSelection part;
-    private final Asks asks;
     private final Scope scope;
     private final ResendTarget to;
     private final Clocks clocks;
@@ -49,18 +48,6 @@ public final class ArchiveRestore {
             .comparingLong((Waiting each) -> each.entry.arrivalNanos())
             .thenComparingLong(each -> each.entry.position()));
     private long waitingBytes;
-
-    /// The time that the archive must have.
-    public enum Asks {
-        /// That of the selection. A selection without a time ends where the archive ends.
-        SELECTED_TIME,
-
-        /// Likewise, but a selection without a time ends now.
-        UP_TO_NOW,
-        /// Likewise, but a selection without an end ends where the archive ends, because its node may be lost.
-        UP_TO_ITS_END,
-        NO_TIME
-    }
 
     /// Says what the recipient gets of the selected batches.
     public interface Scope {
@@ -92,11 +79,9 @@ public final class ArchiveRestore {
 
     private record Waiting(Archived entry, BatchToResend batch, BitSet rows, String place) {}
 
-    public ArchiveRestore(
-            ScannedArchive archive, ArchiveSelection part, Asks asks, Scope scope, ResendTarget to, Clocks clocks) {
+    public ArchiveRestore(ScannedArchive archive, ArchiveSelection part, Scope scope, ResendTarget to, Clocks clocks) {
         this.archive = archive;
         this.part = part;
-        this.asks = asks;
         this.scope = scope;
         this.to = to;
         this.clocks = clocks;
@@ -117,24 +102,22 @@ public final class ArchiveRestore {
             FlightEndpoint address, Disk disk, Path state, Function<ResendCheckpoint, Resend> resends)
             throws IOException, InterruptedException {
         try (ResendCheckpoint answered = ResendCheckpoint.open(disk, state, address.toString())) {
-            RestoreResult result = run(resends.apply(answered));
+            // A bucket refills storage after its node was lost, so it has no rows up to now.
+            RestoreResult result =
+                    run(resends.apply(answered), archive instanceof ScannedArchive.OnDisk && part.hasBeginning());
             answered.remove();
             return result;
         }
     }
 
     /// Sends the batches, and waits for the answers.
-    public RestoreResult run(Resend resend) throws IOException, InterruptedException {
-        if (asks == Asks.NO_TIME) {
-            return new RestoreResult(
-                    resend.run(loop -> read(ArchivedRows.Observer.NONE, loop)), List.of(), Optional.empty());
-        }
-        boolean isOnDisk = archive instanceof ScannedArchive.OnDisk;
-        boolean asksForEnd = part.toArrivalNanos() != Long.MAX_VALUE
-                || part.fromArrivalNanos() != Long.MIN_VALUE && asks != Asks.UP_TO_ITS_END
-                || isOnDisk && (asks == Asks.UP_TO_NOW || part.day().isPresent());
-        MissingTimes times = new MissingTimes(archive, part,
-                isOnDisk && asksForEnd ? awaitArchive() : clocks.wallNanos() - archive.delay().toNanos());
+    ///
+    /// @param endsNow whether a range without an end reaches up to now; otherwise it ends with the archive
+    public RestoreResult run(Resend resend, boolean endsNow) throws IOException, InterruptedException {
+        boolean asksForEnd = endsNow || part.toArrivalNanos() != Long.MAX_VALUE;
+        MissingTimes times = new MissingTimes(archive, part, asksForEnd && archive instanceof ScannedArchive.OnDisk
+                ? awaitArchive()
+                : clocks.wallNanos() - archive.delay().toNanos());
         ResendProgress counts = resend.run(loop -> read(times, loop));
         List<String> missing = new ArrayList<>(times.skipped());
         times.deleted().ifPresent(missing::addFirst);
@@ -157,8 +140,8 @@ public final class ArchiveRestore {
         return now;
     }
 
-    private void read(ArchivedRows.Observer observer, Resend resend) throws IOException, InterruptedException {
-        try (ArchiveScan scan = new ArchiveScan(archive, part, observer, resend::damaged)) {
+    private void read(MissingTimes times, Resend resend) throws IOException, InterruptedException {
+        try (ArchiveScan scan = new ArchiveScan(archive, part, times, resend::damaged)) {
             for (Joined joined = scan.next(); joined != null; joined = scan.next()) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException("interrupted while the archive was read");

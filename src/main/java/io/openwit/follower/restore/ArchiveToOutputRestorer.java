@@ -125,11 +125,12 @@ public final class ArchiveToOutputRestorer {
             Optional<ResendCheckpoint> opened = Optional.ofNullable(answered);
             OutputRestoreScope scope =
                     new OutputRestoreScope(request, notes, opened.filter(_ -> request.isDryRun), random);
-            // The review of the gaps says more exactly what the archive lacks of them.
-            ArchiveRestore.Asks asks = gapsOnly ? ArchiveRestore.Asks.NO_TIME
-                    : request.isLeftOut() ? ArchiveRestore.Asks.UP_TO_NOW : ArchiveRestore.Asks.SELECTED_TIME;
-            RestoreResult restored = new ArchiveRestore(archive, request.part, asks, scope, to, clocks)
-                    .run(listener.begin(opened.filter(_ -> fillsGaps), notes.gaps().gaps().size()));
+            RestoreResult restored = new ArchiveRestore(archive, request.part, scope, to, clocks)
+                    .run(listener.begin(opened.filter(_ -> fillsGaps), notes.gaps().gaps().size()), endsNow());
+            if (gapsOnly) {
+                // Only the times of the gaps are asked for, and their review says what the archive lacks of them.
+                restored = new RestoreResult(restored.counts(), List.of(), Optional.empty());
+            }
             Gaps gaps = Gaps.NONE;
             if (fillsGaps && answered != null) {
                 gaps = review(notes.gaps(), answered, ofGaps == null ? answered : ofGaps);
@@ -139,6 +140,13 @@ public final class ArchiveToOutputRestorer {
             }
             return new Result(restored.lacking(damages), scope.found(), gaps);
         }
+    }
+
+    /// A bucket cannot tell idle nodes from slow ones, so only `--from` makes it reach up to now.
+    private boolean endsNow() {
+        return archive instanceof ScannedArchive.OnDisk
+                ? request.part.hasBeginning() || request.isLeftOut()
+                : request.part.fromArrivalNanos() != Long.MIN_VALUE;
     }
 
     private Path usualState(boolean ofGaps) {

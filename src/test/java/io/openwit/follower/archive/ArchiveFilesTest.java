@@ -552,7 +552,7 @@ class ArchiveFilesTest {
                 Duration.ofSeconds(3),
                 Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
         ArchiveRestore restore = new ArchiveRestore(
-                new ScannedArchive.OnDisk(new FileSystemDisk(), data), selection, ArchiveRestore.Asks.SELECTED_TIME,
+                new ScannedArchive.OnDisk(new FileSystemDisk(), data), selection,
                 RestoreBatchFilter.all(), ResendTarget.storage(config, new RealClocks()), clocks);
         return restore.toStorage(config.endpoint(), new FileSystemDisk(), state(), answered -> {
             resumed = answered.size();

@@ -508,8 +508,8 @@ class ArchiveToOutputRestorerTest {
         clocks.advanceMillis(500);
 
         RestoreResult result = new ArchiveRestore(watched, ArchiveSelection.ALL.between(0, Long.MAX_VALUE),
-                ArchiveRestore.Asks.SELECTED_TIME, (_, _) -> true, to, clocks)
-                .run(new Resend(Optional.empty(), new HeardLines(lines, lines)));
+                (_, _) -> true, to, clocks)
+                .run(new Resend(Optional.empty(), new HeardLines(lines, lines)), true);
 
         assertThat(result.missing()).isEmpty();
     }
@@ -520,13 +520,7 @@ class ArchiveToOutputRestorerTest {
         append(ACME, "before");
         archive();
         append(ACME, "skipped");
-        archive.close();
-        WalRange skipped = range("skipped", "skipped");
-        Path file = Files.createFile(Files.createDirectories(data.resolve("archive/gaps"))
-                .resolve(skipped.first() + "-" + skipped.end() + ".json"));
-        FollowerCursor follower = wal.follower(ArchiveWriter.NAME, true);
-        follower.advance(new WalPosition(skipped.end()));
-        follower.commit();
+        Path file = skipInArchive("skipped");
         String[] hour = {"--from", "2026-11-24 10:00:02", "--to", "2026-11-24 10:30"};
 
         assertThat(restore(1, hour).errors()).contains("has skipped rows that arrived after 2026-11-24T10:00:00Z");
@@ -640,9 +634,7 @@ class ArchiveToOutputRestorerTest {
     void aBackfillFromTheBucketNamesTheBacklogAndTheEndOfTheBucket() throws Exception {
         append(ACME, "waits in the backlog");
         archive();
-        ObjectUrl bucket = ObjectUrl.of(Files.createDirectories(dir.resolve("bucket")));
-        TestUploads.upload(data.resolve("archive"), bucket, clocks);
-        source = bucket.toString();
+        restoreFromBucket();
 
         assertThat(restore(1, "--left-out").errors()).contains("1 rows that arrived", "backlog")
                 .doesNotContain("--all-rows");
@@ -652,6 +644,60 @@ class ArchiveToOutputRestorerTest {
         restore(1, "--dry-run", "--to", "2026-11-20 00:00");
         restore(0, "--dry-run", "--from", "2026-11-24 09:00", "--to", "2026-11-24T10:00:00.001Z");
         assertThat(backend.requests()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void aBucketNamesTheTimeThatItsArchiveHasSkipped(int days) throws Exception {
+        append(ACME, "before");
+        archive();
+        append(ACME, "skipped");
+        skipInArchive("skipped");
+        clocks.advanceMillis(days * DAY_MILLIS + 3_600_000);
+        openArchive();
+        append(ACME, "after");
+        archive();
+        append(ACME, "last");
+        archive();
+        restoreFromBucket();
+        String day = "2026-11-" + (24 + days);
+
+        assertThat(restore(1, "--from", "2026-11-24 10:00:02", "--to", "2026-11-24 10:30").errors())
+                .contains("lacks rows of n1 that arrived after 2026-11-24T10:00:00Z and before " + day
+                        + "T11:00:04Z");
+        restore(1);
+        assertThat(backend.takenBodies()).containsExactly("before", "after", "last");
+        restore(0, "--from", day + " 11:00:04", "--to", day + " 11:00:06");
+    }
+
+    @Test
+    void aBucketThatBeginsInTheMiddleOfADayLacksTheTimeBefore() throws Exception {
+        archive.close();
+        append(ACME, "first of the start", "second", "first in the bucket");
+        FollowerCursor follower = wal.follower(ArchiveWriter.NAME, true);
+        follower.advance(new WalPosition(places.get("second").end()));
+        follower.commit();
+        openArchive();
+        archive();
+        restoreFromBucket();
+
+        assertThat(restore(1, "--from", "2026-11-24 09:00", "--to", "2026-11-24T10:00:00.001Z").errors())
+                .contains("lacks the time before 2026-11-24T10:00:00Z");
+        restore(0, "--from", "2026-11-24 10:00", "--to", "2026-11-24T10:00:00.001Z");
+    }
+
+    @Test
+    void anArchiveWhosePositionIsDamagedMayLackAllAfterItsLastRow() throws Exception {
+        append(ACME, "archived");
+        archive();
+        append(ACME, "waits");
+        try (Stream<Path> files = Files.walk(data)) {
+            Path position = files.filter(file -> file.endsWith("archive.position")).findAny().orElseThrow();
+            Files.writeString(position, "x".repeat((int) Files.size(position)));
+        }
+
+        assertThat(restore(1, "--from", "2026-11-24 10:00").errors())
+                .contains("has not reached the rows that arrived from 2026-11-24T10:00:00");
     }
 
     @ParameterizedTest
@@ -772,6 +818,25 @@ class ArchiveToOutputRestorerTest {
         assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(wal.endBytes());
     }
 
+    /// Stops the archive, and leaves a gap for the batch of a row.
+    ///
+    /// @return the file of the gap
+    private Path skipInArchive(String row) throws IOException {
+        archive.close();
+        WalRange skipped = range(row, row);
+        FollowerCursor follower = wal.follower(ArchiveWriter.NAME, true);
+        follower.advance(new WalPosition(skipped.end()));
+        follower.commit();
+        return Files.createFile(Files.createDirectories(data.resolve("archive/gaps"))
+                .resolve(skipped.first() + "-" + skipped.end() + ".json"));
+    }
+
+    private void restoreFromBucket() throws IOException {
+        ObjectUrl bucket = ObjectUrl.of(Files.createDirectories(dir.resolve("bucket")));
+        TestUploads.upload(data.resolve("archive"), bucket, clocks);
+        source = bucket.toString();
+    }
+
     private WalRange range(String first, String last) {
         return new WalRange(places.get(first).first(), places.get(last).end());
     }
@@ -795,10 +860,14 @@ class ArchiveToOutputRestorerTest {
     }
 
     private Ended restore(int exitCode, String... options) throws Exception {
-        Path config = config();
-        Ended ended = Ended.openwit(dir, Stream.concat(
-                Stream.of("archive", "restore", source, "--output", "vendor", "--config", config.toString()),
-                Stream.of(options)).toArray(String[]::new));
+        List<String> words = new ArrayList<>(
+                List.of("archive", "restore", source, "--output", "vendor", "--config", config().toString()));
+        words.addAll(List.of(options));
+        // The usual state file of a bucket is in the working directory.
+        if (!source.equals(data.toString()) && !words.contains("--left-out")) {
+            words.addAll(List.of("--state", dir.resolve(words.hashCode() + ".state").toString()));
+        }
+        Ended ended = Ended.openwit(dir, words.toArray(String[]::new));
         assertThat(ended.code()).as(ended.out() + ended.errors()).isEqualTo(exitCode);
         return ended;
     }

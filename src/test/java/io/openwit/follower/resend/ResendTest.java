@@ -324,7 +324,7 @@ class ResendTest {
                 case ARCHIVE, ARCHIVE_IN_BUCKET -> new ArchiveRestore(
                         kind == Kind.ARCHIVE ? new ScannedArchive.OnDisk(disk, dir)
                                 : new ScannedArchive.InBucket(new ArchiveBucketReader(store, bucket())),
-                        all, ArchiveRestore.Asks.SELECTED_TIME, (_, _) -> true, to, clocks).run(resend).isComplete();
+                        all, (_, _) -> true, to, clocks).run(resend, false).isComplete();
                 case WAL_COPY ->
                     resend.run(new LostNodeWalCopy(store, bucket(), Runnable::run).toStorage(endpoints)).complete();
                 case LETTERS -> {

@@ -8,6 +8,7 @@ import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.handoff.StorageEndpointHistory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,6 +37,13 @@ public final class ArchiveBucketReader {
 
     /// The summaries of each `URL/NODE`, in the order in which they were written.
     private final Map<ObjectUrl, List<Listed>> summaries = new LinkedHashMap<>();
+    private final List<BucketGap> gaps = new ArrayList<>();
+    private Instant beginning = Instant.MAX;
+
+    /// Rows of a node that arrived between two times never reached the bucket.
+    ///
+    /// @param after empty if the bucket has no earlier rows of the node
+    public record Gap(String node, Optional<Instant> after, Instant before) {}
 
     /// An object that is missing, or differs from what was written.
     ///
@@ -52,19 +60,25 @@ public final class ArchiveBucketReader {
     public ArchiveBucketReader(ObjectStore store, ObjectUrl url) throws IOException {
         this.store = store;
         this.url = url;
-        store.list(url, object -> ArchiveObjectName.parse(object.url()).filter(this::isBelow).ifPresent(name -> {
+        store.list(url, this::add);
+        summaries.values().forEach(list -> list.sort(Comparator.comparing(Listed::modified)));
+    }
+
+    private void add(Listed object) {
+        BucketGap.parse(object.url()).filter(gap -> isBelow(gap.folder())).ifPresent(gaps::add);
+        ArchiveObjectName.parse(object.url()).filter(name -> isBelow(name.folder())).ifPresent(name -> {
             days.computeIfAbsent(name.day(), _ -> new HashSet<>()).add(name.folder());
             List<Listed> ofNode = summaries.computeIfAbsent(name.folder(), _ -> new ArrayList<>());
             if (!name.isPack()) {
                 ofNode.add(object);
             }
-        }));
-        summaries.values().forEach(list -> list.sort(Comparator.comparing(Listed::modified)));
+            beginning = ArchiveObjectName.beginningOf(object.url()).filter(beginning::isAfter).orElse(beginning);
+        });
     }
 
     /// The archives in deeper directories belong to other installations.
-    private boolean isBelow(ArchiveObjectName name) {
-        return name.folder().equals(url) || name.folder().equals(url.resolve(name.folder().name()));
+    private boolean isBelow(ObjectUrl folder) {
+        return folder.equals(url) || folder.equals(url.resolve(folder.name()));
     }
 
     public ObjectUrl url() {
@@ -78,6 +92,23 @@ public final class ArchiveBucketReader {
     /// The oldest first.
     public List<LocalDate> days() {
         return List.copyOf(days.keySet());
+    }
+
+    /// The second in which the oldest pack begins; empty without any pack.
+    public Optional<Instant> beginning() {
+        return Optional.of(beginning).filter(Instant.MAX::isAfter);
+    }
+
+    /// Lists the packs again for each node that has gaps.
+    public List<Gap> gaps() throws IOException {
+        List<Gap> found = new ArrayList<>();
+        for (ObjectUrl folder : gaps.stream().map(BucketGap::folder).distinct().toList()) {
+            NavigableSet<Instant> packs = new TreeSet<>();
+            store.list(folder, object -> ArchiveObjectName.beginningOf(object.url()).ifPresent(packs::add));
+            gaps.stream().filter(gap -> gap.folder().equals(folder)).forEach(gap -> found.add(new Gap(
+                    folder.name(), Optional.ofNullable(packs.lower(gap.second())), gap.second().plusSeconds(1))));
+        }
+        return found;
     }
 
     /// The directory `URL/NODE` with the batches of a node. If there is only one, the node may have had another name.

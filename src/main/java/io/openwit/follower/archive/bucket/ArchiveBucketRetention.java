@@ -82,6 +82,8 @@ final class ArchiveBucketRetention {
     private Optional<LocalDate> dayOf(ObjectUrl object) {
         return ArchiveObjectName.parse(object).filter(name -> name.folder().equals(config.folder()))
                 .map(ArchiveObjectName::day)
+                .or(() -> BucketGap.parse(object).filter(gap -> gap.folder().equals(config.folder()))
+                        .map(BucketGap::day))
                 .or(() -> SentFileName.of(object, config.folder()).map(SentFileName::day));
     }
 

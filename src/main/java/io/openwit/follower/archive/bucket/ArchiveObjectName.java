@@ -4,6 +4,7 @@ import io.openwit.base.objects.ObjectUrl;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
@@ -23,7 +24,7 @@ import java.util.regex.Pattern;
 record ArchiveObjectName(ObjectUrl folder, LocalDate day, String series, int number) {
     private static final Pattern FORM = Pattern.compile("(.+)/day=(\\d{4}-\\d\\d-\\d\\d)/"
             + "(?:\\d{6}-([0-9a-f]{16})-([1-9]\\d{0,8})\\.pack|([0-9a-f]{16})\\.series)");
-    private static final DateTimeFormatter TIME =
+    static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HHmmss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     /// Empty for any other object.
@@ -41,6 +42,21 @@ record ArchiveObjectName(ObjectUrl folder, LocalDate day, String series, int num
         } catch (DateTimeException _) {
             return Optional.empty();
         }
+    }
+
+    /// @return empty if the digits are not a day and a time
+    static Optional<Instant> timeOf(String day, String time) {
+        try {
+            return Optional.of(LocalDate.parse(day).atTime(LocalTime.parse(time, TIME)).toInstant(ZoneOffset.UTC));
+        } catch (DateTimeException _) {
+            return Optional.empty();
+        }
+    }
+
+    /// The second in which the first batch of a pack arrived; empty for any other object.
+    static Optional<Instant> beginningOf(ObjectUrl pack) {
+        return parse(pack).filter(ArchiveObjectName::isPack)
+                .flatMap(name -> timeOf(name.day.toString(), pack.name().split("-", 2)[0]));
     }
 
     static ObjectUrl dayOf(ObjectUrl folder, LocalDate day) {

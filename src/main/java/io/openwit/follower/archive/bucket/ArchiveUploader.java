@@ -44,6 +44,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// Copies what the archive has forced to `archive.url`. The backlog stays in the archive's files, so the archive
@@ -331,6 +332,13 @@ public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
 
     private void ship(LocalDate day, ArchiveCatalogueTailReader tail) throws IOException {
         Slice slice = tail.next(config.packBytes());
+        // These come first, so that no restore finds the later rows without the gap before them.
+        if (slice.lacks().getCount() > 0) {
+            for (long nanos : LongStream.of(slice.lacks().getMin(), slice.lacks().getMax()).distinct().toArray()) {
+                store.put(new BucketGap(config.folder(), Instant.ofEpochSecond(0, nanos)).url(),
+                        ObjectUploadBody.of(new byte[0]));
+            }
+        }
         if (!slice.batches().isEmpty()) {
             put(day, tail, slice.batches());
         }

@@ -7,8 +7,10 @@ import io.openwit.follower.archive.ArchiveDayReader;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchivedRows;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,6 +20,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the times in a selection that an archive has deleted, has skipped, or has not reached. Create it before an
@@ -63,7 +66,7 @@ public final class MissingTimes implements ArchivedRows.Observer {
         unarchivedNanos = archive.firstUnarchived();
         deletedAtStart = archive.deletedBefore();
         boolean hasEvicted = archive instanceof ScannedArchive.OnDisk own && own.reader().hasEvicted();
-        neededFromNanos = hasBeginning() || hasEvicted ? fromNanos
+        neededFromNanos = selection.hasBeginning() || hasEvicted ? fromNanos
                 : Math.min(deletedAtStart.orElse(Long.MIN_VALUE), selection.toArrivalNanos() - 1);
         archive.gaps().forEach(gap -> skipped.put(gap.first(), new Skipped()));
         refreshed(Long.MIN_VALUE);
@@ -75,7 +78,7 @@ public final class MissingTimes implements ArchivedRows.Observer {
             earliest = earliest == null || isBefore(batch, earliest) ? batch : earliest;
             latest = latest == null || isBefore(latest, batch) ? batch : latest;
             noteBesideSkipped(batch);
-        } else if (entry instanceof LeftOut gap && hasBeginning() && !skipped.containsKey(gap.first())) {
+        } else if (entry instanceof LeftOut gap && selection.hasBeginning() && !skipped.containsKey(gap.first())) {
             // An operator has deleted the gap's file to accept the loss, which is enough only if no time is asked for.
             skipped.put(gap.first(), new Skipped());
             Optional.ofNullable(latest).ifPresent(this::noteBesideSkipped);
@@ -109,10 +112,6 @@ public final class MissingTimes implements ArchivedRows.Observer {
         }
     }
 
-    private boolean hasBeginning() {
-        return fromNanos != Long.MIN_VALUE;
-    }
-
     /// A line about the beginning of the selection, if the archive lacks it. Call this after [#skipped].
     public Optional<String> deleted() throws IOException {
         List<LocalDate> days = archive.days();
@@ -122,8 +121,7 @@ public final class MissingTimes implements ArchivedRows.Observer {
                     + ", because it has deleted rows of that time");
         }
         return days.isEmpty() || !beginsLater(begin) ? Optional.empty() : Optional.of(
-                "the archive lacks the time before "
-                        + ArchiveScan.timeOf(earliest == null ? begin : earliest.arrivalNanos())
+                "the archive lacks the time before " + ArchiveScan.timeOf(firstRowNanos().orElse(begin))
                         + ", because it has deleted that time or was enabled later");
     }
 
@@ -136,7 +134,17 @@ public final class MissingTimes implements ArchivedRows.Observer {
             // Parts without a batch between them are one time.
             before = part.getValue().before == null ? before : part.getValue().before;
             if (part.getValue().after != null || part.getKey().equals(skipped.lastKey())) {
-                lineOf(before, part.getValue().after).ifPresent(lines::add);
+                Archived after = part.getValue().after;
+                lineOf("the archive has skipped rows", before == null ? Long.MIN_VALUE : before.arrivalNanos(),
+                        after == null ? unarchivedNanos.orElse(Long.MAX_VALUE) : after.arrivalNanos())
+                        .ifPresent(lines::add);
+            }
+        }
+        if (archive instanceof ScannedArchive.InBucket(ArchiveBucketReader bucket)) {
+            for (ArchiveBucketReader.Gap gap : bucket.gaps()) {
+                lineOf("the bucket lacks rows of " + gap.node(),
+                        gap.after().map(MissingTimes::nanosOf).orElse(Long.MIN_VALUE), nanosOf(gap.before()) - 1)
+                        .ifPresent(lines::add);
             }
         }
         return lines;
@@ -165,20 +173,26 @@ public final class MissingTimes implements ArchivedRows.Observer {
         if (deletedAtStart.isPresent() || earliest != null && earliest.id().sequence() <= 1) {
             return false;
         }
-        long askedNanos = hasBeginning() ? fromNanos : selection.toArrivalNanos() - 1;
-        return askedNanos < firstDayNanos || archive instanceof ScannedArchive.OnDisk && earliest != null
-                && selection.day().isEmpty() && askedNanos < earliest.arrivalNanos() - QUIET_NANOS;
+        long askedNanos = selection.hasBeginning() ? fromNanos : selection.toArrivalNanos() - 1;
+        return askedNanos < firstDayNanos
+                || selection.day().isEmpty() && askedNanos < firstRowNanos().orElse(firstDayNanos) - QUIET_NANOS;
     }
 
-    private Optional<String> lineOf(@Nullable Archived before, @Nullable Archived after) {
-        long first = before == null ? Long.MIN_VALUE : before.arrivalNanos();
-        long last = after == null ? unarchivedNanos.orElse(Long.MAX_VALUE) : after.arrivalNanos();
-        if (first >= toNanos || last < fromNanos || before == null && !hasBeginning()) {
+    private Optional<Long> firstRowNanos() {
+        return archive instanceof ScannedArchive.InBucket(ArchiveBucketReader bucket)
+                ? bucket.beginning().map(MissingTimes::nanosOf)
+                : Optional.ofNullable(earliest).map(Archived::arrivalNanos);
+    }
+
+    /// @param first `Long.MIN_VALUE` if no row is before the gap
+    /// @param last `Long.MAX_VALUE` if no row is after it
+    private Optional<String> lineOf(String what, long first, long last) {
+        boolean isOpen = first == Long.MIN_VALUE;
+        if (first >= toNanos || last < fromNanos || isOpen && !selection.hasBeginning()) {
             return Optional.empty();
         }
-        return Optional.of("the archive has skipped rows that arrived"
-                + (before == null ? "" : " after " + ArchiveScan.timeOf(first))
-                + (last == Long.MAX_VALUE ? "" : (before == null ? "" : " and") + " before " + timeAfter(last)));
+        return Optional.of(what + " that arrived" + (isOpen ? "" : " after " + ArchiveScan.timeOf(first))
+                + (last == Long.MAX_VALUE ? "" : (isOpen ? "" : " and") + " before " + timeAfter(last)));
     }
 
     /// A line about the end of the selection, if the archive may lack it. Call this after [#skipped].
@@ -198,6 +212,10 @@ public final class MissingTimes implements ArchivedRows.Observer {
                     + " on; nothing is missing if its nodes have received none");
         }
         return Optional.empty();
+    }
+
+    private static long nanosOf(Instant second) {
+        return TimeUnit.SECONDS.toNanos(second.getEpochSecond());
     }
 
     private static String timeAfter(long nanos) {

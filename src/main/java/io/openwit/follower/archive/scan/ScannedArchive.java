@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -41,7 +42,7 @@ public sealed interface ScannedArchive {
     }
 
     /// The arrival of the first batch in the WAL that the archive lacks; empty if there is none, or no WAL is at hand.
-    /// `Long.MIN_VALUE` if the archive is disabled.
+    /// `Long.MIN_VALUE` if the archive is disabled, or its position is damaged.
     default OptionalLong firstUnarchived() throws IOException {
         return OptionalLong.empty();
     }
@@ -82,10 +83,14 @@ public sealed interface ScannedArchive {
         @Override
         public OptionalLong firstUnarchived() throws IOException {
             WalVerifier wal = new WalVerifier(disk, reader.dataDirectory());
-            Optional<WalPosition> position = wal.followers().getOrDefault(ArchiveWriter.NAME, Optional.empty());
-            return position.isPresent() ? wal.firstArrival(position.get())
-                    : wal.released().contains(ArchiveWriter.NAME) ? OptionalLong.of(Long.MIN_VALUE)
-                            : OptionalLong.empty();
+            Map<String, Optional<WalPosition>> followers = wal.followers();
+            Optional<WalPosition> position = followers.getOrDefault(ArchiveWriter.NAME, Optional.empty());
+            if (position.isPresent()) {
+                return wal.firstArrival(position.get());
+            }
+            return followers.containsKey(ArchiveWriter.NAME) || wal.released().contains(ArchiveWriter.NAME)
+                    ? OptionalLong.of(Long.MIN_VALUE)
+                    : OptionalLong.empty();
         }
 
         @Override

@@ -385,6 +385,11 @@ class ArchiveUploaderTest {
 
         assertThat(shipped()).containsExactly(kept);
         assertThat(alarms().get("archive-not-shipped")).contains("1 or more rows");
+        assertThat(new ArchiveBucketReader(store.real, ObjectUrl.of(bucket)).gaps()).hasSize(1);
+
+        clocks.advanceMillis(8 * DAY_MILLIS);
+        round();
+        assertThat(files(bucket, ".gap")).as("expired with its day").isEmpty();
     }
 
     @Test
