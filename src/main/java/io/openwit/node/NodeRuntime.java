@@ -8,6 +8,7 @@ import io.openwit.base.job.Job;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Signal;
+import io.openwit.base.process.BacklogThreads;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
 import io.openwit.base.process.HeapShrinker;
@@ -105,6 +106,7 @@ public final class NodeRuntime {
                 virtualThreads,
                 new SecureRandom(),
                 loops,
+                BacklogThreads.open(memory.backlogThreads(), counting.metrics()),
                 ports,
                 tls,
                 deadline,

@@ -17,6 +17,7 @@ import io.openwit.base.process.ShutdownDeadline;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.process.Wiring;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.DrainState;
 import io.openwit.cluster.LocalMemberDescription;
@@ -70,6 +71,7 @@ class GossipComponentTest {
                 threads,
                 new SecureRandom(),
                 new StepperThreads(telemetry, Duration.ofSeconds(1), Assertions::fail),
+                BacklogPool.NONE,
                 new ListenAddresses(),
                 CertificateLoader.open(config, clocks, telemetry),
                 new ShutdownDeadline(Duration.ofSeconds(20), Duration.ofSeconds(3), new SystemClocks()),

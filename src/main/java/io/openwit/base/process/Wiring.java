@@ -7,6 +7,7 @@ import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.reload.WatchedConfigFiles;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.NodeTls;
@@ -34,6 +35,7 @@ public record Wiring(
         Executor virtualThreads,
         SecureRandom random,
         StepperThreads loops,
+        BacklogPool backlogPool,
         ListenAddresses ports,
         NodeTls tls,
         ShutdownDeadline shutdownDeadline,

@@ -123,6 +123,12 @@ final class LinuxOperatingSystem implements OperatingSystem {
         }
     }
 
+    /// Source: the manual page setpriority(2), "BUGS": on Linux the value belongs to the thread.
+    @Override
+    public void lowerPriorityOfThread(int niceness) {
+        Libc.NICE.call(niceness);
+    }
+
     /// The default action would end the process, so a C function without any effect handles the signal for now.
     @Override
     public void stopIgnoringHangUp() {

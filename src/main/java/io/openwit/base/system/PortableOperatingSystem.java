@@ -92,6 +92,9 @@ final class PortableOperatingSystem implements OperatingSystem {
     }
 
     @Override
+    public void lowerPriorityOfThread(int niceness) {}
+
+    @Override
     public void stopIgnoringHangUp() {}
 
     @Override

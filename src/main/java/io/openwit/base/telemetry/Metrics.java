@@ -450,6 +450,14 @@ public final class Metrics {
                     "`busy`, `idle` (has no work) or `blocked` (has work, but waits for the next stage, for room or"
                             + " for a retry)"));
 
+    public final Gauge backlogPoolThreads = gauge(
+            "openwit_backlog_pool_threads", "threads",
+            "Most threads on which the outputs and storage encode and compress rows");
+    public final Gauge backlogPoolTasks = gauge(
+            "openwit_backlog_pool_tasks", "tasks", "Tasks that run on these threads, or wait for one");
+    public final Counter backlogPoolSeconds = counter(
+            "openwit_backlog_pool_seconds_total", "seconds", "Time for which these threads have run tasks");
+
     public final Counter auditEvents = counter(
             "openwit_audit_events_total", "events",
             "Events of the audit file",

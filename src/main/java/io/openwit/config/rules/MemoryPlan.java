@@ -7,6 +7,7 @@ import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.derive.DeriveSettings;
 import io.openwit.gateway.GatewayConfig;
@@ -35,9 +36,10 @@ import java.util.stream.Collectors;
 /// @param dedupRequests capacity of the dedup window for requests
 /// @param sqlBytes memory for SQL
 /// @param maxProcessors most processors for which the node has threads and pools, on any machine
+/// @param maxBacklogThreads most threads of the [BacklogPool], on any machine
 public record MemoryPlan(
         long ceilingBytes, Map<String, Long> parts, int dedupRows, int dedupRequests, long sqlBytes,
-        int maxProcessors) {
+        int maxProcessors, int maxBacklogThreads) {
     private static final long MIB = 1L << 20;
     private static final long GIB = 1L << 30;
 
@@ -53,6 +55,9 @@ public record MemoryPlan(
 
     /// The smallest heap covers the gateway's workers for this many processors.
     private static final int PROCESSORS_OF_HEAP = 2;
+
+    /// The [BacklogPool] gets at least one thread for this many processors, because it does about half of the work.
+    private static final int PROCESSORS_OF_THREAD = 2;
 
     private static final int MAX_PROCESSORS = 64;
 
@@ -148,11 +153,21 @@ public record MemoryPlan(
         }
         // More processors only add speed as well. With a raised heap, the operator has taken over the sum.
         long spareHeap = heapBytes - leastHeapBytes(config, followerBytes(config));
-        long byHeap = PROCESSORS_OF_HEAP + spareHeap / GatewayConfig.WORKER_BYTES;
+        long threadBytes = backlogThreadBytes(config);
+        long byHeap = (spareHeap + PROCESSORS_OF_HEAP * GatewayConfig.WORKER_BYTES)
+                / (GatewayConfig.WORKER_BYTES + threadBytes / PROCESSORS_OF_THREAD);
         long byRest = PROCESSORS_OF_JVM + Math.max(0, ceiling - sum(parts)) / PROCESSOR_BYTES;
         int processors = Math.clamp(raised > 0 ? byHeap : Math.min(byHeap, byRest), PROCESSORS_OF_HEAP, MAX_PROCESSORS);
+        long heapOfPool = spareHeap - (processors - PROCESSORS_OF_HEAP) * GatewayConfig.WORKER_BYTES;
+        int threads = Math.clamp(heapOfPool / Math.max(threadBytes, BacklogPool.THREAD_BYTES), 0, processors);
         parts.put("jvm", JVM_BYTES + Math.max(0, processors - PROCESSORS_OF_JVM) * PROCESSOR_BYTES);
-        return new MemoryPlan(ceiling, parts, rows, requests, sql, processors);
+        return new MemoryPlan(ceiling, parts, rows, requests, sql, processors, threads);
+    }
+
+    /// The heap for a thread of the [BacklogPool].
+    private static long backlogThreadBytes(Config config) {
+        return (OutputMemoryEstimate.heapBytes(config) > 0 ? BacklogPool.THREAD_BYTES : 0)
+                + (StorageEndpointConfigReader.isStorageInside(config) ? BacklogPool.THREAD_BYTES : 0);
     }
 
     /// The plan of a node that the script `openwit` starts in the environment of this process.
@@ -282,6 +297,11 @@ public record MemoryPlan(
         return Math.min(maxProcessors, Runtime.getRuntime().availableProcessors());
     }
 
+    /// How many threads the [BacklogPool] has on this machine.
+    public int backlogThreads() {
+        return Math.min(maxBacklogThreads, processors());
+    }
+
     /// The flags that make a JVM follow the plan: `-Xmx448m`, and on a large machine the number of processors. The
     /// collector, the compiler and the libraries size their threads and pools by that number.
     public List<String> jvmFlags(int availableProcessors) {
@@ -304,13 +324,13 @@ public record MemoryPlan(
         return sumBytes() <= ceilingBytes;
     }
 
-    /// `sum=1010MiB ceiling=1024MiB heap=448MiB … max_processors=4`.
+    /// `sum=1010MiB ceiling=1024MiB heap=448MiB … max_backlog_threads=2 max_processors=4`.
     @Override
     public String toString() {
         return "sum=" + (sumBytes() + MIB - 1) / MIB + "MiB ceiling=" + ceilingBytes / MIB + "MiB "
                 + parts.entrySet().stream()
                         .map(part -> part.getKey() + "=" + part.getValue() / MIB + "MiB")
                         .collect(Collectors.joining(" "))
-                + " max_processors=" + maxProcessors;
+                + " max_backlog_threads=" + maxBacklogThreads + " max_processors=" + maxProcessors;
     }
 }

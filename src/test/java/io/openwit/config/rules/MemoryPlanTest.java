@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MemoryPlanTest {
@@ -146,7 +147,7 @@ class MemoryPlanTest {
         MemoryPlan without = plan(hasStorage ? List.of() : List.of("handoff.flight.endpoint=grpc://storage:9401"));
 
         assertThat(plan(List.of("handoff.enabled=" + hasStorage, outputs(3, ""))))
-                .usingRecursiveComparison().ignoringFields("maxProcessors").isEqualTo(without);
+                .usingRecursiveComparison().ignoringFields("maxProcessors", "maxBacklogThreads").isEqualTo(without);
     }
 
     @ParameterizedTest
@@ -187,20 +188,32 @@ class MemoryPlanTest {
     void moreMemoryBuysMoreProcessors() throws ConfigException {
         List<String> forwarding = List.of("handoff.enabled=false", outputs(1, ""));
 
-        assertThat(plan(List.of()).maxProcessors()).isEqualTo(4);
+        assertThat(plan(List.of()).maxProcessors()).isEqualTo(3);
         assertThat(plan(List.of("memory.max_memory_gb=1")).maxProcessors()).isEqualTo(2);
-        assertThat(plan(List.of("memory.max_memory_gb=8")).maxProcessors()).isEqualTo(32);
+        assertThat(plan(List.of("memory.max_memory_gb=8")).maxProcessors()).isEqualTo(26);
         assertThat(plan(List.of("memory.max_memory_gb=64")).maxProcessors()).isEqualTo(64);
-        assertThat(plan(forwarding).maxProcessors()).isEqualTo(3);
-        assertThat(MemoryPlan.of(read(forwarding), OptionalLong.of(3072 * MIB)).maxProcessors()).isEqualTo(22);
-        assertThat(MemoryPlan.of(read(forwarding), OptionalLong.empty(), 1144 * MIB).maxProcessors()).isEqualTo(18);
-        assertThat(plan(List.of("memory.max_memory_gb=8")).parts()).containsEntry("jvm", (150 + 28 * 16) * MIB);
+        assertThat(plan(forwarding).maxProcessors()).isEqualTo(2);
+        assertThat(MemoryPlan.of(read(forwarding), OptionalLong.of(3072 * MIB)).maxProcessors()).isEqualTo(17);
+        assertThat(MemoryPlan.of(read(forwarding), OptionalLong.empty(), 1144 * MIB).maxProcessors()).isEqualTo(14);
+        assertThat(plan(List.of("memory.max_memory_gb=8")).parts()).containsEntry("jvm", (150 + 22 * 16) * MIB);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1, true, 0, 0", "2, true, 0, 3", "8, true, 0, 13", "2, true, 1, 1", "1, false, 1, 2", "4, false, 1, 13"})
+    void theBacklogPoolGetsTheHeapThatTheGatewayLeaves(int gib, boolean hasStorage, int outputs, int threads)
+            throws ConfigException {
+        MemoryPlan plan =
+                plan(List.of("memory.max_memory_gb=" + gib, "handoff.enabled=" + hasStorage, outputs(outputs, "")));
+
+        assertThat(plan.maxBacklogThreads()).isEqualTo(threads);
+        assertThat(plan.backlogThreads()).isEqualTo(Math.min(threads, Runtime.getRuntime().availableProcessors()));
     }
 
     @Test
     void onlyAMachineWithMoreProcessorsThanPlannedGetsAFlagForThem() throws ConfigException {
-        assertThat(plan(List.of()).jvmFlags(4)).containsExactly("-Xmx448m");
-        assertThat(plan(List.of()).jvmFlags(64)).containsExactly("-Xmx448m", "-XX:ActiveProcessorCount=4");
+        assertThat(plan(List.of()).jvmFlags(3)).containsExactly("-Xmx448m");
+        assertThat(plan(List.of()).jvmFlags(64)).containsExactly("-Xmx448m", "-XX:ActiveProcessorCount=3");
     }
 
     /// The start and a reload check the heap that the JVM got from the plan's flag.
