@@ -124,7 +124,11 @@ final class BenchCommand extends Subcommand {
 
         /// The script that starts a node in a process of its own.
         final Path preparedScript() throws CommandException, IOException, InterruptedException {
-            Path script = ComparisonBench.findScript();
+            return prepared(ComparisonBench.findScript());
+        }
+
+        /// Returns the script, after it has made the AOT cache of its build.
+        final Path prepared(Path script) throws IOException, InterruptedException {
             progress("making the AOT cache if it is missing");
             String pid = Long.toString(ProcessHandle.current().pid());
             ProcessBuilder prepare = new ProcessBuilder(script.toString(), "prepare", "--for", pid);

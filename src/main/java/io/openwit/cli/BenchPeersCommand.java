@@ -3,6 +3,8 @@ package io.openwit.cli;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.BenchClientKind;
+import io.openwit.cli.bench.BenchDestination;
+import io.openwit.cli.bench.BenchDestination.Kind;
 import io.openwit.cli.bench.BenchedProgram;
 import io.openwit.cli.bench.ComparisonBench;
 import io.openwit.cli.bench.ComparisonBenchPlan;
@@ -14,6 +16,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -25,14 +29,17 @@ import picocli.CommandLine.Option;
 @Command(
         name = "peers",
         description = {
-            "Measures OpenWit beside an OpenTelemetry Collector or VictoriaLogs, and prints a table in Markdown.",
-            "The two programs take turns, each in a process of its own on free ports of loopback. OpenWit runs with its"
+            "Measures OpenWit beside an OpenTelemetry Collector, VictoriaLogs or another build, and prints tables in"
+                    + " Markdown.",
+            "The programs take turns, each in a process of its own on free ports of loopback. OpenWit runs with its"
                     + " defaults, its embedded Postgres and its AOT cache, which is made first if it is missing."
                     + " Without a peer, OpenWit is measured alone.",
+            "For OpenWit, a further table has the CPU time by stage, and the rate that its busiest single thread allows"
+                    + " on any number of cores.",
             "CPU time counts until the process is idle. CPU time and memory include Postgres. The rate counts until the"
                     + " last row has arrived. The command fails if an acknowledged row is missing. The load shares the"
                     + " machine with the program, and so limits its rate.",
-            "With a Collector it takes about 15 minutes, and up to 8 GiB of the disk."
+            "With a Collector it takes about 17 minutes, and up to 8 GiB of the disk."
         })
 final class BenchPeersCommand extends BenchCommand.DiskBench {
     @Option(names = "--collector", paramLabel = "PROGRAM",
@@ -46,10 +53,36 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
                     + " that are on the disk. It needs the extension file_storage.")
     private boolean hasFileQueue;
 
+    @Option(names = "--both-queues",
+            description = "Measures two Collectors: one with its queue in memory, and one as with --file-queue.")
+    private boolean hasBothQueues;
+
+    @Option(names = "--against", paramLabel = "SCRIPT",
+            description = "The script openwit of another build, which runs with the same settings.")
+    private @Nullable Path against;
+
     @Option(names = "--forward",
             description = "OpenWit sends to the sink as the Collector does: through an output, over OTLP/gRPC without"
-                    + " compression.")
+                    + " compression unless --gzip is given.")
     private boolean forwards;
+
+    @Option(names = "--gzip", description = "With --forward: all programs compress what they send.")
+    private boolean isGzip;
+
+    @Option(names = "--latency", paramLabel = "MS", defaultValue = "0",
+            description = "With --forward: the sink delays each answer by 0 to " + BenchDestination.MAX_LATENCY_MILLIS
+                    + " milliseconds. Default: ${DEFAULT-VALUE}")
+    private int latencyMillis;
+
+    @Option(names = "--set-otlp", paramLabel = "KEY=VALUE",
+            description = "With --forward: a key below otlp of OpenWit's output, such as max_in_flight_bytes=48MiB.")
+    private List<String> otlpKeys = List.of();
+
+    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "A key of OpenWit's configuration.")
+    private List<String> settings = List.of();
+
+    @Option(names = "--store", description = "OpenWit stores the rows, as it does beside VictoriaLogs.")
+    private boolean stores;
 
     @Option(names = "--keep-traces", paramLabel = "WAIT",
             description = "Measures tail sampling instead of the shapes, with a wait of 1 to"
@@ -66,9 +99,12 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
             description = "Any of: large (1,000 rows a request, 8 connections), cold (large in the first seconds of a"
                     + " process), gzip (large, compressed), sdk (50 rows, 64 connections), tiny (5 rows, 128"
                     + " connections), paced (large at 100,000 rows/s; latency counts from when a request was due),"
-                    + " tenants (10 rows, 1,000 tenants; only OpenWit, over HTTP), quiet (20 rows, 1,000 rows/s, in a"
-                    + " process of its own). Default: all")
-    private List<BenchClientKind> shapes = List.of(BenchClientKind.values());
+                    + " tenants (10 rows, 1,000 tenants; only OpenWit, over HTTP), steady (100 rows, 10,000"
+                    + " rows/s), quiet (20 rows, 1,000 rows/s), lone (5 rows, one connection), backlog (the sink"
+                    + " refuses during large, and the drain is measured; only OpenWit, with --forward). The last four"
+                    + " get a process each. Default: all but lone and backlog")
+    private List<BenchClientKind> shapes =
+            List.copyOf(EnumSet.complementOf(EnumSet.of(BenchClientKind.LONE, BenchClientKind.BACKLOG)));
 
     @Option(names = "--protocol", paramLabel = "http|grpc", defaultValue = "http",
             description = "The port that gets the load. Default: ${DEFAULT-VALUE}")
@@ -79,7 +115,7 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
     private String signal;
 
     @Option(names = "--rounds", paramLabel = "N", defaultValue = "3",
-            description = "Processes of each program, 1 to " + ComparisonBenchPlan.MAX_ROUNDS
+            description = "Measurements of each program and shape, 1 to " + ComparisonBenchPlan.MAX_ROUNDS
                     + ". The table has their medians."
                     + " Default: ${DEFAULT-VALUE}")
     private int rounds;
@@ -88,6 +124,13 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
             description = "Seconds of the same load before each measurement except cold, 0 to "
                     + ComparisonBenchPlan.MAX_WARM_SECONDS + ". Default: ${DEFAULT-VALUE}")
     private int warm;
+
+    @Option(names = "--optimise", paramLabel = "N", defaultValue = "0",
+            description = "Each program keeps one process for all rounds and shapes, and first gets the shape lone for"
+                    + " up to " + ComparisonBenchPlan.MAX_WARM_SECONDS + " seconds, so that the JVM optimises the code"
+                    + " of a request. The lowest rate comes first, and --warm applies only to the first round."
+                    + " Default: new processes in each round")
+    private int optimise;
 
     @Option(names = "--chart", paramLabel = "FILE", description = "Also draws the CPU time for a row, in SVG.")
     private @Nullable Path chart;
@@ -98,10 +141,11 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
 
     @Override
     void measure(Setup setup) throws CommandException, IOException, InterruptedException {
-        Optional<BenchedProgram> peer = peer();
-        ComparisonBenchPlan plan =
-                checked(() -> new ComparisonBenchPlan(peer, forwards, shapes, Protocol.ofLabel(protocol),
-                        Signal.ofLabel(signal), rounds, Duration.ofSeconds(warm), setup.time()));
+        BenchDestination destination = destination();
+        List<BenchedProgram> peers = peers(destination);
+        ComparisonBenchPlan plan = checked(() -> new ComparisonBenchPlan(peers, destination, shapes,
+                Protocol.ofLabel(protocol), Signal.ofLabel(signal), rounds, Duration.ofSeconds(optimise),
+                Duration.ofSeconds(warm), setup.time()));
         if (waitSeconds != null) {
             measureSampling(setup, waitSeconds, plan.warm());
             return;
@@ -109,7 +153,11 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
         if (chart != null && (Files.isDirectory(chart) || !Files.isWritable(chart.toAbsolutePath().getParent()))) {
             throw CommandException.usage("--chart " + chart + " cannot be written");
         }
-        ComparisonBenchReport report = new ComparisonBench(setup, plan, preparedScript()).run();
+        if (against != null) {
+            prepared(against.toAbsolutePath());
+        }
+        BenchedProgram openWit = new BenchedProgram.OpenWit("OpenWit", preparedScript(), destination, settings);
+        ComparisonBenchReport report = new ComparisonBench(setup, plan, openWit).run();
         out().print(report.markdown());
         out().flush();
         if (chart != null) {
@@ -133,19 +181,37 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
         out().flush();
     }
 
-    private Optional<BenchedProgram> peer() throws CommandException {
+    private BenchDestination destination() throws CommandException {
         if (collector != null && victoriaLogs != null) {
             throw CommandException.usage("give either --collector or --victoria-logs");
         }
-        if (hasFileQueue && collector == null) {
-            throw CommandException.usage("--file-queue needs --collector");
+        if (forwards && victoriaLogs != null) {
+            throw CommandException.usage("--forward does not go with VictoriaLogs, which stores the rows");
+        }
+        if (stores && (forwards || collector != null)) {
+            throw CommandException.usage("--store does not go with --forward or --collector");
+        }
+        Kind kind = stores || victoriaLogs != null ? Kind.STORAGE : forwards ? Kind.OTLP : Kind.FLIGHT;
+        return checked(() -> new BenchDestination(kind, isGzip, Duration.ofMillis(latencyMillis), otlpKeys));
+    }
+
+    private List<BenchedProgram> peers(BenchDestination destination) throws CommandException {
+        if ((hasFileQueue || hasBothQueues) && collector == null) {
+            throw CommandException.usage((hasFileQueue ? "--file-queue" : "--both-queues") + " needs --collector");
+        }
+        List<BenchedProgram> peers = new ArrayList<>();
+        if (against != null) {
+            peers.add(new BenchedProgram.OpenWit("other build", program("--against", against), destination, settings));
         }
         if (collector != null) {
-            return Optional.of(new BenchedProgram.Collector(program("--collector", collector), hasFileQueue));
+            for (boolean syncs : hasBothQueues ? List.of(true, false) : List.of(hasFileQueue)) {
+                peers.add(new BenchedProgram.Collector(program("--collector", collector), syncs, isGzip));
+            }
         }
-        return victoriaLogs == null
-                ? Optional.empty()
-                : Optional.of(new BenchedProgram.VictoriaLogs(program("--victoria-logs", victoriaLogs)));
+        if (victoriaLogs != null) {
+            peers.add(new BenchedProgram.VictoriaLogs(program("--victoria-logs", victoriaLogs)));
+        }
+        return peers;
     }
 
     private static Path program(String option, Path file) throws CommandException {

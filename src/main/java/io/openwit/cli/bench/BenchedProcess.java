@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.system.OperatingSystem;
 import io.openwit.cli.bench.BenchedProgram.Ports;
+import io.openwit.cli.bench.LinuxProcessStats.ThreadTime;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.config.EnvironmentSettings;
@@ -75,6 +76,11 @@ final class BenchedProcess implements AutoCloseable {
         return program.storedRows(ports);
     }
 
+    /// Where a node counts the rows that its output has sent.
+    BenchedProgram.RowCounter outputRows() {
+        return new BenchedProgram.RowCounter(ports.admin(), "openwit_output_rows_total");
+    }
+
     /// Waits until the port of this protocol accepts a connection.
     ///
     /// @return the time since the command
@@ -115,8 +121,8 @@ final class BenchedProcess implements AutoCloseable {
                 program.name() + " " + what + (tail.isEmpty() ? "" : "; its log ends with: " + tail));
     }
 
-    ProcessHandle handle() {
-        return process.toHandle();
+    List<ThreadTime> threads() {
+        return LinuxProcessStats.threads(process.toHandle());
     }
 
     CpuTime cpuTime() {
@@ -131,8 +137,11 @@ final class BenchedProcess implements AutoCloseable {
     }
 
     /// The CPU time of the threads whose names begin with one of some texts.
-    long cpuNanosOfThreads(List<String> names) throws IOException {
-        return LinuxProcessStats.cpuNanosOfThreads(process.toHandle(), names);
+    long cpuNanosOfThreads(List<String> names) {
+        return threads().stream()
+                .filter(thread -> names.stream().anyMatch(thread.name()::startsWith))
+                .mapToLong(ThreadTime::nanos)
+                .sum();
     }
 
     /// The most memory that the process and its children have occupied since the start, and what Postgres has now.

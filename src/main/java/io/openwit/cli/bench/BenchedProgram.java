@@ -3,7 +3,6 @@ package io.openwit.cli.bench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -37,30 +36,27 @@ public interface BenchedProgram {
         return "";
     }
 
-    /// The command that runs a node with some settings.
+    /// The command that runs a node with some settings. They cannot change its ID, data directory or ports.
     static List<String> command(Path script, Path directory, Ports ports, List<String> settings) {
-        Stream<String> all = Stream.concat(BenchNode.place("bench", directory, ports).stream(), settings.stream());
+        Stream<String> all = Stream.concat(settings.stream(), BenchNode.place("bench", directory, ports).stream());
         return Stream.concat(Stream.of(script.toString(), "run"), all.map("--set="::concat)).toList();
     }
 
-    /// A standalone node with its defaults and its embedded Postgres.
+    /// A standalone node with its embedded Postgres.
     ///
     /// @param script the script `openwit`
-    record OpenWit(Path script, ComparisonBenchPlan plan) implements BenchedProgram {
+    /// @param settings as `KEY=VALUE`
+    record OpenWit(String name, Path script, BenchDestination destination, List<String> settings)
+            implements BenchedProgram {
         @Override
         public List<String> prepare(Path directory, Ports ports) {
-            List<String> settings = new ArrayList<>();
-            if (plan.forwards()) {
-                settings.addAll(List.of(DiscardingFlightServer.asOutput(ports.sink()), "handoff.enabled=false"));
-            } else if (!plan.stores()) {
-                settings.add(DiscardingFlightServer.asStorage(ports.sink()));
-            }
-            return command(script, directory, ports, settings);
+            return command(script, directory, ports,
+                    Stream.concat(settings.stream(), destination.settings(ports.sink()).stream()).toList());
         }
 
         @Override
         public Optional<RowCounter> storedRows(Ports ports) {
-            return plan.stores()
+            return destination.kind() == BenchDestination.Kind.STORAGE
                     ? Optional.of(new RowCounter(ports.admin(), "openwit_storage_rows_total"))
                     : Optional.empty();
         }
@@ -70,7 +66,7 @@ public interface BenchedProgram {
     ///
     /// A full queue blocks the clients instead of throttling them, so the measured rate is one that the Collector
     /// sustains. Its own metrics are off, because they would open a fixed port.
-    record Collector(Path program, boolean hasFileQueue) implements BenchedProgram {
+    record Collector(Path program, boolean hasFileQueue, boolean isGzip) implements BenchedProgram {
         private static final String CONFIGURATION = """
                 receivers:
                   otlp:
@@ -82,7 +78,7 @@ public interface BenchedProgram {
                 exporters:
                   otlp:
                     endpoint: 127.0.0.1:%d
-                    compression: none
+                    compression: %s
                     tls:
                       insecure: true
                     sending_queue:
@@ -126,10 +122,16 @@ public interface BenchedProgram {
                 """;
 
         @Override
+        public String name() {
+            return hasFileQueue ? "Collector with fsync" : "Collector";
+        }
+
+        @Override
         public List<String> prepare(Path directory, Ports ports) throws IOException {
             Path file = Files.writeString(
                     directory.resolve("collector.yaml"),
-                    BenchTable.format(CONFIGURATION, ports.http(), ports.grpc(), ports.sink()));
+                    BenchTable.format(CONFIGURATION, ports.http(), ports.grpc(), ports.sink(),
+                            isGzip ? "gzip" : "none"));
             if (!hasFileQueue) {
                 return List.of(program.toString(), "--config=" + file);
             }

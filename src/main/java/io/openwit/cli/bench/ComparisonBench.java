@@ -2,19 +2,28 @@ package io.openwit.cli.bench;
 
 import static io.openwit.cli.bench.BenchTable.format;
 import static io.openwit.cli.bench.ComparisonBenchReport.number;
+import static java.util.Objects.requireNonNull;
 
+import com.google.common.io.Closer;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.ComparisonBenchResults.Sample;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 
-/// The benchmark of `bench peers`: OpenWit and another program get the same loads, in rounds that alternate. Each round
-/// has a new process. The load generator and the sink run in this process, so their CPU time does not count.
+/// The benchmark of `bench peers`: OpenWit and other programs get the same loads, in rounds that alternate. The load
+/// generator and the sinks run in this process, so their CPU time does not count.
 public final class ComparisonBench extends DiskWritingBench {
     private static final Duration REHEARSAL = Duration.ofSeconds(3);
     static final Duration STALL_LIMIT = Duration.ofSeconds(30);
@@ -22,20 +31,17 @@ public final class ComparisonBench extends DiskWritingBench {
     /// A generous estimate of how fast the files of a node grow.
     static final long BYTES_PER_SECOND = 64 << 20;
 
+    private static final int BYTES_PER_ROW = 1_000;
+
     private final ComparisonBenchPlan plan;
-    private final Path script;
 
-    private record Entry(BenchedProgram program, ComparisonBenchResults figures) {
-        Entry(BenchedProgram program) {
-            this(program, new ComparisonBenchResults(program.name()));
-        }
-    }
+    /// One for each program, in the order of their turns. OpenWit is the last.
+    private final List<ComparisonBenchResults> results;
 
-    /// @param script see [#findScript]
-    public ComparisonBench(Setup setup, ComparisonBenchPlan plan, Path script) {
+    public ComparisonBench(Setup setup, ComparisonBenchPlan plan, BenchedProgram openWit) {
         super(setup);
         this.plan = plan;
-        this.script = script;
+        results = Stream.concat(plan.peers().stream(), Stream.of(openWit)).map(ComparisonBenchResults::new).toList();
     }
 
     /// Finds the script `openwit` that belongs to the running jar, in a package or in a clone.
@@ -49,56 +55,107 @@ public final class ComparisonBench extends DiskWritingBench {
     }
 
     public ComparisonBenchReport run() throws CommandException, IOException, InterruptedException {
-        directory.require(BYTES_PER_SECOND * plan.shapes().size() * plan.warm().plus(plan.time()).toSeconds());
-        Entry openWit = new Entry(new BenchedProgram.OpenWit(script, plan));
-        Optional<Entry> peer = plan.peer().map(Entry::new);
-        List<Entry> entries = Stream.concat(peer.stream(), Stream.of(openWit)).toList();
-        try (DiscardingFlightServer sink = new DiscardingFlightServer()) {
-            for (Entry entry : entries) {
-                rehearse(entry.program(), sink);
+        double bytesPerSecond = plan.shapes().stream()
+                .mapToDouble(shape -> Math.min(BYTES_PER_SECOND, shape.maxRowsPerSecond() * BYTES_PER_ROW))
+                .sum();
+        if (plan.optimise().isZero()) {
+            directory.require((long) bytesPerSecond * plan.warm().plus(time).toSeconds());
+            measureNewProcesses();
+        } else {
+            directory.require((long) bytesPerSecond * results.size()
+                    * plan.warm().plus(time.multipliedBy(plan.rounds())).toSeconds());
+            measureOptimisedProcesses();
+        }
+        String conditions = plan.describe() + ", " + Runtime.getRuntime().availableProcessors() + " cores";
+        return new ComparisonBenchReport(conditions, results.getLast(), results.subList(0, results.size() - 1));
+    }
+
+    private void measureNewProcesses() throws CommandException, IOException, InterruptedException {
+        for (ComparisonBenchResults figures : results) {
+            // A process whose figures do not count warms up the load generator, the sink and the page cache.
+            progress("warming up the load generator with " + figures.name());
+            try (Closer closer = Closer.create()) {
+                start(new ComparisonBenchResults(figures.program()), closer).load(BenchClientKind.LARGE, REHEARSAL);
             }
-            for (int round = 1; round <= plan.rounds(); round++) {
-                for (Entry entry : entries) {
-                    progress("round " + round + " of " + plan.rounds() + ": " + entry.program().name());
-                    for (List<BenchClientKind> shapes : plan.processesOf(entry.program())) {
-                        measure(entry.program(), shapes, sink, entry.figures());
+        }
+        for (int round = 1; round <= plan.rounds(); round++) {
+            for (ComparisonBenchResults figures : results) {
+                for (List<BenchClientKind> shapes : plan.processesOf(figures.program())) {
+                    try (Closer closer = Closer.create()) {
+                        Running running = start(figures, closer);
+                        for (BenchClientKind shape : shapes) {
+                            measure(running, shape, round, shape == BenchClientKind.COLD ? Duration.ZERO : plan.warm());
+                        }
                     }
                 }
             }
         }
-        String conditions = plan.describe() + ", " + Runtime.getRuntime().availableProcessors() + " cores";
-        return new ComparisonBenchReport(conditions, openWit.figures(), peer.map(Entry::figures));
     }
 
-    /// Warms up the load generator, the sink and the page cache with a process whose figures do not count.
-    private void rehearse(BenchedProgram program, DiscardingFlightServer sink)
-            throws CommandException, IOException, InterruptedException {
-        progress("warming up the load generator with " + program.name());
-        try (BenchedProcess process = start(program, sink)) {
-            process.awaitPort(plan.protocol());
-            new LoadCostMeter(process, plan, sink::rows, STALL_LIMIT).measure(BenchClientKind.LARGE, REHEARSAL);
-        }
-    }
-
-    private void measure(BenchedProgram program, List<BenchClientKind> shapes, DiscardingFlightServer sink,
-            ComparisonBenchResults figures)
-            throws CommandException, IOException, InterruptedException {
-        try (BenchedProcess process = start(program, sink)) {
-            figures.addStart(process.awaitPort(plan.protocol()));
-            LoadCostMeter meter = new LoadCostMeter(process, plan, sink::rows, STALL_LIMIT);
-            for (BenchClientKind shape : shapes) {
-                if (shape != BenchClientKind.COLD && !plan.warm().isZero()) {
-                    meter.measure(shape, plan.warm());
+    private void measureOptimisedProcesses() throws CommandException, IOException, InterruptedException {
+        try (Closer closer = Closer.create()) {
+            List<Running> all = new ArrayList<>();
+            for (ComparisonBenchResults figures : results) {
+                all.add(start(figures, closer));
+            }
+            optimise(all);
+            for (BenchClientKind shape : plan.shapesByRate()) {
+                for (int round = 1; round <= plan.rounds(); round++) {
+                    for (Running running : all) {
+                        if (shape.isFor(running.figures.program())) {
+                            measure(running, shape, round, round == 1 ? plan.warm() : Duration.ZERO);
+                        }
+                    }
                 }
-                Sample sample = meter.measure(shape, plan.time());
-                figures.add(shape, sample);
-                progress(format("  %-7s %s us a row, %s rows/s, p99 %s ms", shape.label(),
-                        number(sample.cpuMicros()), number(sample.rowsPerSecond()), number(sample.p99Millis())));
             }
         }
     }
 
-    private BenchedProcess start(BenchedProgram program, DiscardingFlightServer sink) throws IOException {
-        return new BenchedProcess(program, directory.resolve(program.name()), sink.port());
+    /// Sends lone requests to all processes at the same time.
+    private void optimise(List<Running> all) throws CommandException, IOException, InterruptedException {
+        progress("sending lone requests to all programs for " + plan.optimise().toSeconds() + " s");
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            List<Future<Sample>> loads = threads.invokeAll(all.stream()
+                    .<Callable<Sample>>map(running -> () -> running.load(BenchClientKind.LONE, plan.optimise()))
+                    .toList());
+            for (int i = 0; i < all.size(); i++) {
+                progress(all.get(i).figures.name() + " took " + number(loads.get(i).get().rowsPerSecond()) + " rows/s");
+            }
+        } catch (ExecutionException e) {
+            throw CommandException.failed(FailureText.of(requireNonNull(e.getCause())), e);
+        }
+    }
+
+    /// @param closer gets the process and its sink
+    private Running start(ComparisonBenchResults figures, Closer closer)
+            throws CommandException, IOException, InterruptedException {
+        DiscardingFlightServer sink = new DiscardingFlightServer(Optional.empty(), plan.destination().latency());
+        closer.register(sink::close);
+        BenchedProcess process =
+                new BenchedProcess(figures.program(), directory.resolve("program-" + sink.port()), sink.port());
+        closer.register(process::close);
+        figures.addStart(process.awaitPort(plan.protocol()));
+        return new Running(figures, sink, new LoadCostMeter(process, plan, sink::rows, STALL_LIMIT));
+    }
+
+    private void measure(Running running, BenchClientKind shape, int round, Duration warm)
+            throws CommandException, IOException, InterruptedException {
+        if (!warm.isZero()) {
+            running.load(shape, warm);
+        }
+        Sample sample = running.load(shape, time);
+        running.figures.add(shape, sample);
+        progress(format("round %d of %d, %s, %s: %s us a row, %s rows/s, p99 %s ms", round, plan.rounds(),
+                running.figures.name(), shape.label(), number(sample.cpuMicros()), number(sample.rowsPerSecond()),
+                number(sample.p99Millis())));
+    }
+
+    /// A process of one program, with a sink of its own.
+    private record Running(ComparisonBenchResults figures, DiscardingFlightServer sink, LoadCostMeter meter) {
+        Sample load(BenchClientKind shape, Duration time) throws CommandException, IOException, InterruptedException {
+            return shape == BenchClientKind.BACKLOG
+                    ? meter.measureBacklog(sink.otlp(), time)
+                    : meter.measure(shape, time);
+        }
     }
 }

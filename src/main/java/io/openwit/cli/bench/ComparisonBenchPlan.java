@@ -6,25 +6,27 @@ import io.openwit.base.model.Signal;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /// What `bench peers` measures.
 ///
-/// @param peer empty to measure OpenWit alone
-/// @param forwards whether OpenWit sends OTLP to the sink instead of Flight
+/// @param peers the programs beside this build of OpenWit
 /// @param shapes are put into the order of [BenchClientKind]
+/// @param optimise the length of the lone requests to a process that lives through all rounds; zero for new processes
+///     in each round
 /// @param warm the length of the load before each measurement, except that of [BenchClientKind#COLD]
 /// @param time the length of each measurement
 public record ComparisonBenchPlan(
-        Optional<BenchedProgram> peer,
-        boolean forwards,
+        List<BenchedProgram> peers,
+        BenchDestination destination,
         List<BenchClientKind> shapes,
         Protocol protocol,
         Signal signal,
         int rounds,
+        Duration optimise,
         Duration warm,
         Duration time) {
     public static final int MAX_ROUNDS = 15;
@@ -40,46 +42,47 @@ public record ComparisonBenchPlan(
         checkArgument(rounds >= 1 && rounds <= MAX_ROUNDS, "--rounds must be 1 to %s, not %s", MAX_ROUNDS, rounds);
         checkArgument(!warm.isNegative() && warm.toSeconds() <= MAX_WARM_SECONDS,
                 "--warm must be 0 to %s, not %s", MAX_WARM_SECONDS, warm.toSeconds());
-        if (stores(peer)) {
+        checkArgument(!optimise.isNegative() && optimise.toSeconds() <= MAX_WARM_SECONDS,
+                "--optimise must be 0 to %s, not %s", MAX_WARM_SECONDS, optimise.toSeconds());
+        checkArgument(optimise.isZero() || !shapes.contains(BenchClientKind.COLD),
+                "--optimise needs --shapes without cold");
+        checkArgument(destination.kind() == BenchDestination.Kind.OTLP || !shapes.contains(BenchClientKind.BACKLOG),
+                "the shape backlog needs --forward");
+        if (peers.stream().anyMatch(BenchedProgram.VictoriaLogs.class::isInstance)) {
             checkArgument(protocol == Protocol.HTTP && signal == Signal.LOGS,
                     "VictoriaLogs takes only logs, and only over HTTP");
-            checkArgument(!forwards, "--forward does not go with VictoriaLogs, which stores the rows");
         }
     }
 
     /// Whether the programs store the rows themselves, instead of sending them to the sink.
     boolean stores() {
-        return stores(peer);
+        return destination.kind() == BenchDestination.Kind.STORAGE;
     }
 
-    private static boolean stores(Optional<BenchedProgram> peer) {
-        return peer.filter(BenchedProgram.VictoriaLogs.class::isInstance).isPresent();
-    }
-
-    private List<BenchClientKind> shapesOf(BenchedProgram program) {
-        return shapes.stream()
-                .filter(shape -> shape != BenchClientKind.TENANTS || program instanceof BenchedProgram.OpenWit)
-                .toList();
-    }
-
-    /// The shapes for each process of a round.
+    /// The shapes for each new process of a round.
     Collection<List<BenchClientKind>> processesOf(BenchedProgram program) {
-        return shapesOf(program).stream()
-                .collect(Collectors.groupingBy(BenchClientKind.QUIET::equals, TreeMap::new, Collectors.toList()))
+        return shapes.stream()
+                .filter(shape -> shape.isFor(program))
+                .collect(Collectors.groupingBy(shape -> shape.needsOwnProcess() ? shape : BenchClientKind.COLD,
+                        TreeMap::new, Collectors.toList()))
                 .values();
+    }
+
+    /// The order for a process that gets all shapes. The peak memory of a higher rate would hide that of a lower one.
+    List<BenchClientKind> shapesByRate() {
+        return shapes.stream().sorted(Comparator.comparingDouble(BenchClientKind::maxRowsPerSecond)).toList();
     }
 
     Protocol protocolOf(BenchClientKind shape) {
         return shape == BenchClientKind.TENANTS ? Protocol.HTTP : protocol;
     }
 
-    /// `logs over HTTP, medians of 3 rounds of 12 s`.
+    /// `logs over HTTP, medians of 3 rounds of 12 s, new processes warmed for 6 s`.
     String describe() {
-        boolean hasFileQueue =
-                peer.orElse(null) instanceof BenchedProgram.Collector collector && collector.hasFileQueue();
-        return signal.label() + " over " + (protocol == Protocol.GRPC ? "gRPC" : "HTTP")
-                + (forwards ? ", forwarded as OTLP" : "") + (hasFileQueue ? ", the Collector's queue in a file" : "")
+        return signal.label() + " over " + (protocol == Protocol.GRPC ? "gRPC" : "HTTP") + destination.describe()
                 + (rounds == 1 ? ", one round" : ", medians of " + rounds + " rounds") + " of " + time.toSeconds()
-                + " s";
+                + " s, " + (optimise.isZero()
+                        ? "new processes warmed for " + warm.toSeconds() + " s"
+                        : "processes optimised by " + optimise.toSeconds() + " s of lone requests");
     }
 }

@@ -11,22 +11,37 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.DoubleStream;
 
 /// The figures of one program in all rounds of `bench peers`, and their medians. Not thread-safe.
-record ComparisonBenchResults(String name, Map<BenchClientKind, List<Sample>> samples, List<Duration> starts) {
+record ComparisonBenchResults(
+        BenchedProgram program, Map<BenchClientKind, List<Sample>> samples, List<Duration> starts) {
     /// The figures of one shape in one round.
     ///
     /// @param cpuMicros for a row, including `postgresMicros`
     /// @param rowsPerSecond in the time until the last row has reached the sink or storage
     /// @param residentMib the peak since the process started
+    /// @param threadMicros for a row, by the name of the thread
     record Sample(
             double cpuMicros,
             double postgresMicros,
             double rowsPerSecond,
             double p50Millis,
             double p99Millis,
-            double residentMib) {}
+            double residentMib,
+            Map<String, Double> threadMicros) {
+        double ownMicros() {
+            return cpuMicros - postgresMicros;
+        }
 
-    ComparisonBenchResults(String name) {
-        this(name, new EnumMap<>(BenchClientKind.class), new ArrayList<>());
+        double cores() {
+            return cpuMicros * rowsPerSecond / 1e6;
+        }
+    }
+
+    ComparisonBenchResults(BenchedProgram program) {
+        this(program, new EnumMap<>(BenchClientKind.class), new ArrayList<>());
+    }
+
+    String name() {
+        return program.name();
     }
 
     void add(BenchClientKind shape, Sample sample) {

@@ -2,6 +2,7 @@ package io.openwit.cli.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grpc.DecompressorRegistry;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
@@ -22,6 +23,7 @@ import io.openwit.wire.flight.StoragePutMessage;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -44,27 +46,31 @@ public final class DiscardingFlightServer implements AutoCloseable {
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("endpoint", true), NioIoHandler.newFactory());
 
     private final LongAdder rows = new LongAdder();
+    private final OtlpSinkResponder otlp;
     private final Server server;
 
     /// Opens the endpoint on a free port of the loopback interface.
     public DiscardingFlightServer() throws IOException {
-        this(Optional.empty());
+        this(Optional.empty(), Duration.ZERO);
     }
 
     /// @param spans reads each span that arrives over OTLP
-    DiscardingFlightServer(Optional<OtlpRowCounter.RowReader> spans) throws IOException {
+    /// @param latency delays each answer over OTLP
+    DiscardingFlightServer(Optional<OtlpRowCounter.RowReader> spans, Duration latency) throws IOException {
+        otlp = new OtlpSinkResponder(threads, latency, rows::add);
         server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .directExecutor()
                 .bossEventLoopGroup(threads)
                 .workerEventLoopGroup(threads)
                 .channelType(NioServerSocketChannel.class)
+                .decompressorRegistry(DecompressorRegistry.getDefaultInstance().with(otlp, true))
                 .flowControlWindow(WINDOW_BYTES)
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .addService(ServerServiceDefinition.builder(FlightPut.SERVICE)
                         .addMethod(FlightPut.METHOD, (call, _) -> answering(call))
                         .build())
                 .addServices(Stream.of(Signal.values())
-                        .map(each -> OtlpRowCounter.service(each, spans.filter(_ -> each == Signal.TRACES), rows::add))
+                        .map(each -> OtlpRowCounter.service(each, spans.filter(_ -> each == Signal.TRACES), otlp))
                         .toList())
                 .build()
                 .start();
@@ -79,13 +85,22 @@ public final class DiscardingFlightServer implements AutoCloseable {
     ///
     /// @param keys further keys of the output, in YAML
     public static String asOutput(int port, String... keys) {
+        return asOutputWith("compression: none", port, keys);
+    }
+
+    /// @param otlpKeys keys below `otlp`, in YAML
+    static String asOutputWith(String otlpKeys, int port, String... keys) {
         return "outputs=[{name: " + OUTPUT + ", otlp: {endpoint: 'http://127.0.0.1:" + port
-                + "', protocol: grpc, compression: none}"
+                + "', protocol: grpc, " + otlpKeys + "}"
                 + Stream.of(keys).map(", "::concat).collect(Collectors.joining()) + "}]";
     }
 
     public int port() {
         return server.getPort();
+    }
+
+    OtlpSinkResponder otlp() {
+        return otlp;
     }
 
     /// The rows that have arrived. A row that was sent twice counts twice.

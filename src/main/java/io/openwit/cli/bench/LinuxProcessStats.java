@@ -1,14 +1,14 @@
 package io.openwit.cli.bench;
 
+import static java.util.Objects.requireNonNullElse;
+
 import com.sun.management.ThreadMXBean;
 import io.openwit.base.system.OperatingSystem;
-import java.io.IOException;
+import java.io.File;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Stream;
 
 /// What Linux counts for this process, or for another one. On other systems every number is 0.
 ///
@@ -22,6 +22,10 @@ final class LinuxProcessStats {
 
     private static final int CHILDREN_SYSTEM_TICKS = 14;
 
+    /// @param name its first 15 characters
+    /// @param nanos CPU time since the thread started
+    record ThreadTime(String id, String name, long nanos) {}
+
     private LinuxProcessStats() {}
 
     /// The CPU time of a process, and of the children whose end it has waited for. 0 if the process has ended.
@@ -30,17 +34,17 @@ final class LinuxProcessStats {
         return stat.isEmpty() ? 0 : sumOfTimes(stat);
     }
 
-    /// The CPU time of the live threads whose names begin with one of some texts.
-    static long cpuNanosOfThreads(ProcessHandle process, List<String> names) throws IOException {
-        Path tasks = Path.of("/proc/" + process.pid() + "/task");
-        try (Stream<Path> threads = Files.isDirectory(tasks) ? Files.list(tasks) : Stream.empty()) {
-            return threads.map(thread -> process.pid() + "/task/" + thread.getFileName())
-                    .filter(thread -> names.stream()
-                            .anyMatch(OperatingSystem.CURRENT.kernelText(thread + "/comm")::startsWith))
-                    .mapToLong(thread -> Long.parseLong(
-                            "0" + OperatingSystem.CURRENT.kernelText(thread + "/schedstat").split(" ", -1)[0]))
-                    .sum();
+    /// The live threads of a process. Empty if the process has ended.
+    static List<ThreadTime> threads(ProcessHandle process) {
+        List<ThreadTime> threads = new ArrayList<>();
+        for (String id : requireNonNullElse(new File("/proc/" + process.pid() + "/task").list(), new String[0])) {
+            String name = OperatingSystem.CURRENT.kernelText(process.pid() + "/task/" + id + "/comm").strip();
+            String times = OperatingSystem.CURRENT.kernelText(process.pid() + "/task/" + id + "/schedstat");
+            if (!times.isEmpty()) {
+                threads.add(new ThreadTime(id, name, Long.parseLong(times.split(" ", -1)[0])));
+            }
         }
+        return threads;
     }
 
     /// Adds the times of a file `stat`, `NUMBER (NAME) STATE …`, in nanoseconds. The name may contain anything.

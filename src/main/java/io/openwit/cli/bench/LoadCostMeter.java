@@ -6,6 +6,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.BenchedProcess.CpuTime;
 import io.openwit.cli.bench.BenchedProgram.RowCounter;
 import io.openwit.cli.bench.ComparisonBenchResults.Sample;
+import io.openwit.cli.bench.OtlpSinkResponder.Mode;
 import io.openwit.cli.demo.DemoLoadStarter;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadGeneratorReport;
@@ -36,6 +37,7 @@ final class LoadCostMeter {
 
     private static final Duration REST_LIMIT = Duration.ofMinutes(5);
     private static final Duration LOOK = Duration.ofMillis(50);
+    private static final Duration THREAD_LOOK = Duration.ofMillis(250);
 
     private final BenchedProcess process;
     private final ComparisonBenchPlan plan;
@@ -44,6 +46,10 @@ final class LoadCostMeter {
 
     /// The rows that must have arrived when all acknowledged ones have.
     private long rowsDue;
+
+    private interface RowCount {
+        long read() throws CommandException, IOException, InterruptedException;
+    }
 
     /// @param process has not got any rows yet
     /// @param stallLimit rows count as lost if none arrives for this long
@@ -57,18 +63,47 @@ final class LoadCostMeter {
 
     /// @throws CommandException the process has ended, has not acknowledged a request, or has lost rows
     Sample measure(BenchClientKind shape, Duration time) throws CommandException, IOException, InterruptedException {
-        CpuTime before = process.cpuTime();
-        LoadGeneratorReport report = send(shape, time);
+        try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, THREAD_LOOK)) {
+            CpuTime before = process.cpuTime();
+            LoadGeneratorReport report = send(shape, time);
+            Duration untilArrival = report.elapsed().plus(awaitArrival(shape, report.total().rowsAcknowledged()));
+            return sample(report, untilArrival, before, awaitRest(), threads);
+        }
+    }
+
+    /// Sends rows for this time while the sink refuses them, and measures how the node's output catches up. Only the
+    /// latencies are those of the load. The node counts the rows, because the sink would need much of a core for that.
+    Sample measureBacklog(OtlpSinkResponder sink, Duration time)
+            throws CommandException, IOException, InterruptedException {
+        long sentEarlier = read(process.outputRows());
+        sink.enter(Mode.REFUSE);
+        LoadGeneratorReport report = send(BenchClientKind.BACKLOG, time);
         long rows = report.total().rowsAcknowledged();
-        Duration untilArrival = report.elapsed().plus(awaitArrival(shape, rows));
-        CpuTime after = awaitRest();
+        CpuTime before = awaitRest();
+        try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, THREAD_LOOK)) {
+            sink.enter(Mode.DISCARD);
+            awaitCount(BenchClientKind.BACKLOG, rows, sentEarlier + rows, () -> {
+                // The page of metrics costs the node CPU time, so it is not read during the drain.
+                awaitRest();
+                return read(process.outputRows());
+            });
+            return sample(report, sink.busyTime(), before, process.cpuTime(), threads);
+        } finally {
+            sink.enter(Mode.COUNT);
+        }
+    }
+
+    private Sample sample(LoadGeneratorReport report, Duration untilArrival, CpuTime before, CpuTime after,
+            ThreadCpuSampler threads) {
+        long rows = report.total().rowsAcknowledged();
         return new Sample(
                 (after.nanos() - before.nanos()) / 1e3 / rows,
                 (after.postgresNanos() - before.postgresNanos()) / 1e3 / rows,
                 rows * 1e9 / untilArrival.toNanos(),
                 report.latency().p50Millis(),
                 report.latency().p99Millis(),
-                process.peakResidentBytes() / (double) (1 << 20));
+                process.peakResidentBytes() / (double) (1 << 20),
+                threads.microsPerRow(rows));
     }
 
     private LoadGeneratorReport send(BenchClientKind shape, Duration time)
@@ -91,26 +126,31 @@ final class LoadCostMeter {
 
     /// Waits until these further rows have arrived, and returns how long that took.
     Duration awaitArrival(BenchClientKind shape, long rows) throws CommandException, IOException, InterruptedException {
-        rowsDue += rows;
         long began = System.nanoTime();
-        long lastProgress = began;
-        long arrived = arrivedRows();
-        while (arrived < rowsDue) {
+        // Rows that arrived twice must not make up for lost rows of the next load.
+        rowsDue = awaitCount(shape, rows, rowsDue + rows, this::arrivedRows);
+        return Duration.ofNanos(System.nanoTime() - began);
+    }
+
+    /// Returns the count when it is `due` or more.
+    private long awaitCount(BenchClientKind shape, long rows, long due, RowCount count)
+            throws CommandException, IOException, InterruptedException {
+        long arrived = count.read();
+        long lastProgress = System.nanoTime();
+        while (arrived < due) {
             process.requireAlive();
             if (System.nanoTime() - lastProgress > stallLimit.toNanos()) {
                 throw process.failure(format("acknowledged %,d rows of the shape %s, but %,d of them did not reach %s",
-                        rows, shape.label(), rowsDue - arrived, plan.stores() ? "its storage" : "the sink"));
+                        rows, shape.label(), due - arrived, plan.stores() ? "its storage" : "the sink"));
             }
             Thread.sleep(LOOK);
             long before = arrived;
-            arrived = arrivedRows();
+            arrived = count.read();
             if (arrived > before) {
                 lastProgress = System.nanoTime();
             }
         }
-        // Rows that arrived twice must not make up for lost rows of the next load.
-        rowsDue = arrived;
-        return Duration.ofNanos(System.nanoTime() - began);
+        return arrived;
     }
 
     private long arrivedRows() throws IOException {

@@ -13,7 +13,6 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongConsumer;
 
 /// Reads an OTLP export request as the number of its rows.
 ///
@@ -41,8 +40,10 @@ final class OtlpRowCounter implements MethodDescriptor.Marshaller<Long> {
         path = signal == Signal.METRICS ? TO_POINTS : TO_RECORDS;
     }
 
-    /// The OTLP service of this signal. It accepts every request, and reports the number of its rows.
-    static ServerServiceDefinition service(Signal signal, Optional<RowReader> reader, LongConsumer rows) {
+    /// The OTLP service of this signal.
+    ///
+    /// @param responder gets the number of rows of each request
+    static ServerServiceDefinition service(Signal signal, Optional<RowReader> reader, OtlpSinkResponder responder) {
         GrpcMethod export = GrpcMethod.export(signal);
         OtlpRowCounter counter = new OtlpRowCounter(signal, reader);
         MethodDescriptor<Long, Long> method = MethodDescriptor.newBuilder(counter, counter)
@@ -50,11 +51,7 @@ final class OtlpRowCounter implements MethodDescriptor.Marshaller<Long> {
                 .setFullMethodName(export.fullName())
                 .build();
         return ServerServiceDefinition.builder(export.service())
-                .addMethod(method, ServerCalls.asyncUnaryCall((count, answer) -> {
-                    rows.accept(count);
-                    answer.onNext(count);
-                    answer.onCompleted();
-                }))
+                .addMethod(method, ServerCalls.asyncUnaryCall(responder))
                 .build();
     }
 

@@ -12,11 +12,11 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -56,10 +56,9 @@ public final class ProtocolsBench extends DiskWritingBench {
             }
         }
         directory.require(ComparisonBench.BYTES_PER_SECOND * loads.size() * (WARM_ROUNDS + ROUNDS) * time.toSeconds());
-        ComparisonBenchPlan plan = new ComparisonBenchPlan(
-                Optional.empty(), false, List.of(BenchClientKind.LARGE), Protocol.HTTP, Signal.LOGS, ROUNDS, time,
-                time);
-        BenchedProgram openWit = new BenchedProgram.OpenWit(script, plan);
+        ComparisonBenchPlan plan = new ComparisonBenchPlan(List.of(), BenchDestination.FLIGHT,
+                List.of(BenchClientKind.LARGE), Protocol.HTTP, Signal.LOGS, ROUNDS, Duration.ZERO, time, time);
+        BenchedProgram openWit = new BenchedProgram.OpenWit("OpenWit", script, plan.destination(), List.of());
         try (DiscardingFlightServer sink = new DiscardingFlightServer();
                 HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
                 BenchedProcess node = new BenchedProcess(openWit, directory.resolve("node"), sink.port())) {

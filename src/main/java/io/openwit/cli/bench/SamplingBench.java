@@ -82,7 +82,7 @@ public final class SamplingBench extends DiskWritingBench {
 
     private Result measure(BenchedProgram program) throws CommandException, IOException, InterruptedException {
         ReceivedSpanChecker sent = new ReceivedSpanChecker();
-        try (DiscardingFlightServer sink = new DiscardingFlightServer(Optional.of(sent));
+        try (DiscardingFlightServer sink = new DiscardingFlightServer(Optional.of(sent), Duration.ZERO);
                 BenchedProcess process = new BenchedProcess(program, directory.resolve(program.name()), sink.port())) {
             process.awaitPort(Protocol.HTTP);
             LoadOptions options = process.loadOver(Protocol.HTTP).signals(Signal.TRACES).connections(8)

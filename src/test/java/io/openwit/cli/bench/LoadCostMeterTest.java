@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// A shell script stands in for the Collector.
 class LoadCostMeterTest {
     private static final ComparisonBenchPlan PLAN = new ComparisonBenchPlan(
-            Optional.empty(), false, List.of(BenchClientKind.SDK), Protocol.HTTP, Signal.LOGS, 1, Duration.ZERO,
-            Duration.ZERO);
+            List.of(), BenchDestination.FLIGHT, List.of(BenchClientKind.SDK), Protocol.HTTP, Signal.LOGS, 1,
+            Duration.ZERO, Duration.ZERO, Duration.ZERO);
 
     @TempDir
     Path directory;
@@ -54,6 +53,7 @@ class LoadCostMeterTest {
     private BenchedProcess start(String script) throws IOException {
         Path program = Files.writeString(directory.resolve("program"), "#!/bin/sh\n" + script + "\n");
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
-        return new BenchedProcess(new BenchedProgram.Collector(program, false), directory.resolve("process"), 0);
+        return new BenchedProcess(
+                new BenchedProgram.Collector(program, false, false), directory.resolve("process"), 0);
     }
 }
