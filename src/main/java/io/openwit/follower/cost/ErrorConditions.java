@@ -15,8 +15,11 @@ final class ErrorConditions {
     /// Source: OpenTelemetry semantic conventions for HTTP, the stable name and the former one.
     private static final String HTTP_STATUS = "attributes['http.response.status_code'], attributes['http.status_code']";
 
-    static final List<String> FAILED_SPAN =
-            List.of("status_code = 2", "exception_type is not null", "coalesce(" + HTTP_STATUS + ") >= 500");
+    static final List<String> FAILED_SPAN = List.of(
+            "status_code = 2",
+            "coalesce(exception_type, exception_message, attributes['error.type']) is not null",
+            "coalesce(" + HTTP_STATUS + ") >= 500",
+            "attributes['rpc.grpc.status_code'] > 0");
 
     /// A root span that has answered a probe with success. Python's `http.target` includes the query.
     static final List<String> PASSED_HEALTH_CHECK = List.of(
@@ -62,9 +65,16 @@ final class ErrorConditions {
         List<String> terms = new ArrayList<>(List.of("severity >= " + level.nextSeverity,
                 "coalesce(severity, 0) < 1 and lower(coalesce(severity_text, '')) not in (" + level.names + ")"));
         terms.addAll(FAILURE_IN_LOG);
-        resultKeys.forEach(key -> terms.add("regexp_matches(coalesce(attributes['" + key + "'], ''), '(?i)^5\\d\\d$|"
-                + String.join("|", FAILURE_WORDS) + "')"));
+        resultKeys.forEach(key -> terms.add(failureIn(key)));
         return terms;
+    }
+
+    /// Loggers write the status of gRPC as a number or as a name, and only one of each means success.
+    private static String failureIn(String resultKey) {
+        String value = "coalesce(attributes['" + resultKey + "'], '')";
+        return resultKey.contains("grpc")
+                ? "lower(" + value + ") not in ('', '0', 'ok')"
+                : "regexp_matches(" + value + ", '(?i)^5\\d\\d$|timeout|" + String.join("|", FAILURE_WORDS) + "')";
     }
 
     private static String anyNotNull(String... keys) {

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
 import io.opentelemetry.proto.metrics.v1.Metric;
+import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.cost.CostReport.Suggestion;
 import io.openwit.follower.cost.CostReport.Total;
@@ -189,6 +190,9 @@ class SafeAdviceTest {
     @CsvSource(delimiter = '|', value = {
         "request completed | res.statusCode | 200 | request completed | res.statusCode | 500",
         "job finished | outcome | ok | job finished | outcome | Failed",
+        "finished call | grpc.code | OK | finished call | grpc.code | Internal",
+        "finished call | rpc.grpc.status_code | 0 | finished call | rpc.grpc.status_code | 14",
+        "job finished | outcome | ok | job finished | outcome | TIMEOUT",
         "job finished result=ok | job | 7 | job finished result=FAILED | job | 7",
         "GET /o/1 \033[32m200\033[0m ms | job | 7 | GET /o/1 \033[31m500\033[0m ms | job | 7",
         "request completed | job | 7 | request completed | err | reset",
@@ -205,6 +209,23 @@ class SafeAdviceTest {
 
         assertThat(sentWith(where)).isEqualTo(20);
         assertThat(sentWith(cap)).isEqualTo(100 + 20);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"exception.message, reset", "error.type, timeout", "rpc.grpc.status_code, 14"})
+    void failedSpanWithoutAStatusArrives(String key, String value) throws Exception {
+        repeat(300, () -> traffic.request(Sdk.JAVA, "/cart", 200));
+        traffic.sendTo(archive);
+        String sample = suggested("sample:");
+        long calm = sentWith(sample);
+
+        repeat(20, () -> key.startsWith("exception")
+                ? traffic.request(Sdk.JAVA, "/cart", 200)
+                        .addEvents(Span.Event.newBuilder().setName("exception").addAttributes(entry(key, value)))
+                : traffic.request(Sdk.JAVA, "/cart", 200).addAttributes(entry(key, value)));
+        traffic.sendTo(archive);
+
+        assertThat(sentWith(sample) - calm).isEqualTo(20);
     }
 
     @Test
