@@ -115,14 +115,20 @@ public final class ArchiveRestore {
     /// @param endsNow whether a range without an end reaches up to now; otherwise it ends with the archive
     public RestoreResult run(Resend resend, boolean endsNow) throws IOException, InterruptedException {
         boolean asksForEnd = endsNow || part.toArrivalNanos() != Long.MAX_VALUE;
-        MissingTimes times = new MissingTimes(archive, part, asksForEnd && archive instanceof ScannedArchive.OnDisk
-                ? awaitArchive()
-                : clocks.wallNanos() - archive.delay().toNanos());
+        MissingTimes times = new MissingTimes(archive, part,
+                asksForEnd && archive instanceof ScannedArchive.OnDisk ? awaitArchive() : expectedNanos());
         ResendProgress counts = resend.run(loop -> read(times, loop));
         List<String> missing = new ArrayList<>(times.skipped());
         times.deleted().ifPresent(missing::addFirst);
         times.notReached().filter(_ -> asksForEnd).ifPresent(missing::add);
         return new RestoreResult(counts, missing, times.notReached().filter(_ -> !asksForEnd));
+    }
+
+    /// A healthy archive has the rows before this time. A range that begins later is checked as a whole, because its
+    /// restore would otherwise succeed without any row.
+    private long expectedNanos() {
+        long expected = clocks.wallNanos() - archive.delay().toNanos();
+        return part.fromArrivalNanos() < expected ? expected : clocks.wallNanos();
     }
 
     /// Gives a healthy archive the time to take the batches that have arrived so far.

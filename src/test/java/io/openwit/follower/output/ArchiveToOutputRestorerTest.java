@@ -642,6 +642,7 @@ class ArchiveToOutputRestorerTest {
                 .contains("the bucket has no rows that arrived from 2026-11-24T10:00:00.001Z on")
                 .as("a restore with another range sends all rows again").doesNotContain("--to");
         restore(1, "--dry-run", "--to", "2026-11-20 00:00");
+        assertThat(restore(1, "--left-out", "--from", "1m").errors()).contains("the bucket has no rows that arrived");
         restore(0, "--dry-run", "--from", "2026-11-24 09:00", "--to", "2026-11-24T10:00:00.001Z");
         assertThat(backend.requests()).isEmpty();
     }
