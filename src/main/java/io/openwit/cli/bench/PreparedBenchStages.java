@@ -117,7 +117,7 @@ public final class PreparedBenchStages {
 
     private void addCompressor(String name, Encoding encoding, ByteBuffer request) {
         ByteBuffer copy = ByteBuffer.wrap(Arrays.copyOf(request.array(), request.limit()));
-        RequestCompressor compressor = new RequestCompressor(encoding, copy.limit());
-        stages.put(name, () -> compressor.compress(copy));
+        RequestCompressor compressor = new RequestCompressor(copy.limit());
+        stages.put(name, () -> compressor.compress(encoding, copy));
     }
 }

@@ -200,7 +200,9 @@ public final class Handoff implements Stepper, AutoCloseable {
     @Override
     public void awaitWork(long maxNanos) {
         long now = context.clocks.monotonicNanos();
-        if (isBlocked(now)) {
+        if (protocol.waitsForPool()) {
+            telemetry.loopTimes().enter(State.BUSY);
+        } else if (isBlocked(now)) {
             telemetry.loopTimes().enter(State.BLOCKED);
         }
         // Answers are heard during a long rest too, so that the rest does not count as the recipient's latency.

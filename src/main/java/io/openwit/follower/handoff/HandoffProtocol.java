@@ -30,6 +30,11 @@ public interface HandoffProtocol extends AutoCloseable {
     /// Whether a batch is ready and waits for the connection, so that new batches are no reason to wake up.
     boolean isCongested();
 
+    /// Whether the next rows wait for a thread of the backlog pool, and not for the recipient.
+    default boolean waitsForPool() {
+        return false;
+    }
+
     /// When [#send] has work if no answer and no new batch comes; `Long.MAX_VALUE` if it has none then.
     long nanosUntilDue(long now);
 

@@ -13,6 +13,7 @@ import io.openwit.follower.ReportedFollowerPosition;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.deadletter.RecipientDeadLetterService;
 import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.otlp.OtlpRequestPool;
 import io.openwit.follower.handoff.select.CapCounter;
 import io.openwit.follower.metastore.OutputGapSource;
 import io.openwit.follower.metastore.OutputStateAtStart;
@@ -36,6 +37,7 @@ public final class OutputService extends RecipientDeliveryService {
     private static final Duration LOOK = Duration.ofMillis(500);
 
     private final OutputList outputs;
+    private final OtlpRequestPool requestPool;
     private final Supplier<OutputSource> configured;
     private final StepperThreads.Group watch;
     private Predicate<OutputDirectory> isRepaired = _ -> false;
@@ -72,9 +74,10 @@ public final class OutputService extends RecipientDeliveryService {
         super(wiring);
         this.configured = configured;
         watch = wiring.threads();
+        requestPool = new OtlpRequestPool(wiring.backlogPool(), OtlpRequestPool.MIN_BACKLOG_BYTES);
         outputs = new OutputList(
                 new RunningOutput.Context(
-                        wiring, disk, node, walBytes, deadLetters, database, liveIngestNodes, configured),
+                        wiring, disk, node, walBytes, deadLetters, database, liveIngestNodes, configured, requestPool),
                 configured.get());
     }
 
@@ -199,6 +202,7 @@ public final class OutputService extends RecipientDeliveryService {
         for (RunningOutput output : outputs.running()) {
             output.closeHandoff(true);
         }
+        requestPool.close();
     }
 
     /// Adds the positions that all outputs have passed.

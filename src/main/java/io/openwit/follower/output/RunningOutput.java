@@ -30,6 +30,7 @@ import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpDelivery;
 import io.openwit.follower.handoff.otlp.OtlpHandoff;
+import io.openwit.follower.handoff.otlp.OtlpRequestPool;
 import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.otlp.OutputProgressFile;
 import io.openwit.follower.handoff.otlp.client.BackendClient;
@@ -96,7 +97,8 @@ final class RunningOutput {
     /// @param walBytes `processing.wal.max_bytes`
     record Context(
             Wiring wiring, Disk disk, IngestNode node, long walBytes, RecipientDeadLetterService deadLetters,
-            MetadataDatabase database, Supplier<Set<NodeId>> liveIngestNodes, Supplier<OutputSource> configured) {}
+            MetadataDatabase database, Supplier<Set<NodeId>> liveIngestNodes, Supplier<OutputSource> configured,
+            OtlpRequestPool requestPool) {}
 
     /// Sends nothing before [#start].
     ///
@@ -128,7 +130,8 @@ final class RunningOutput {
                 connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
                 HandoffDeliveryContext<OtlpDelivery> delivery = deliveryContext();
                 OutputProgressFile progress = new OutputProgressFile(context.disk, directory.progress());
-                handoff = new Handoff(delivery, new OtlpHandoff(endpoint, clients.get(), delivery, progress));
+                handoff = new Handoff(
+                        delivery, new OtlpHandoff(endpoint, clients.get(), context.requestPool, delivery, progress));
             }
             case OutputConfig.Backend.Flight(HandoffConfig configured) -> {
                 HandoffConfig flight = configured.forOutput(prepared.tls);

@@ -16,6 +16,7 @@ import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpDelivery;
 import io.openwit.follower.handoff.otlp.OtlpHandoff;
+import io.openwit.follower.handoff.otlp.OtlpRequestPool;
 import io.openwit.follower.handoff.otlp.OutputProgressFile;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wal.FollowerCursor;
@@ -24,7 +25,6 @@ import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
 import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -169,7 +169,7 @@ class BacklogSkipperTest {
         Backend backend = new Backend();
         HandoffDeliveryContext<OtlpDelivery> backlog = backlog(name);
         HandoffProtocol wire = new OtlpHandoff(
-                UsualWays.otlp(URI.create("http://127.0.0.1:1")), backend, backlog,
+                UsualWays.plainOtlp(), backend, OtlpRequestPool.NONE, backlog,
                 new OutputProgressFile(new FileSystemDisk(), data.resolve(name + ".txt")));
         start(backlog, wire, 1L << 40, backend.gaps);
         return backend;

@@ -52,7 +52,6 @@ import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalVerifier;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -370,7 +369,7 @@ class ResendTest {
 
     private ResendTarget otlp(Function<List<String>, BackendRequestOutcome> backend) {
         return new ResendTarget(OutputRowSelection.ALL, () -> new OtlpResender(
-                UsualWays.otlp(URI.create("http://127.0.0.1:1")), new Client(backend), OtlpResender.PATIENCE, clocks,
+                UsualWays.plainOtlp(), new Client(backend), OtlpResender.PATIENCE, clocks,
                 new Random(1)));
     }
 

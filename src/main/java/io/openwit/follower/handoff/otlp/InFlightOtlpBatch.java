@@ -29,6 +29,12 @@ abstract class InFlightOtlpBatch {
     /// Orders the batches by age. Set by [OtlpSender#add].
     long sequence;
 
+    /// The sum of [#sealedBytes] over all earlier batches of its queue. Set by [OutputRowQueue#add].
+    long offset;
+
+    /// Whether the selection has left so few rows that opening the batch costs about as much as writing them.
+    boolean isMostlyLeftOut;
+
     /// Whether the last row that went into a request has exceeded its limit alone.
     boolean wasOversize;
 
@@ -70,6 +76,9 @@ abstract class InFlightOtlpBatch {
         return new long[0];
     }
 
+    /// At least the size of [#sealed], and more than 0.
+    abstract int sealedBytes();
+
     /// The sealed rows. They may be read several times, and are borrowed until another batch is asked.
     ///
     /// @return null if they are lost; the sender then forgets the batch
@@ -79,7 +88,12 @@ abstract class InFlightOtlpBatch {
     /// The rows to send. Called once, directly after [#sealed].
     abstract BitSet wanted(DecodedBatchRows rows);
 
-    /// The rows as the backend gets them. Called after [#wanted].
+    /// Replaces [#wanted] if the choice needs no look at the rows.
+    Optional<BitSet> wantedUnopened() {
+        return Optional.empty();
+    }
+
+    /// The rows as the backend gets them. Called after [#wanted], also by threads of the pool.
     DecodedBatchRows outgoing(DecodedBatchRows rows) {
         return rows;
     }
@@ -99,18 +113,30 @@ abstract class InFlightOtlpBatch {
     abstract void unreadable(String why);
 
     /// Takes the rows of [#sealed], just opened. The first call chooses those to send.
-    ///
-    /// @return the rows as the backend gets them
-    DecodedBatchRows opened(DecodedBatchRows rows) {
+    void choose(DecodedBatchRows rows) {
         if (unsent == null) {
-            unsent = wanted(rows);
-            openRows = unsent.cardinality();
-            finishIfDone();
+            chosen(wanted(rows));
+            isMostlyLeftOut = openRows < rows.rows() / 4;
         }
-        return outgoing(rows);
     }
 
-    /// The rows of an opened batch that were in no request yet. The caller clears those that it puts into one.
+    /// Called directly after [#sealed].
+    ///
+    /// @return false if the rows have to be opened for [#choose]
+    boolean chooseUnopened() {
+        if (unsent == null) {
+            wantedUnopened().ifPresent(this::chosen);
+        }
+        return unsent != null;
+    }
+
+    private void chosen(BitSet rows) {
+        unsent = rows;
+        openRows = rows.cardinality();
+        finishIfDone();
+    }
+
+    /// The chosen rows that were in no request yet. The caller clears those that it puts into one.
     BitSet unsent() {
         return requireNonNull(unsent);
     }

@@ -9,12 +9,12 @@ import java.util.function.Consumer;
 /// thread.
 public interface OtlpClient extends AutoCloseable {
 
-    /// Compresses and sends a request, and does not wait for the network.
+    /// Sends a request, and does not wait for the network.
     ///
     /// @param tenant for the headers
-    /// @param request protobuf in an array, from position to limit; borrowed until this returns
+    /// @param body protobuf with [OtlpBackendConfig#compression], in an array; borrowed until this returns
     /// @param onReply called exactly once, by any thread, within [OtlpBackendConfig#timeout]. It must not block
-    void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendRequestOutcome> onReply);
+    void send(Signal signal, TenantId tenant, ByteBuffer body, Consumer<BackendRequestOutcome> onReply);
 
     /// Ends the requests in flight.
     @Override

@@ -25,6 +25,9 @@ public final class OtlpDelivery extends BatchDelivery {
     /// The same for the newest row.
     final long newestNanos;
 
+    /// The size of the batch in the WAL, with its header.
+    final int frameBytes;
+
     State state = new Postponed();
 
     /// Whether the backend has rejected rows, and their dead letter could not be kept.
@@ -32,6 +35,7 @@ public final class OtlpDelivery extends BatchDelivery {
 
     OtlpDelivery(Frame frame) {
         super(frame);
+        frameBytes = Math.toIntExact(frame.end().bytes() - frame.position().bytes());
         oldestNanos = Math.min(arrivalNanos, frame.header().minTime());
         newestNanos = Math.clamp(frame.header().maxTime(), oldestNanos, arrivalNanos);
     }

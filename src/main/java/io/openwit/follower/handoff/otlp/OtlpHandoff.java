@@ -70,8 +70,8 @@ public final class OtlpHandoff implements HandoffProtocol {
     private record Rejection(OtlpDelivery delivery, String stage, String why) {}
 
     /// @param client to the endpoint; owned by this from now on, like `progress`
-    public OtlpHandoff(OtlpBackendConfig endpoint, OtlpClient client, HandoffDeliveryContext<OtlpDelivery> context,
-            OutputProgressFile progress) {
+    public OtlpHandoff(OtlpBackendConfig endpoint, OtlpClient client, OtlpRequestPool pool,
+            HandoffDeliveryContext<OtlpDelivery> context, OutputProgressFile progress) {
         this.context = context;
         this.progress = progress;
         clocks = context.clocks;
@@ -86,7 +86,7 @@ public final class OtlpHandoff implements HandoffProtocol {
             return outputTelemetry.began(signal, rows, bytes).andThen(reply -> lastNote = noteOn(reply, rows.rows()));
         };
         sender = new OtlpSender(
-                endpoint, client, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, context.random, context::news, now);
+                endpoint, client, pool, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, context.random, context::news, now);
         progress.forgetBefore(context.follower.durable());
     }
 
@@ -274,6 +274,11 @@ public final class OtlpHandoff implements HandoffProtocol {
     }
 
     @Override
+    public boolean waitsForPool() {
+        return sender.waitsForPool();
+    }
+
+    @Override
     public long nanosUntilDue(long now) {
         return rejections.isEmpty() || !context.deadLetters.hasRoom() ? sender.nanosUntilDue(now) : 0;
     }
@@ -323,6 +328,11 @@ public final class OtlpHandoff implements HandoffProtocol {
         }
 
         @Override
+        int sealedBytes() {
+            return delivery.frameBytes;
+        }
+
+        @Override
         @Nullable
         ByteBuffer sealed() throws IOException {
             Frame frame = read(delivery);
@@ -335,14 +345,24 @@ public final class OtlpHandoff implements HandoffProtocol {
 
         @Override
         BitSet wanted(DecodedBatchRows rows) {
-            BitSet wanted = requireNonNull(unique);
+            return wanted(context.selectionOf(delivery).choose(rows, requireNonNull(unique)));
+        }
+
+        @Override
+        Optional<BitSet> wantedUnopened() {
+            return recipient.selection().looksAtRows(signal)
+                    ? Optional.empty()
+                    : Optional.of(wanted(RowChoice.of(requireNonNull(unique))));
+        }
+
+        private BitSet wanted(RowChoice made) {
             unique = null;
-            choice = context.selectionOf(delivery).choose(rows, wanted);
+            choice = made;
             if (!delivery.isRejected) {
-                recipient.countLeftOut(delivery.signal, choice.leftOut());
+                recipient.countLeftOut(delivery.signal, made.leftOut());
             }
-            progress.removeTaken(delivery, wanted);
-            return wanted;
+            progress.removeTaken(delivery, made.rows());
+            return made.rows();
         }
 
         @Override

@@ -54,6 +54,18 @@ final class OtlpRequestFiller implements AutoCloseable {
         return fillOldest(queue, maxBytes);
     }
 
+    /// Chooses the rows of a batch for [PreparedRequests].
+    ///
+    /// @return the sealed batch, borrowed until another one is read; null if it has no rows to send
+    @Nullable
+    ByteBuffer choose(InFlightOtlpBatch inFlightBatch) throws IOException {
+        ByteBuffer sealed = inFlightBatch.isWithdrawn() ? null : read(inFlightBatch);
+        if (sealed != null && !inFlightBatch.chooseUnopened()) {
+            decode(inFlightBatch, sealed.duplicate());
+        }
+        return inFlightBatch.isWithdrawn() ? null : sealed;
+    }
+
     /// Valid until the next [#fill].
     ByteBuffer request() {
         return writer.request();
@@ -81,7 +93,7 @@ final class OtlpRequestFiller implements AutoCloseable {
         try {
             for (int i = 0; i < MAX_BATCHES && !queue.fresh.isEmpty(); i++) {
                 InFlightOtlpBatch next = queue.fresh.getFirst();
-                if (!queue.mayLeave(next) || !appendUnsent(next, maxBytes, pieces)) {
+                if (queue.isPrepared(next) || !queue.mayLeave(next) || !appendUnsent(next, maxBytes, pieces)) {
                     break;
                 }
                 queue.fresh.removeFirst();
@@ -124,15 +136,29 @@ final class OtlpRequestFiller implements AutoCloseable {
         if (last != null && last.inFlightBatch.equals(inFlightBatch)) {
             return last.rows;
         }
-        opened = null;
+        ByteBuffer sealed = read(inFlightBatch);
+        DecodedBatchRows stored = sealed == null ? null : decode(inFlightBatch, sealed);
+        if (stored == null) {
+            return null;
+        }
+        DecodedBatchRows rows = inFlightBatch.outgoing(stored);
+        opened = new Opened(inFlightBatch, rows);
+        return rows;
+    }
+
+    private static @Nullable ByteBuffer read(InFlightOtlpBatch inFlightBatch) throws IOException {
         ByteBuffer sealed = inFlightBatch.sealed();
         if (sealed == null) {
             inFlightBatch.withdraw();
-            return null;
         }
+        return sealed;
+    }
+
+    private @Nullable DecodedBatchRows decode(InFlightOtlpBatch inFlightBatch, ByteBuffer sealed) {
+        opened = null;
         try {
-            DecodedBatchRows rows = inFlightBatch.opened(writer.open(inFlightBatch.signal, sealed));
-            opened = new Opened(inFlightBatch, rows);
+            DecodedBatchRows rows = writer.open(inFlightBatch.signal, sealed);
+            inFlightBatch.choose(rows);
             return rows;
         } catch (MalformedBatchException e) {
             giveUp(inFlightBatch, e);

@@ -88,7 +88,9 @@ public final class OtlpResender implements Resender {
         progressNanos = clocks.monotonicNanos();
         OtlpSender.Observer observer = (signal, rows, _) -> reply -> replied(signal, rows.rows(), reply);
         // An operator asks for these rows, so no random row decides for others.
-        sender = new OtlpSender(endpoint, client, Integer.MAX_VALUE, observer, random, wakeup::wake, progressNanos);
+        sender = new OtlpSender(
+                endpoint, client, OtlpRequestPool.NONE, Integer.MAX_VALUE, observer, random, wakeup::wake,
+                progressNanos);
     }
 
     private void replied(Signal signal, int rows, BackendRequestOutcome reply) {
@@ -286,6 +288,11 @@ public final class OtlpResender implements Resender {
         @Override
         long[] times() {
             return times;
+        }
+
+        @Override
+        int sealedBytes() {
+            return Math.max(1, kept.sealed().remaining());
         }
 
         @Override

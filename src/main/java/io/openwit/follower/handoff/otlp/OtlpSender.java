@@ -4,6 +4,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.otlp.OtlpRequestRowIndices.Piece;
+import io.openwit.follower.handoff.otlp.client.RequestCompressor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -44,6 +45,10 @@ final class OtlpSender implements AutoCloseable {
     static final int MAX_REJECTED_IN_A_ROW = 256;
 
     private static final int MAX_IN_FLIGHT = 32;
+
+    /// A queue may have this many requests in flight, or as many of the default size as `max_in_flight_bytes` holds.
+    private static final int MIN_IN_FLIGHT_OF_QUEUE = 4;
+
     private static final int REQUESTS_PER_STEP = 8;
 
     /// All failing queues together have so many requests in flight, and send one in [#PROBE_NANOS].
@@ -70,7 +75,10 @@ final class OtlpSender implements AutoCloseable {
     private final Runnable news;
     private final boolean separatesTenants;
     private final OtlpRequestFiller filler = new OtlpRequestFiller();
+    private final OtlpRequestPreparer preparer;
+    private final RequestCompressor compressor;
     private final OutputRequestSizeLimit limit;
+    private final int maxInFlightOfQueue;
     private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
 
     /// The queues with rows, in the order of their turns.
@@ -112,10 +120,11 @@ final class OtlpSender implements AutoCloseable {
 
     /// @param client owned by this from now on
     /// @param maxRejectedInARow as [#MAX_REJECTED_IN_A_ROW]
-    /// @param news called by the client's threads when a request has ended
+    /// @param news called by other threads when a request has ended, or is prepared
     OtlpSender(
             OtlpBackendConfig endpoint,
             OtlpClient client,
+            OtlpRequestPool pool,
             int maxRejectedInARow,
             Observer observer,
             RandomGenerator random,
@@ -128,6 +137,10 @@ final class OtlpSender implements AutoCloseable {
         this.random = random;
         this.news = news;
         separatesTenants = endpoint.separatesTenants();
+        preparer = new OtlpRequestPreparer(pool, endpoint, filler, news);
+        compressor = new RequestCompressor(endpoint.maxRequestBytes());
+        maxInFlightOfQueue = Math.clamp(endpoint.maxInFlightBytes() / OtlpBackendConfig.DEFAULT_MAX_REQUEST_BYTES,
+                MIN_IN_FLIGHT_OF_QUEUE, MAX_IN_FLIGHT);
         limit = new OutputRequestSizeLimit(endpoint.maxRequestBytes(), now);
         nextProbeNanos = now;
         lastNanos = now;
@@ -137,10 +150,10 @@ final class OtlpSender implements AutoCloseable {
     void add(InFlightOtlpBatch batch, long now) {
         OutputRowQueue.Key key =
                 new OutputRowQueue.Key(separatesTenants ? batch.tenant : TenantId.DEFAULT, batch.signal);
-        OutputRowQueue queue = active.computeIfAbsent(
-                key, _ -> Objects.requireNonNullElseGet(idle.remove(key), () -> new OutputRowQueue(key, now)));
+        OutputRowQueue queue = active.computeIfAbsent(key, _ -> Objects.requireNonNullElseGet(
+                idle.remove(key), () -> new OutputRowQueue(key, maxInFlightOfQueue, now)));
         batch.sequence = inFlightBatches++;
-        queue.fresh.addLast(batch);
+        queue.add(batch);
     }
 
     // --- requests
@@ -151,6 +164,9 @@ final class OtlpSender implements AutoCloseable {
     /// @throws IOException a batch cannot be read; the call may be repeated
     boolean send(long now) throws IOException {
         retireIdleQueues();
+        for (OutputRowQueue queue : active.values()) {
+            preparer.prepare(queue, limit.bytes(now));
+        }
         for (int i = 0; i < REQUESTS_PER_STEP; i++) {
             OutputRowQueue queue = firstDue(now);
             if (queue == null) {
@@ -158,6 +174,7 @@ final class OtlpSender implements AutoCloseable {
             }
             active.putLast(queue.key, queue);
             send(queue, now);
+            preparer.prepare(queue, limit.bytes(now));
         }
         return true;
     }
@@ -167,6 +184,7 @@ final class OtlpSender implements AutoCloseable {
             OutputRowQueue queue = queues.next();
             if (queue.isIdle()) {
                 queues.remove();
+                preparer.dropAll(queue);
                 troubles.remove(queue.key);
                 idle.put(queue.key, queue);
             }
@@ -205,13 +223,13 @@ final class OtlpSender implements AutoCloseable {
 
     private void send(OutputRowQueue queue, long now) throws IOException {
         boolean isProbe = queue.isFailing();
-        OtlpRequestRowIndices rows = filler.fill(queue,
+        OtlpRequest next = nextRequest(queue,
                 Math.min(limit.bytes(now), isProbe ? OutputRequestSizeLimit.FAILING_BYTES : Integer.MAX_VALUE));
-        if (rows == null) {
+        if (next == null) {
             return;
         }
-        ByteBuffer body = filler.request();
-        int bytes = body.remaining();
+        OtlpRequestRowIndices rows = next.rows();
+        int bytes = next.bytes();
         Optional<BackendRequestOutcome> known =
                 rows.pieces().size() == 1 ? rows.first().knownReply(bytes) : Optional.empty();
         if (known.isPresent()) {
@@ -221,14 +239,29 @@ final class OtlpSender implements AutoCloseable {
         rows.pieces().forEach(piece -> piece.inFlightBatch().sending(piece.rows()));
         Consumer<BackendRequestOutcome> told = observer.began(queue.key.signal(), rows, bytes);
         Request request = new Request(queue, rows, bytes, isProbe, now, told);
-        queue.requestBegan(rows);
+        queue.requestBegan(rows, bytes);
         inFlight.add(request);
         inFlightBytes += bytes;
         if (isProbe) {
             probes++;
             nextProbeNanos = now + PROBE_NANOS;
         }
-        transmit(queue, body, reply -> new Ended(request, reply, null));
+        transmit(queue, next.body().get(), reply -> new Ended(request, reply, null));
+    }
+
+    /// @return null if the batches that were looked at have no rows to send
+    private @Nullable OtlpRequest nextRequest(OutputRowQueue queue, int maxBytes) throws IOException {
+        if (queue.preparedInTurn() != null) {
+            return preparer.take(queue, maxBytes);
+        }
+        OtlpRequestRowIndices rows = filler.fill(queue, maxBytes);
+        return rows == null
+                ? null
+                : new OtlpRequest(rows, filler.request().remaining(), () -> compress(filler.request()));
+    }
+
+    private ByteBuffer compress(ByteBuffer request) {
+        return compressor.compress(endpoint.compression(), request);
     }
 
     private void transmit(OutputRowQueue queue, ByteBuffer body, Function<BackendRequestOutcome, Ended> end) {
@@ -277,7 +310,7 @@ final class OtlpSender implements AutoCloseable {
         } else if (end.toEmptyRequest != null) {
             finish(end.request, queue.setUpProbe.classify(rejection, end.toEmptyRequest, now), now);
         } else if (queue.setUpProbe.isDue(rejection, now)) {
-            transmit(queue, BackendMisconfigurationProbe.emptyRequest(),
+            transmit(queue, compress(BackendMisconfigurationProbe.emptyRequest()),
                     reply -> new Ended(end.request, rejection, reply));
         } else {
             finish(end.request, rejection, now);
@@ -416,6 +449,11 @@ final class OtlpSender implements AutoCloseable {
         return false;
     }
 
+    /// Whether a request could leave if the pool had written it.
+    boolean waitsForPool() {
+        return active.values().stream().anyMatch(queue -> queue.waitsForPool() && queue.hasRoom() && hasRoomFor(queue));
+    }
+
     /// The queues that stand still, the latest failure last.
     SequencedCollection<Trouble> troubles() {
         return troubles.sequencedValues();
@@ -446,6 +484,8 @@ final class OtlpSender implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         client.close();
+        active.values().forEach(preparer::dropAll);
         filler.close();
+        compressor.close();
     }
 }

@@ -1,14 +1,19 @@
 package io.openwit.follower.handoff.otlp;
 
+import static com.google.common.base.Preconditions.checkState;
+
+import com.google.common.collect.Iterables;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Backoff;
+import io.openwit.follower.handoff.otlp.OtlpRequestRowIndices.Piece;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The rows that may share requests, and that pause together: those of one signal, and of one tenant if a header names
@@ -16,10 +21,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the sender's thread.
 final class OutputRowQueue {
-    /// Requests of logs or spans that may be in flight. Metrics get one, because backends reject a point that is older
-    /// than the last one of its series.
-    private static final int MAX_IN_FLIGHT = 4;
-
     /// A log record does not leave while a request is in flight with a record that is older by more than this. It might
     /// overtake that request, and Loki rejects a line that is far behind the newest one of its stream.
     ///
@@ -38,6 +39,15 @@ final class OutputRowQueue {
     /// Rows that have to be sent again. They are older than those of [#fresh].
     final TreeSet<OtlpRequestRowIndices> retries = new TreeSet<>(OtlpRequestRowIndices.OLDEST_FIRST);
 
+    /// What the pool writes for batches of [#fresh], in their order.
+    final ArrayDeque<PreparedRequests> prepared = new ArrayDeque<>();
+
+    /// The [InFlightOtlpBatch#offset] after the last batch that went to the pool.
+    long preparedOffset;
+
+    /// The average size of a row in the last request; 0 before the first one.
+    double rowBytes;
+
     /// Single rows that the backend has rejected since it last took a request.
     int rejectedInARow;
 
@@ -51,14 +61,29 @@ final class OutputRowQueue {
     /// For each request in flight, the time of its oldest row.
     private final PriorityQueue<Long> inFlight = new PriorityQueue<>();
 
+    private final int maxInFlight;
+    private long endOffset;
+
+    /// As [InFlightOtlpBatch#isMostlyLeftOut], for the first batch of the last request.
+    private boolean isMostlyLeftOut;
+
     private int failures;
     private long failedAtNanos;
     private long retryAtNanos;
 
-    OutputRowQueue(Key key, long now) {
+    /// @param maxInFlight requests of logs or spans. Metrics get one, because backends reject a point that is older
+    ///     than the last one of its series
+    OutputRowQueue(Key key, int maxInFlight, long now) {
         this.key = key;
+        this.maxInFlight = key.signal == Signal.METRICS ? 1 : maxInFlight;
         failedAtNanos = now;
         retryAtNanos = now;
+    }
+
+    void add(InFlightOtlpBatch batch) {
+        batch.offset = endOffset;
+        endOffset += batch.sealedBytes();
+        fresh.addLast(batch);
     }
 
     /// The oldest batch with rows that wait; null if there is none.
@@ -68,7 +93,7 @@ final class OutputRowQueue {
             fresh.removeFirst();
         }
         while (!retries.isEmpty()) {
-            for (OtlpRequestRowIndices.Piece piece : retries.getFirst().pieces()) {
+            for (Piece piece : retries.getFirst().pieces()) {
                 if (!piece.inFlightBatch().isWithdrawn()) {
                     return piece.inFlightBatch();
                 }
@@ -82,18 +107,23 @@ final class OutputRowQueue {
         return inFlight.isEmpty() && oldest() == null;
     }
 
-    /// When the next request may leave; `Long.MAX_VALUE` if no rows wait, or if an answer has to come first.
+    /// When the next request may leave; `Long.MAX_VALUE` if no rows wait, or if the backend or the pool comes first.
     long nanosUntilDue(long now) {
-        boolean triesLargerSize = cut != null && !rowLimit.isSteady();
-        boolean isProbing = isFailing() || triesLargerSize || ageLimit.isProbing();
-        int limit = key.signal == Signal.METRICS || isProbing ? 1 : MAX_IN_FLIGHT;
-        if (inFlight.size() >= limit || oldest() == null) {
-            return Long.MAX_VALUE;
-        }
-        boolean mayLeave = retries.isEmpty()
-                ? mayLeave(fresh.getFirst())
-                : retries.getFirst().pieces().stream().allMatch(piece -> mayLeave(piece.inFlightBatch()));
+        boolean mayLeave = hasRoom() && oldest() != null && !waitsForPool() && nextBatches().allMatch(this::mayLeave);
         return mayLeave ? Math.max(0, retryAtNanos - now) : Long.MAX_VALUE;
+    }
+
+    boolean hasRoom() {
+        boolean triesLargerSize = cut != null && !rowLimit.isSteady();
+        return inFlight.size() < (isFailing() || triesLargerSize || ageLimit.isProbing() ? 1 : maxInFlight);
+    }
+
+    /// The batches that the next request certainly has.
+    private Stream<InFlightOtlpBatch> nextBatches() {
+        PreparedRequests next = preparedInTurn();
+        OtlpRequest request = next == null ? null : next.requests.peek();
+        OtlpRequestRowIndices rows = request != null ? request.rows() : retries.isEmpty() ? null : retries.getFirst();
+        return rows == null ? Stream.of(fresh.getFirst()) : rows.pieces().stream().map(Piece::inFlightBatch);
     }
 
     /// Whether rows of the batch may overtake the requests in flight; see [#MAX_OVERTAKING_NANOS].
@@ -105,6 +135,52 @@ final class OutputRowQueue {
     boolean hasRequests() {
         return !inFlight.isEmpty();
     }
+
+    // --- the pool
+
+    /// Whether the next requests will probably be taken as they are, and cost much more than the choice of their rows.
+    boolean suitsPool(int maxBytes) {
+        return !isFailing() && retries.isEmpty() && !isMostlyLeftOut && rowLimit.maxRows() * rowBytes >= maxBytes;
+    }
+
+    /// The size of the [#unprepared] batches in the WAL.
+    long unpreparedBytes() {
+        return fresh.isEmpty() ? 0 : endOffset - Math.max(preparedOffset, fresh.getFirst().offset);
+    }
+
+    Iterable<InFlightOtlpBatch> unprepared() {
+        return Iterables.filter(fresh, batch -> batch.offset >= preparedOffset);
+    }
+
+    /// Whether the filler has to stop before this batch.
+    boolean isPrepared(InFlightOtlpBatch batch) {
+        return !prepared.isEmpty() && batch.offset >= prepared.getFirst().firstOffset;
+    }
+
+    /// Null if other rows leave first.
+    @Nullable
+    PreparedRequests preparedInTurn() {
+        return retries.isEmpty() && !fresh.isEmpty() && isPrepared(fresh.getFirst()) ? prepared.getFirst() : null;
+    }
+
+    boolean waitsForPool() {
+        PreparedRequests next = preparedInTurn();
+        return next != null && !next.isFinished();
+    }
+
+    /// Takes the rows of a prepared request out of [#fresh].
+    void remove(OtlpRequestRowIndices rows) {
+        cut = null;
+        for (Piece piece : rows.pieces()) {
+            checkState(piece.inFlightBatch().equals(oldest()), "a prepared request is out of turn");
+            piece.inFlightBatch().unsent().andNot(piece.rows());
+            if (piece.inFlightBatch().unsent().isEmpty()) {
+                fresh.removeFirst();
+            }
+        }
+    }
+
+    // --- requests and their failures
 
     /// Cuts the oldest group of [#retries] to the rows that the [#rowLimit] allows. Called before each request.
     void cutOldestRetry() {
@@ -134,7 +210,9 @@ final class OutputRowQueue {
         }
     }
 
-    void requestBegan(OtlpRequestRowIndices rows) {
+    void requestBegan(OtlpRequestRowIndices rows, int bytes) {
+        rowBytes = (double) bytes / rows.rows();
+        isMostlyLeftOut = rows.first().isMostlyLeftOut;
         inFlight.add(rows.oldestNanos());
     }
 

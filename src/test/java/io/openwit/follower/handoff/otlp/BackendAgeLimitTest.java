@@ -14,7 +14,6 @@ import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.UsualWays;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -108,7 +107,7 @@ class BackendAgeLimitTest {
         };
         TestClocks clocks = new TestClocks(START + 144_000 * STEP_NANOS);
         try (OtlpResender resender = new OtlpResender(
-                UsualWays.otlp(URI.create("http://127.0.0.1:1")), client, OtlpResender.PATIENCE, clocks,
+                UsualWays.plainOtlp(), client, OtlpResender.PATIENCE, clocks,
                 new Random(1))) {
             for (int from = 0; from < rows.size(); from += 1_000) {
                 List<LogRecord> logs = rows.subList(from, Math.min(from + 1_000, rows.size())).stream()

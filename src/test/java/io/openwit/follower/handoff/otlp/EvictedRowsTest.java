@@ -172,7 +172,7 @@ class EvictedRowsTest {
                 ArchiveToOutputRestorer.Request.Kind.LEFT_OUT,
                 new ArchivedRowFilter(Map.of(), Optional.empty()), false);
         ResendTarget backend = new ResendTarget(OutputRowSelection.ALL, () -> new OtlpResender(
-                UsualWays.otlp(URI.create("http://127.0.0.1:1")), new TakingClient(), OtlpResender.PATIENCE,
+                UsualWays.plainOtlp(), new TakingClient(), OtlpResender.PATIENCE,
                 output.clocks, random));
         return new ArchiveToOutputRestorer(disk, new ScannedArchive.OnDisk(disk, data), request, output.clocks, random)
                 .run(backend, Optional.empty(), new StrictListener()).restored();

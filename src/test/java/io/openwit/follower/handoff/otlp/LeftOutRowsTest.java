@@ -123,6 +123,7 @@ class LeftOutRowsTest {
     @MethodSource("seeds")
     void sentAndFetchedRowsAreAllRowsAndOnlyThoseInFlightAtACrashAreInBoth(int seed) throws Exception {
         random.setSeed(seed);
+        output.drawPool(seed);
         Set<String> inFlight = new HashSet<>();
         start(drawSelection());
         for (int step = 0; step < 300; step++) {
@@ -329,7 +330,7 @@ class LeftOutRowsTest {
                 CONFIG, ArchiveSelection.ALL, OutputRowSelection.ALL, ArchiveToOutputRestorer.Request.Kind.LEFT_OUT,
                 new ArchivedRowFilter(where, Optional.empty()), false);
         ResendTarget backend = new ResendTarget(OutputRowSelection.ALL, () -> new OtlpResender(
-                UsualWays.otlp(URI.create("http://127.0.0.1:1")), new TakingClient(), OtlpResender.PATIENCE,
+                UsualWays.plainOtlp(), new TakingClient(), OtlpResender.PATIENCE,
                 output.clocks,
                 random));
         Resend resend = new Resend(Optional.empty(), new Resend.Listener() {

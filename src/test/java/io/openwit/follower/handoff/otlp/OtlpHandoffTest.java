@@ -686,7 +686,7 @@ class OtlpHandoffTest {
     }
 
     static IntStream seeds() {
-        return IntStream.range(0, Effort.repeats(5, 100));
+        return IntStream.range(0, Effort.repeats(8, 100));
     }
 
     /// A backend with every mood, and kills of the node.
@@ -696,6 +696,7 @@ class OtlpHandoffTest {
         SplittableRandom random = new SplittableRandom(Effort.SEED * 1_000 + seed);
         output.headers = random.nextBoolean() ? BY_TENANT : Map.of();
         output.maxRequestBytes = random.nextInt(200, 4_000);
+        output.drawPool(seed);
         output.start();
         List<String> all = new ArrayList<>();
         List<String> unanswered = new ArrayList<>();

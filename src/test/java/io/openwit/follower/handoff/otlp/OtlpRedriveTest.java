@@ -26,7 +26,6 @@ import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wire.otlp.OtlpRequests;
 import io.openwit.wire.otlp.Reading;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -214,7 +213,7 @@ class OtlpRedriveTest {
                 return nanos;
             }
         };
-        OtlpBackendConfig endpoint = UsualWays.otlp(URI.create("http://127.0.0.1:1"));
+        OtlpBackendConfig endpoint = UsualWays.plainOtlp();
         try (OtlpResender resender =
                 new OtlpResender(endpoint, client, PATIENCE, hurried, new SplittableRandom(1))) {
             resender.countingFor(

@@ -139,6 +139,7 @@ class OutputCatchUpTest {
         SplittableRandom random = new SplittableRandom(seed);
         List<BackendRequestOutcome> failures =
                 List.of(UNAVAILABLE, THROTTLED, THROTTLED, new BackendRequestOutcome.TooLarge("413"));
+        output.drawPool(seed);
         output.start();
         for (int i = 0; i < 60; i++) {
             rowsPerBatch = random.nextInt(1, 30);

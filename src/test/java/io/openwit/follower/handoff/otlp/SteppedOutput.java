@@ -1,5 +1,6 @@
 package io.openwit.follower.handoff.otlp;
 
+import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
@@ -10,6 +11,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.BatchDeadLetterCodec;
 import io.openwit.follower.handoff.FollowedWal;
@@ -30,6 +32,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,6 +73,14 @@ final class SteppedOutput implements AutoCloseable {
 
     final List<List<WalRange>> gaps = new ArrayList<>();
 
+    /// The tasks that wait for a thread of the pool. [#pass] runs each with the chance [#taskChance].
+    final List<Runnable> tasks = new ArrayList<>();
+    double taskChance = 1;
+    int poolThreads;
+
+    /// The pool gets even a single small batch.
+    int minBacklogBytes = 1;
+
     /// A request without rows gets this reply at once.
     Supplier<BackendRequestOutcome> toEmptyRequest = () -> TAKEN;
 
@@ -89,6 +100,7 @@ final class SteppedOutput implements AutoCloseable {
     Handoff handoff;
 
     private final Path data;
+    private final SplittableRandom taskOrder = new SplittableRandom(1);
 
     record Call(Signal signal, TenantId tenant, List<String> rows, int bytes,
             Consumer<BackendRequestOutcome> onReply) {}
@@ -102,6 +114,8 @@ final class SteppedOutput implements AutoCloseable {
     /// Starts the output. A second call is a start after a kill.
     SteppedOutput start() throws IOException {
         open.clear();
+        tasks.clear();
+        OtlpRequestPool pool = new OtlpRequestPool(new BacklogPool(poolThreads, tasks::add), minBacklogBytes);
         OtlpBackendConfig endpoint = new OtlpBackendConfig(
                 URI.create("http://127.0.0.1:1"), OtlpBackendConfig.Protocol.HTTP, OtlpBackendConfig.Encoding.NONE,
                 headers,
@@ -116,7 +130,7 @@ final class SteppedOutput implements AutoCloseable {
                 follower, recipient, maxBatches, letters, Runnable::run, clocks, new SplittableRandom(1), telemetry);
         sentRecord.get().ifPresent(backlog::noteIn);
         HandoffProtocol wire =
-                new OtlpHandoff(endpoint, new Client(), backlog,
+                new OtlpHandoff(endpoint, new Client(), pool, backlog,
                         new OutputProgressFile(new FileSystemDisk(), progress));
         handoff = new Handoff(backlog, wire);
         handoff.keepDamageIn(gaps::add);
@@ -141,9 +155,24 @@ final class SteppedOutput implements AutoCloseable {
     void pass(long millis) {
         clocks.advanceMillis(millis);
         handoff.step();
-        for (int i = 0; i < 100 && handoff.step(); i++) {
+        for (int i = 0; i < 100 && (runTasks() | handoff.step()); i++) {
             // Each step is bounded.
         }
+    }
+
+    /// @return whether any has run
+    private boolean runTasks() {
+        List<Runnable> due = tasks.stream().filter(_ -> taskOrder.nextDouble() < taskChance).collect(toList());
+        tasks.removeAll(due);
+        Collections.shuffle(due, taskOrder);
+        due.forEach(Runnable::run);
+        return !due.isEmpty();
+    }
+
+    /// Lets the pool have 0, 1, 2 or 8 threads by the seed, whose tasks end late and in any order.
+    void drawPool(int seed) {
+        poolThreads = List.of(0, 1, 2, 8).get(Math.floorMod(seed, 4));
+        taskChance = 0.4;
     }
 
     void reply(Call call, BackendRequestOutcome reply) {

@@ -14,11 +14,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Gives a request its headers, compresses it, and passes it to the [BackendTransport] of its protocol. Owned by one
-/// thread.
+/// Gives a request its headers, and passes it to the [BackendTransport] of its protocol. Owned by one thread.
 public final class BackendClient implements OtlpClient {
     private final Supplier<OtlpBackendConfig> current;
-    private final RequestCompressor compressor;
     private final BackendTransport transport;
     private boolean isClosed;
 
@@ -46,12 +44,10 @@ public final class BackendClient implements OtlpClient {
     BackendClient(Supplier<OtlpBackendConfig> current, BackendTransport transport) {
         this.current = current;
         this.transport = transport;
-        OtlpBackendConfig endpoint = current.get();
-        compressor = new RequestCompressor(endpoint.compression(), endpoint.maxRequestBytes());
     }
 
     @Override
-    public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendRequestOutcome> onReply) {
+    public void send(Signal signal, TenantId tenant, ByteBuffer body, Consumer<BackendRequestOutcome> onReply) {
         if (isClosed) {
             onReply.accept(BackendReplyClassifier.closed(false));
             return;
@@ -67,7 +63,7 @@ public final class BackendClient implements OtlpClient {
         }
         BackendReplyClassifier classifier =
                 new BackendReplyClassifier(endpoint, new BackendErrorSecretMasker(headers.secretsIn(values)));
-        transport.send(signal, values, compressor.compress(request), classifier, onReply);
+        transport.send(signal, values, body, classifier, onReply);
     }
 
     @Override
@@ -75,7 +71,6 @@ public final class BackendClient implements OtlpClient {
         if (!isClosed) {
             isClosed = true;
             transport.close();
-            compressor.close();
         }
     }
 }

@@ -19,17 +19,14 @@ public final class RequestCompressor implements AutoCloseable {
 
     private static final int ZSTD_LEVEL = 1;
 
-    private final Encoding encoding;
     private final int maxKeptBytes;
     private byte[] kept = new byte[0];
     private @Nullable ZstdCompressCtx zstd;
-    private final @Nullable IsalDeflater isal;
+    private @Nullable IsalDeflater isal;
 
     /// @param maxRequestBytes a larger request gets an array of its own
-    public RequestCompressor(Encoding encoding, int maxRequestBytes) {
-        this.encoding = encoding;
+    public RequestCompressor(int maxRequestBytes) {
         maxKeptBytes = worstCase(maxRequestBytes);
-        isal = encoding == Encoding.GZIP ? IsalDeflater.open().orElse(null) : null;
     }
 
     /// The name in `Content-Encoding` and `grpc-encoding`; empty without compression.
@@ -45,7 +42,7 @@ public final class RequestCompressor implements AutoCloseable {
     ///
     /// @param request in an array, from position to limit; neither is changed
     /// @return in an array, from position to limit; valid until the next call, and while `request` is
-    public ByteBuffer compress(ByteBuffer request) {
+    public ByteBuffer compress(Encoding encoding, ByteBuffer request) {
         byte[] content = request.array();
         int offset = request.arrayOffset() + request.position();
         int length = request.remaining();
@@ -69,6 +66,7 @@ public final class RequestCompressor implements AutoCloseable {
     /// Uses the fastest library that is there. ISA-L states no limit for the growth of random bytes.
     private ByteBuffer gzip(byte[] content, int offset, int length) {
         byte[] out = roomFor(length);
+        isal = isal == null ? IsalDeflater.open().orElse(null) : isal;
         int packed = isal == null ? -1 : isal.gzip(content, offset, length, out);
         if (packed < 0 && Libdeflate.isLoaded()) {
             packed = Libdeflate.gzip(content, offset, length, out);

@@ -42,6 +42,7 @@ final class ClientFixture implements AutoCloseable {
 
     private final Protocol protocol;
     private final AtomicInteger repeatedReplies = new AtomicInteger();
+    private final RequestCompressor compressor = new RequestCompressor(1 << 20);
     private OtlpClient client;
 
     ClientFixture(Protocol protocol, URI url) {
@@ -71,12 +72,14 @@ final class ClientFixture implements AutoCloseable {
         byte[] lent = new byte[request.length + 8];
         System.arraycopy(request, 0, lent, 5, request.length);
         CompletableFuture<BackendRequestOutcome> result = new CompletableFuture<>();
-        client.send(signal, TENANT, ByteBuffer.wrap(lent, 2, request.length + 3).slice().position(3), reply -> {
+        ByteBuffer body =
+                compressor.compress(compression, ByteBuffer.wrap(lent, 2, request.length + 3).slice().position(3));
+        client.send(signal, TENANT, body, reply -> {
             if (!result.complete(reply)) {
                 repeatedReplies.incrementAndGet();
             }
         });
-        Arrays.fill(lent, (byte) -1);
+        Arrays.fill(body.array(), (byte) -1);
         return result.orTimeout(2, TimeUnit.MINUTES);
     }
 
@@ -111,6 +114,7 @@ final class ClientFixture implements AutoCloseable {
     @Override
     public void close() {
         closeClient();
+        compressor.close();
         assertThat(repeatedReplies).hasValue(0);
     }
 }

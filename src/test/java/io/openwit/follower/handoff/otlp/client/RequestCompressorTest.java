@@ -22,10 +22,11 @@ class RequestCompressorTest {
         byte[] content = new byte[length];
         new Random(length).nextBytes(content);
 
-        try (RequestCompressor gzip = new RequestCompressor(Encoding.GZIP, 10_000);
-                RequestCompressor zstd = new RequestCompressor(Encoding.ZSTD, 10_000)) {
-            assertThat(new GZIPInputStream(stream(gzip.compress(ByteBuffer.wrap(content))))).hasBinaryContent(content);
-            assertThat(new ZstdInputStream(stream(zstd.compress(ByteBuffer.wrap(content))))).hasBinaryContent(content);
+        try (RequestCompressor compressor = new RequestCompressor(10_000)) {
+            assertThat(new GZIPInputStream(stream(compressor.compress(Encoding.GZIP, ByteBuffer.wrap(content)))))
+                    .hasBinaryContent(content);
+            assertThat(new ZstdInputStream(stream(compressor.compress(Encoding.ZSTD, ByteBuffer.wrap(content)))))
+                    .hasBinaryContent(content);
         }
         byte[] out = new byte[length + length / 128 + 1024];
         assertThat(new GZIPInputStream(stream(ByteBuffer.wrap(out, 0, Libdeflate.gzip(content, 0, length, out)))))

@@ -1,0 +1,77 @@
+package io.openwit.follower.handoff.otlp;
+
+import io.openwit.base.stepper.BacklogPool;
+import io.openwit.follower.handoff.otlp.client.RequestCompressor;
+import io.openwit.wire.columnar.bytes.Bytes;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/// The share of all OTLP outputs in the [BacklogPool], with the memory in which its threads write requests. The memory
+/// grows on demand, up to [BacklogPool#THREAD_BYTES] for each thread: one [Tools] and two [Buffers]. Thread-safe.
+public final class OtlpRequestPool implements AutoCloseable {
+    /// A queue with fewer bytes of the WAL wakes no thread of the pool. A round of light traffic is smaller.
+    public static final int MIN_BACKLOG_BYTES = 384 << 10;
+
+    public static final OtlpRequestPool NONE = new OtlpRequestPool(BacklogPool.NONE, MIN_BACKLOG_BYTES);
+
+    /// One is being filled, while the other waits for the backend.
+    private static final int BUFFERS_OF_THREAD = 2;
+
+    final BacklogPool threads;
+    final int minBacklogBytes;
+
+    /// The last used first, so that few of them grow.
+    private final ArrayDeque<Buffers> idleBuffers = new ArrayDeque<>();
+    private final ArrayDeque<Tools> idleTools = new ArrayDeque<>();
+    private boolean isClosed;
+
+    /// The input and the result of one [PreparedRequests].
+    record Buffers(Bytes sealed, Bytes bodies) {
+        static final int MAX_SEALED_BYTES = 2 << 20;
+        static final int MAX_BODY_BYTES = 4 << 20;
+    }
+
+    /// What a thread needs while it writes.
+    record Tools(OtlpRequestWriter writer, RequestCompressor compressor) {}
+
+    /// @param minBacklogBytes as [#MIN_BACKLOG_BYTES]
+    public OtlpRequestPool(BacklogPool threads, int minBacklogBytes) {
+        this.threads = threads;
+        this.minBacklogBytes = minBacklogBytes;
+        for (int i = 0; i < BUFFERS_OF_THREAD * threads.threads(); i++) {
+            idleBuffers.add(new Buffers(new Bytes(0), new Bytes(0)));
+        }
+    }
+
+    /// @return null if all are in use; the output then writes its requests itself
+    synchronized @Nullable Buffers takeBuffers() {
+        return idleBuffers.poll();
+    }
+
+    synchronized void giveBack(Buffers buffers) {
+        buffers.sealed.truncate(0);
+        buffers.bodies.truncate(0);
+        idleBuffers.push(buffers);
+    }
+
+    synchronized Tools takeTools() {
+        return idleTools.isEmpty()
+                ? new Tools(new OtlpRequestWriter(), new RequestCompressor(OtlpBackendConfig.DEFAULT_MAX_REQUEST_BYTES))
+                : idleTools.pop();
+    }
+
+    synchronized void giveBack(Tools tools) {
+        idleTools.push(tools);
+        if (isClosed) {
+            close();
+        }
+    }
+
+    /// Frees the native memory of the compressors. That of a running task is freed at its end.
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        idleTools.forEach(tools -> tools.compressor.close());
+        idleTools.clear();
+    }
+}
