@@ -3,6 +3,7 @@ package io.openwit.wire.columnar;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdCompressCtx;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.bytes.Bytes;
@@ -51,6 +52,9 @@ public final class BatchSealer {
     private final Codec codec;
     private final IntFunction<byte[]> memory;
     private final Lz4Frame lz4 = new Lz4Frame();
+
+    /// Serves all buffers of the open batch. [#finish] frees its native memory, which the garbage collector does not.
+    private @Nullable ZstdCompressCtx zstd;
 
     /// The messages of the open batch, which [#finish] puts together: what stands before each body, the bodies, and for
     /// each message where it ends in both.
@@ -186,13 +190,7 @@ public final class BatchSealer {
         int at = bodies.size();
         if (length >= MIN_COMPRESSED_BYTES && !incompressible.skip(buffers, length)) {
             if (codec == Codec.ZSTD) {
-                int room = Math.toIntExact(Zstd.compressBound(length));
-                bodies.room(room);
-                long bytesOut = Zstd.compressByteArray(bodies.array, at, room, bytes, from, length, ZSTD_LEVEL);
-                if (Zstd.isError(bytesOut)) {
-                    throw new IllegalStateException("zstd: " + Zstd.getErrorName(bytesOut));
-                }
-                bodies.truncate(at + (int) bytesOut);
+                compressWithZstd(bytes, from, length);
             } else {
                 lz4.compress(bytes, from, length, bodies);
             }
@@ -204,6 +202,15 @@ public final class BatchSealer {
             bodies.putLong(-1);
             bodies.put(bytes, from, length);
         }
+    }
+
+    private void compressWithZstd(byte[] bytes, int from, int length) {
+        if (zstd == null) {
+            zstd = new ZstdCompressCtx().setLevel(ZSTD_LEVEL);
+        }
+        int room = Math.toIntExact(Zstd.compressBound(length));
+        int at = bodies.room(room);
+        bodies.truncate(at + zstd.compressByteArray(bodies.array, at, room, bytes, from, length));
     }
 
     public void endDictionary(long id, int rows) {
@@ -236,6 +243,10 @@ public final class BatchSealer {
     ///
     /// @param headBytes number of zero bytes before them
     public ByteBuffer finish(int headBytes) {
+        if (zstd != null) {
+            zstd.close();
+            zstd = null;
+        }
         int length = Math.addExact(heads.size(), bodyAt);
         byte[] sealed = memory.apply(headBytes + length);
         Arrays.fill(sealed, 0, headBytes, (byte) 0);

@@ -338,6 +338,10 @@ public final class StringDictionary {
 
     /// Removes all entries.
     public void reset() {
+        if (hashes.size == 0 && texts.size == 0) {
+            // About half of the dictionaries of a batch are empty, and all threads share the counter of versions.
+            return;
+        }
         if (taken * SPARSE < slots.length) {
             // After a long dictionary, most of the slots of a short one are free already.
             mark = 0;

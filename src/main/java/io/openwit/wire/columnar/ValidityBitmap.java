@@ -6,6 +6,9 @@ import java.util.Arrays;
 
 /// The validity bitmap of a column in Arrow's format. It is maintained only after the first null.
 public final class ValidityBitmap {
+    /// So many bits lie within eight bytes, wherever they begin.
+    private static final int COPIED_BITS = 56;
+
     private byte[] bits = new byte[64 + Bytes.SLACK];
     private int nulls;
 
@@ -46,6 +49,19 @@ public final class ValidityBitmap {
         for (int done = 0; done < times; done += Long.SIZE) {
             int some = Math.min(Long.SIZE, times - done);
             add(index + done, there ? -1L >>> Long.SIZE - some : 0, some);
+        }
+    }
+
+    /// Marks the next `times` values, from `index` on, as another bitmap marks its values from `from` on.
+    public void copy(int index, byte[] other, int from, int times) {
+        for (int done = 0; done < times; done += COPIED_BITS) {
+            int some = Math.min(COPIED_BITS, times - done);
+            int first = from + done;
+            long word = 0;
+            for (int at = first + some - 1 >>> 3; at >= first >>> 3; at--) {
+                word = word << Byte.SIZE | other[at] & 0xff;
+            }
+            add(index + done, word >>> (first & 7) & -1L >>> Long.SIZE - some, some);
         }
     }
 

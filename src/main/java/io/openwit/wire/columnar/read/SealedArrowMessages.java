@@ -70,8 +70,11 @@ public final class SealedArrowMessages implements Iterable<SealedArrowMessages.M
         ///
         /// @param into is overwritten
         void read(int number, Bytes into) {
+            read(batch.buffers(number), into);
+        }
+
+        void read(Buffer buffer, Bytes into) {
             into.truncate(0);
-            Buffer buffer = batch.buffers(number);
             int length = Math.toIntExact(buffer.length());
             if (length == 0) {
                 return;
@@ -96,7 +99,10 @@ public final class SealedArrowMessages implements Iterable<SealedArrowMessages.M
 
         /// Size of a buffer after decompression.
         long bytes(int number) {
-            Buffer buffer = batch.buffers(number);
+            return bytes(batch.buffers(number));
+        }
+
+        long bytes(Buffer buffer) {
             if (buffer.length() == 0 || codec == NO_CODEC) {
                 return buffer.length();
             }

@@ -7,10 +7,14 @@ import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.IntArrayList;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.read.DecodedColumn.Kind;
+import io.openwit.wire.columnar.read.SealedArrowMessages.Message;
+import io.openwit.wire.columnar.read.SealedColumnReader.Place;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.apache.arrow.flatbuf.Buffer;
+import org.apache.arrow.flatbuf.FieldNode;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 
@@ -23,7 +27,6 @@ public final class SealedBatchDecoder {
     /// Most memory that is kept for the next batch: twice the largest batch of a gateway, because arrays double.
     static final int MAX_KEPT_BYTES = 8 << 20;
 
-    private static final int VALIDITY = 0;
     private static final int CONTENT = 1;
     private static final int TEXTS = 2;
 
@@ -106,32 +109,39 @@ public final class SealedBatchDecoder {
 
     /// @param count number of rows, or of the elements in the lists to which the field belongs
     private DecodedColumn column(SealedColumnReader from, Field field, int count) {
-        require(count >= 0 && from.values(field) == count, field, "has a wrong number of values");
-        int nulls = from.nulls(field);
+        Message rows = from.record();
+        Place place = from.place(field);
+        FieldNode node = rows.batch().nodes(place.node());
+        require(count >= 0 && node.length() == count, field, "has a wrong number of values");
+        int nulls = Math.toIntExact(node.nullCount());
         require(nulls <= 0 || field.isNullable(), field, "has a null");
         if (nulls == count && field.getDictionary() != null) {
             return unusedIndices(field, count);
         }
-        byte[] validity = nulls > 0 ? atLeast(count + 7L >>> 3, read(from, field, VALIDITY), field) : NO_BYTES;
+        byte[] validity = nulls > 0 ? atLeast(count + 7L >>> 3, read(rows, place.buffer()), field) : NO_BYTES;
+        if (field.getType() instanceof ArrowType.Struct) {
+            List<DecodedColumn> members = columns(from, field.getChildren(), count);
+            return DecodedColumn.nested(
+                    field.getName(), Kind.STRUCT, count, validity, DecodedColumn.NO_OFFSETS, members);
+        }
+        Bytes content = read(rows, place.buffer() + CONTENT);
         return switch (field.getType()) {
-            case ArrowType.Utf8 _ when field.getDictionary() != null -> indices(from, field, count, validity);
-            case ArrowType.Utf8 _ -> {
-                int[] ends = offsets(read(from, field, CONTENT), field, count);
-                yield texts(field, count, validity, ends, read(from, field, TEXTS));
-            }
+            case ArrowType.Utf8 _ when field.getDictionary() != null ->
+                indices(content, field, count, validity, from.dictionary(field));
+            case ArrowType.Utf8 _ ->
+                texts(field, count, validity, offsets(content, field, count), read(rows, place.buffer() + TEXTS));
             case ArrowType.Int number -> {
-                DecodedColumn column = fixed(from, field, Kind.INTEGER, count, validity, number.getBitWidth());
+                DecodedColumn column = fixed(content, field, Kind.INTEGER, count, validity, number.getBitWidth());
                 // Unsigned numbers of 64 bits are read as raw bits.
                 yield number.getIsSigned() || number.getBitWidth() == Long.SIZE ? column : column.unsigned();
             }
-            case ArrowType.Timestamp _ -> fixed(from, field, Kind.TIME, count, validity, Long.SIZE);
-            case ArrowType.FloatingPoint _ -> fixed(from, field, Kind.DOUBLE, count, validity, Double.SIZE);
-            case ArrowType.Bool _ -> fixed(from, field, Kind.BOOL, count, validity, 1);
+            case ArrowType.Timestamp _ -> fixed(content, field, Kind.TIME, count, validity, Long.SIZE);
+            case ArrowType.FloatingPoint _ -> fixed(content, field, Kind.DOUBLE, count, validity, Double.SIZE);
+            case ArrowType.Bool _ -> fixed(content, field, Kind.BOOL, count, validity, 1);
             case ArrowType.FixedSizeBinary id ->
-                fixed(from, field, Kind.BYTES, count, validity, id.getByteWidth() * Byte.SIZE);
-            case ArrowType.Map _ -> nested(from, field, Kind.MAP, count, validity);
-            case ArrowType.List _ -> nested(from, field, Kind.LIST, count, validity);
-            case ArrowType.Struct _ -> nested(from, field, Kind.STRUCT, count, validity);
+                fixed(content, field, Kind.BYTES, count, validity, id.getByteWidth() * Byte.SIZE);
+            case ArrowType.Map _ -> nested(from, content, field, Kind.MAP, count, validity);
+            case ArrowType.List _ -> nested(from, content, field, Kind.LIST, count, validity);
             default -> throw new IllegalStateException("no schema has the type " + field.getType());
         };
     }
@@ -146,8 +156,8 @@ public final class SealedBatchDecoder {
         return DecodedColumn.indices(field.getName(), count, count == 0 ? NO_BYTES : zeros.array, zeros.array, noTexts);
     }
 
-    private DecodedColumn fixed(SealedColumnReader from, Field field, Kind kind, int count, byte[] validity, int bits) {
-        byte[] values = atLeast((long) count * bits + 7 >>> 3, read(from, field, CONTENT), field);
+    private static DecodedColumn fixed(Bytes content, Field field, Kind kind, int count, byte[] validity, int bits) {
+        byte[] values = atLeast((long) count * bits + 7 >>> 3, content, field);
         return DecodedColumn.fixed(field.getName(), kind, count, validity, values, bits / Byte.SIZE);
     }
 
@@ -156,11 +166,11 @@ public final class SealedBatchDecoder {
         return DecodedColumn.sized(field.getName(), Kind.TEXT, count, validity, values, ends);
     }
 
-    private DecodedColumn indices(SealedColumnReader from, Field field, int count, byte[] validity) {
-        int size = from.texts(field);
-        int[] ends = offsets(readDictionary(from, field, CONTENT), field, size);
-        DecodedColumn dictionary = texts(field, size, NO_BYTES, ends, readDictionary(from, field, TEXTS));
-        byte[] indices = atLeast((long) count * Integer.BYTES, read(from, field, CONTENT), field);
+    private DecodedColumn indices(Bytes content, Field field, int count, byte[] validity, Message texts) {
+        int size = Math.toIntExact(texts.rows());
+        int[] ends = offsets(read(texts, CONTENT), field, size);
+        DecodedColumn dictionary = texts(field, size, NO_BYTES, ends, read(texts, TEXTS));
+        byte[] indices = atLeast((long) count * Integer.BYTES, content, field);
         DecodedColumn column = DecodedColumn.indices(field.getName(), count, validity, indices, dictionary);
         if (areBelow(size, indices, count)) {
             return column;
@@ -184,9 +194,10 @@ public final class SealedBatchDecoder {
         return signs >= 0;
     }
 
-    private DecodedColumn nested(SealedColumnReader from, Field field, Kind kind, int count, byte[] validity) {
-        int[] ends = kind == Kind.STRUCT ? DecodedColumn.NO_OFFSETS : offsets(read(from, field, CONTENT), field, count);
-        List<DecodedColumn> members = columns(from, field.getChildren(), kind == Kind.STRUCT ? count : ends[count]);
+    private DecodedColumn nested(
+            SealedColumnReader from, Bytes content, Field field, Kind kind, int count, byte[] validity) {
+        int[] ends = offsets(content, field, count);
+        List<DecodedColumn> members = columns(from, field.getChildren(), ends[count]);
         return DecodedColumn.nested(field.getName(), kind, count, validity, ends, members);
     }
 
@@ -208,15 +219,10 @@ public final class SealedBatchDecoder {
         return to;
     }
 
-    private Bytes read(SealedColumnReader from, Field field, int buffer) {
-        Bytes into = nextBuffer(from.bytes(field, buffer));
-        from.read(field, buffer, into);
-        return into;
-    }
-
-    private Bytes readDictionary(SealedColumnReader from, Field field, int buffer) {
-        Bytes into = nextBuffer(from.dictionaryBytes(field, buffer));
-        from.readDictionary(field, buffer, into);
+    private Bytes read(Message from, int number) {
+        Buffer buffer = from.batch().buffers(number);
+        Bytes into = nextBuffer(from.bytes(buffer));
+        from.read(buffer, into);
         return into;
     }
 

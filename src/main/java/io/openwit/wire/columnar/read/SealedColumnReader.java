@@ -10,12 +10,12 @@ import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.read.SealedArrowMessages.Message;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
+import org.jspecify.annotations.Nullable;
 
 /// Reads single columns of sealed rows. It decompresses only the buffers that are asked for.
 ///
@@ -42,10 +42,12 @@ public final class SealedColumnReader {
     private final Signal signal;
     private final Map<Field, Place> places;
     private final Message rows;
-    private final Map<Long, Message> dictionaries = new HashMap<>();
+
+    /// By id. The ids of a schema count from 0.
+    private final @Nullable Message[] dictionaries;
 
     /// Where a field begins in a record batch. Its members follow it.
-    private record Place(int node, int buffer) {}
+    record Place(int node, int buffer) {}
 
     /// Finds the columns in sealed rows.
     ///
@@ -58,9 +60,10 @@ public final class SealedColumnReader {
         this.signal = signal;
         places = requireNonNull(PLACES.get(signal));
         rows = messages.record();
+        dictionaries = new Message[places.size()];
         for (Message message : messages) {
-            if (message.kind() == SealedArrowMessages.Kind.DICTIONARY) {
-                dictionaries.put(message.dictionaryId(), message);
+            if (message.dictionaryId() >= 0 && message.dictionaryId() < dictionaries.length) {
+                dictionaries[(int) message.dictionaryId()] = message;
             }
         }
     }
@@ -123,7 +126,7 @@ public final class SealedColumnReader {
                 require(field, rows.bytes(content + 1), last(field, rows, content, count));
             case ArrowType.Utf8 _ -> {
                 require(field, rows.bytes(content), (long) count * Integer.BYTES);
-                Message dictionary = dictionaries.get(field.getDictionary().getId());
+                Message dictionary = findDictionary(field);
                 if (dictionary != null && dictionary.rows() > 0) {
                     require(field, dictionary.bytes(2), last(field, dictionary, 1, texts(field)));
                 }
@@ -167,11 +170,15 @@ public final class SealedColumnReader {
         return Math.toIntExact(rows.batch().nodes(place(field).node).length());
     }
 
-    int nulls(Field field) {
+    private int nulls(Field field) {
         return Math.toIntExact(rows.batch().nodes(place(field).node).nullCount());
     }
 
-    private Place place(Field field) {
+    Message record() {
+        return rows;
+    }
+
+    Place place(Field field) {
         return requireNonNull(places.get(field), "a field of another schema");
     }
 
@@ -188,11 +195,6 @@ public final class SealedColumnReader {
         return into.size > 0;
     }
 
-    /// Size of one of the field's buffers after decompression.
-    long bytes(Field field, int buffer) {
-        return rows.bytes(place(field).buffer + buffer);
-    }
-
     /// Reads one of the field's buffers: 1 has the values or offsets, and 2 the texts.
     ///
     /// @param into is overwritten
@@ -207,7 +209,7 @@ public final class SealedColumnReader {
 
     /// Size of one of the buffers of a field's dictionary after decompression; 0 if the rows have no such dictionary.
     public long dictionaryBytes(Field field, int buffer) {
-        Message dictionary = dictionaries.get(requireNonNull(field.getDictionary()).getId());
+        Message dictionary = findDictionary(field);
         return dictionary == null ? 0 : dictionary.bytes(buffer);
     }
 
@@ -218,8 +220,12 @@ public final class SealedColumnReader {
         dictionary(field).read(buffer, into);
     }
 
-    private Message dictionary(Field field) {
-        Message dictionary = dictionaries.get(requireNonNull(field.getDictionary()).getId());
+    private @Nullable Message findDictionary(Field field) {
+        return dictionaries[(int) requireNonNull(field.getDictionary()).getId()];
+    }
+
+    Message dictionary(Field field) {
+        Message dictionary = findDictionary(field);
         if (dictionary == null) {
             throw new IllegalArgumentException("column " + field.getName() + " has no dictionary");
         }

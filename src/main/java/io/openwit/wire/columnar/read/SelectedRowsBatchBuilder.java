@@ -5,6 +5,9 @@ import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.StringDictionary;
 import io.openwit.wire.columnar.ValidityBitmap;
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.IntArrayList;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.bytes.Slice;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -15,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class SelectedRowsBatchBuilder {
+    private static final int UNKNOWN = -1;
+
     private final List<Copy> columns = new ArrayList<>();
 
     /// In the order of the schema, which is the order of their ids.
@@ -76,8 +81,19 @@ public final class SelectedRowsBatchBuilder {
 
     /// The memory that stays after a [#reset].
     public long heldBytes() {
-        return dictionaries.stream().mapToLong(StringDictionary::heldBytes).sum()
-                + columns.stream().mapToLong(Copy::heldBytes).sum();
+        long bytes = heldBytes(columns);
+        for (StringDictionary dictionary : dictionaries) {
+            bytes += dictionary.heldBytes();
+        }
+        return bytes;
+    }
+
+    private static long heldBytes(List<Copy> copies) {
+        long bytes = 0;
+        for (Copy copy : copies) {
+            bytes += copy.offsets.array.length + copy.values.array.length + heldBytes(copy.members);
+        }
+        return bytes;
     }
 
     /// The copied values of a column and of its children.
@@ -90,9 +106,9 @@ public final class SelectedRowsBatchBuilder {
         private final @Nullable StringDictionary dictionary;
         private int count;
 
-        /// The dictionary of the last rows, and for each of its texts 1 + its index in [#dictionary], or 0.
+        /// The dictionary of the last rows, and for each of its texts its index in [#dictionary], or [#UNKNOWN].
         private @Nullable DecodedColumn source;
-        private int[] indices = {};
+        private final IntArrayList indices = new IntArrayList(0);
 
         Copy(DecodedColumn like) {
             kind = like.kind();
@@ -113,10 +129,6 @@ public final class SelectedRowsBatchBuilder {
             members.forEach(Copy::reset);
             count = 0;
             source = null;
-        }
-
-        long heldBytes() {
-            return offsets.array.length + values.array.length + members.stream().mapToLong(Copy::heldBytes).sum();
         }
 
         void add(DecodedColumn column, int from, int end) {
@@ -140,38 +152,58 @@ public final class SelectedRowsBatchBuilder {
         private void addValidity(DecodedColumn column, int from, int end) {
             if (column.validity().length == 0) {
                 validity.fill(count, true, end - from);
-                return;
-            }
-            for (int at = from; at < end; at++) {
-                validity.fill(count + at - from, !column.isNull(at), 1);
+            } else {
+                validity.copy(count, column.validity(), from, end - from);
             }
         }
 
         @SuppressWarnings("ReferenceEquality") // an opener reuses its arrays, so equal columns can have other texts
         private void addIndices(DecodedColumn column, int from, int end, StringDictionary texts) {
+            if (column.dictionarySize() == 0) {
+                values.putZeros((end - from) * Integer.BYTES);
+                return;
+            }
             if (source != column.dictionary()) {
                 source = column.dictionary();
-                indices = new int[column.dictionarySize()];
+                indices.truncate(0);
+                indices.fill(UNKNOWN, column.dictionarySize());
             }
+            int shift = values.room((end - from) * Integer.BYTES) - from * Integer.BYTES;
+            for (int at = addKnown(column, from, end, shift); at < end; at = addKnown(column, at, end, shift)) {
+                long text = column.slice(at);
+                indices.array[column.dictionaryIndex(at)] =
+                        texts.index(column.bytes(), Slice.at(text), Slice.length(text));
+            }
+        }
+
+        /// Copies the indices whose texts have been looked up already.
+        ///
+        /// Design note: the look-up stays outside of this loop. A call would make the compiler keep the loop's
+        /// variables on the stack.
+        ///
+        /// @param shift the distance in bytes from an index in the column to its copy in [#values]
+        /// @return the first value whose text is not in [#indices] yet, or `end`
+        private int addKnown(DecodedColumn column, int from, int end, int shift) {
+            int[] known = indices.array;
+            byte[] to = values.array;
             for (int at = from; at < end; at++) {
-                if (column.isNull(at)) {
-                    values.putInt(0);
-                    continue;
+                int index = column.isNull(at) ? 0 : known[column.dictionaryIndex(at)];
+                if (index == UNKNOWN) {
+                    return at;
                 }
-                int index = column.dictionaryIndex(at);
-                if (indices[index] == 0) {
-                    indices[index] = 1 + texts.index(column.bytes(), column.from(at), column.length(at));
-                }
-                values.putInt(indices[index] - 1);
+                LittleEndian.putInt(to, shift + at * Integer.BYTES, index);
             }
+            return end;
         }
 
         /// Copies texts, lists or maps.
         private void addSized(DecodedColumn column, int from, int end) {
             int[] ends = column.offsets();
             int shift = (members.isEmpty() ? values.size : members.getFirst().count) - ends[from];
+            int start = offsets.room((end - from) * Integer.BYTES);
+            byte[] to = offsets.array;
             for (int at = from; at < end; at++) {
-                offsets.putInt(ends[at + 1] + shift);
+                LittleEndian.putInt(to, start + (at - from) * Integer.BYTES, ends[at + 1] + shift);
             }
             if (members.isEmpty()) {
                 values.put(column.values(), ends[from], ends[end] - ends[from]);
