@@ -46,6 +46,10 @@ public enum BenchClientKind {
         return caption;
     }
 
+    int rowsPerRequest() {
+        return rowsPerRequest;
+    }
+
     /// Infinite if the shape sends as fast as it is answered.
     double maxRowsPerSecond() {
         return rowsPerSecond == 0 ? Double.POSITIVE_INFINITY : rowsPerSecond;

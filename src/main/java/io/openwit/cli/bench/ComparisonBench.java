@@ -119,7 +119,9 @@ public final class ComparisonBench extends DiskWritingBench {
                     .<Callable<Sample>>map(running -> () -> running.load(BenchClientKind.LONE, plan.optimise()))
                     .toList());
             for (int i = 0; i < all.size(); i++) {
-                progress(all.get(i).figures.name() + " took " + number(loads.get(i).get().rowsPerSecond()) + " rows/s");
+                double rows = loads.get(i).get().rowsPerSecond() * plan.optimise().toSeconds();
+                progress(format("%s answered about %,.0f requests", all.get(i).figures.name(),
+                        rows / BenchClientKind.LONE.rowsPerRequest()));
             }
         } catch (ExecutionException e) {
             throw CommandException.failed(FailureText.of(requireNonNull(e.getCause())), e);

@@ -20,7 +20,6 @@ public record ComparisonBenchReport(String conditions, ComparisonBenchResults op
     private static final List<Figure> FIGURES = List.of(
             new Figure("CPU time for a row, µs", Sample::cpuMicros, true),
             new Figure("rows/s", Sample::rowsPerSecond, false),
-            new Figure("cores used", Sample::cores, false),
             new Figure("p50, ms", Sample::p50Millis, false),
             new Figure("p99, ms", Sample::p99Millis, false),
             new Figure("peak resident memory since the start, MiB", Sample::residentMib, false));
@@ -45,6 +44,10 @@ public record ComparisonBenchReport(String conditions, ComparisonBenchResults op
                         figure.includesPostgres() ? number(openWit.median(shape, Sample::postgresMicros)) : ""));
                 title = "";
             }
+        }
+        // In the other shapes, the CPU time includes work after the time of the rate, such as merges.
+        if (openWit.shapes().contains(BenchClientKind.BACKLOG)) {
+            out.append(row("cores used", "`backlog`", each -> each.median(BenchClientKind.BACKLOG, Sample::cores), ""));
         }
         out.append(row("from the command to open ports, s", "", ComparisonBenchResults::medianStartSeconds, ""));
         Stream.concat(Stream.of(openWit), peers.stream())

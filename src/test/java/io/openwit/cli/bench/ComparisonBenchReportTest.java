@@ -68,8 +68,16 @@ class ComparisonBenchReportTest {
 
         assertThat(new ComparisonBenchReport("logs", openWit, List.of(syncing, collector)).markdown().lines()).contains(
                 "| figure | shape | OpenWit | of that, Postgres | Collector with fsync | ratio | Collector | ratio |",
-                "| CPU time for a row, µs | `large` | 2.00 | 0.20 | 20.0 | 0.10 | 8.00 | 0.25 |",
-                "| cores used | `large` | 0.25 | | 2.47 | 0.10 | 0.99 | 0.25 |");
+                "| CPU time for a row, µs | `large` | 2.00 | 0.20 | 20.0 | 0.10 | 8.00 | 0.25 |");
+    }
+
+    @Test
+    void onlyABacklogHasTheCoresThatItUsed() {
+        add(openWit, BenchClientKind.BACKLOG, 10);
+
+        assertThat(report.markdown().lines().dropWhile(line -> !line.startsWith("| cores used")).limit(2))
+                .containsExactly("| cores used | `backlog` | 1.23 | | | |",
+                        "| from the command to open ports, s | | 1.50 | | 0.15 | 10.00 |");
     }
 
     @Test
