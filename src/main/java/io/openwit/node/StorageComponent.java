@@ -62,7 +62,7 @@ final class StorageComponent {
                 new QueryPeerConfig(at.host(), at.port(), wiring.tls().toStorage(), QueryPeerConfig.SILENCE));
         storage = new StorageNode(
                 new FileSystemDisk(), config, lake, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(),
-                wiring.virtualThreads(), Thread.ofPlatform());
+                wiring.virtualThreads(), Thread.ofPlatform(), wiring.backlogPool());
         erasure.add(storage);
         ForkJoinPool streams = new ForkJoinPool(MAX_STREAMS_INSIDE, StorageComponent::newStreamThread, null, true);
         running = storage.run(wiring, streams);

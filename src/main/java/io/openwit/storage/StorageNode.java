@@ -10,6 +10,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.ListenAddresses;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.base.telemetry.Telemetry;
@@ -24,6 +25,7 @@ import io.openwit.storage.maintenance.LocalParquetConversion;
 import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.maintenance.ParquetHousekeeper;
 import io.openwit.storage.maintenance.ParquetScrubber;
+import io.openwit.storage.parquet.ColumnEncoders;
 import io.openwit.storage.peers.LakeQueryInputFinder;
 import io.openwit.storage.peers.StagedRowService;
 import io.openwit.storage.peers.StoragePeerAnnouncer;
@@ -101,14 +103,17 @@ public final class StorageNode implements AutoCloseable {
     /// @param executor runs the streams; a stream blocks its thread while there is no room, so use one virtual thread
     ///     per task
     /// @param queryThreads builds a thread for each running query; storage sets its name and its stack size
+    /// @param pool encodes the columns of large Parquet files
     /// @throws IOException the directory cannot be read or written, or has an unknown format
     public StorageNode(
             Disk disk, StorageConfig config, Optional<Lake> lake, Optional<Predicate<String>> tokens, Clocks clocks,
-            RandomGenerator random, Telemetry telemetry, Executor executor, Thread.Builder.OfPlatform queryThreads)
+            RandomGenerator random, Telemetry telemetry, Executor executor, Thread.Builder.OfPlatform queryThreads,
+            BacklogPool pool)
             throws IOException {
         this.executor = executor;
         try {
-            store = StorageOnDisk.open(disk, config, clocks, telemetry);
+            ColumnEncoders encoders = new ColumnEncoders(pool, ColumnEncoders.MIN_ROWS);
+            store = StorageOnDisk.open(disk, config, encoders, clocks, telemetry);
             opened.push(store);
             StagedRowCopies copies = new StagedRowCopies(store);
             opened.push(copies);

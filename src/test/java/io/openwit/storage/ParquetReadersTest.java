@@ -9,6 +9,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import io.openwit.storage.ParquetProgram.Between;
 import io.openwit.storage.ParquetProgram.Result;
+import io.openwit.storage.parquet.ColumnEncoders;
 import io.openwit.storage.parquet.ParquetMerge;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
@@ -93,7 +94,8 @@ class ParquetReadersTest {
 
     private static Path merged(Signal signal, List<Path> files) throws IOException {
         Path target = Files.createTempFile(dir, "merged", ".parquet");
-        ParquetMerge.merge(new FileSystemDisk(), target, ParquetSchema.of(signal), files, Map.of(), () -> false);
+        ParquetMerge.merge(new FileSystemDisk(), target, ParquetSchema.of(signal), files, Map.of(), () -> false,
+                ColumnEncoders.NONE);
         return target;
     }
 

@@ -8,6 +8,7 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.FlightEndpoint;
@@ -102,7 +103,7 @@ public final class RunningStorage implements AutoCloseable {
             throws IOException {
         node = new StorageNode(
                 disk, config.read(), lake.map(opener -> opener.apply(telemetry)), tokens, clocks, new SecureRandom(),
-                telemetry, streams, Thread.ofPlatform());
+                telemetry, streams, Thread.ofPlatform(), new BacklogPool(8, streams));
         // Most tests of a lake ask no query, and the first query opens the engine.
         if (lake.isEmpty()) {
             node.openSql();

@@ -18,6 +18,7 @@ import io.openwit.storage.maintenance.LocalParquetConversion;
 import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.maintenance.ParquetHousekeeper;
 import io.openwit.storage.maintenance.ParquetScrubber;
+import io.openwit.storage.parquet.ColumnEncoders;
 import io.openwit.storage.parquet.StoredBodies;
 import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.LocalQueryInputFiles;
@@ -89,8 +90,13 @@ public final class SteppedStore {
     }
 
     public SteppedStore(Disk disk, StorageSetup config, Clocks clocks, long seed) throws IOException {
+        this(disk, config, ColumnEncoders.NONE, clocks, seed);
+    }
+
+    public SteppedStore(Disk disk, StorageSetup config, ColumnEncoders encoders, Clocks clocks, long seed)
+            throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        store = StorageOnDisk.open(disk, config.read(), clocks, telemetry);
+        store = StorageOnDisk.open(disk, config.read(), encoders, clocks, telemetry);
         copies = new StagedRowCopies(store);
         stagingWriter = new StagingWriter(store, new Random(seed));
         converter = new ParquetConverter(store, new LocalParquetConversion(store), copies::converted);

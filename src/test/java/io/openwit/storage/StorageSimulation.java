@@ -71,6 +71,8 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
 
     private SimulatedDisk disk;
     private SteppedStore process;
+    private final int poolThreads;
+    private SteppedPool pool = new SteppedPool(0);
     private final List<Reader> readers = new ArrayList<>();
     private boolean isFull;
     private boolean hasFailed;
@@ -92,6 +94,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
         this.counts = counts;
         random = new Random(new SplittableRandom(seed).nextLong());
         faults = Faults.values()[(int) (seed % Faults.values().length)];
+        poolThreads = SteppedPool.threadsOf(seed);
         hasSecondNode = random.nextBoolean();
         config = RunningStorage.config(SteppedStore.ROOT)
                 .withFlush(Duration.ofSeconds(30), 1 + random.nextInt(8))
@@ -183,6 +186,9 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
         if (left == null && Operation.CHANGES.contains(operation) && crashIn-- == 0) {
             crash();
         }
+        if (left == null && pool.step()) {
+            count("pool of " + poolThreads);
+        }
         if (mayInterleave && random.nextInt(25) == 0 && !holdsLockOfQueries()) {
             mayInterleave = false;
             query();
@@ -230,7 +236,9 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
             disk.watch(this);
             crashIn = random.nextInt(5) == 0 ? random.nextInt(20) : -1;
             try {
-                process = new SteppedStore(disk, config, clocks, random.nextLong());
+                long seed = random.nextLong();
+                pool = new SteppedPool(seed);
+                process = new SteppedStore(disk, config, pool.encoders(poolThreads), clocks, seed);
             } catch (IOException e) {
                 if (left == null) {
                     assertThat(isFull).as("a start has failed: %s", e).isTrue();

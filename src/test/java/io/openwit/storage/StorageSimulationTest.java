@@ -40,7 +40,7 @@ class StorageSimulationTest {
             assertThat(counts).containsKeys(
                     "kill", "power cut", "failed ENOSPC", "failed EIO", "flip in landing", "flip in parquet",
                     "flip in known", "ParquetConverter", "ParquetHousekeeper", "answer AGAIN", "answer OTHER_NODE",
-                    "query refused", "cut SIZE", "cut TENANT_SIZE");
+                    "query refused", "cut SIZE", "cut TENANT_SIZE", "pool of 1", "pool of 2", "pool of 8");
             assertThat(counts.get("dropped")).isPositive();
         }
     }

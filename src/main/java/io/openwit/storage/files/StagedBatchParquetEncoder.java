@@ -4,6 +4,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
+import io.openwit.storage.parquet.ColumnEncoders;
 import io.openwit.storage.parquet.DictionaryExpandedSize;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
@@ -35,10 +36,12 @@ public final class StagedBatchParquetEncoder {
 
     private final Disk disk;
     private final Guard guard;
+    private final ColumnEncoders encoders;
 
-    public StagedBatchParquetEncoder(Disk disk, Guard guard) {
+    public StagedBatchParquetEncoder(Disk disk, Guard guard, ColumnEncoders encoders) {
         this.disk = disk;
         this.guard = guard;
+        this.encoders = encoders;
     }
 
     /// Supplies the path for each attempt to write a file. An attempt that fails deletes its path.
@@ -93,16 +96,17 @@ public final class StagedBatchParquetEncoder {
         }
         Signal signal = schema.signal();
         BatchIdRanges ids = new BatchIdRanges();
-        try (ParquetWriter out = new ParquetWriter(disk, target.prepare(), schema, columns)) {
+        staged.share(encoders.takes(batches.stream().mapToLong(StagedBatchLocation::rows).sum()));
+        try (ParquetWriter out = new ParquetWriter(disk, target.prepare(), schema, columns, encoders)) {
             RowGroupPlanner groups = new RowGroupPlanner(out, guard);
             for (StagedBatchLocation batch : batches) {
                 batch.names().forEach(ids::add);
-                add(signal, staged, batch, groups);
+                add(signal, staged, batch, groups, out);
             }
             groups.write();
             return Optional.of(new Encoded(out.finish(ParquetFileSummary.metadata(signal, ids)), ids));
         } finally {
-            staged.clear();
+            staged.share(false);
             if (hadLargeBatch) {
                 columns = new ParquetWriter.Memory();
                 meter = new DictionaryExpandedSize.Meter();
@@ -111,19 +115,20 @@ public final class StagedBatchParquetEncoder {
         }
     }
 
-    private void add(Signal signal, StagedRowReader staged, StagedBatchLocation batch, RowGroupPlanner groups)
+    private void add(
+            Signal signal, StagedRowReader staged, StagedBatchLocation batch, RowGroupPlanner groups, ParquetWriter out)
             throws IOException, MalformedBatchException {
         ParquetWriter.Batch rows = read(signal, staged, batch);
         if (!groups.hasRoomFor(rows)) {
             groups.write();
-            staged.clear();
-            // Clearing has given up the memory of this batch too.
+            out.afterGroups(staged.handOver());
+            // The memory of this batch has gone to the writer too.
             rows = read(signal, staged, batch);
         }
         groups.add(rows, batch.sealedBytes());
         if (groups.isFull()) {
             groups.write();
-            staged.clear();
+            out.afterGroups(staged.handOver());
         }
     }
 

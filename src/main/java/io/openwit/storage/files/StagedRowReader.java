@@ -20,6 +20,8 @@ public final class StagedRowReader {
     /// Has the rows that were read since the last [#clear]. A direct buffer would stay until a garbage collection.
     private Arena memory = Arena.ofConfined();
 
+    private boolean isShared;
+
     /// @param in the open file, which the caller closes
     public StagedRowReader(Path file, DiskFile in) {
         this.file = file;
@@ -58,10 +60,24 @@ public final class StagedRowReader {
     }
 
     /// Frees the memory of all rows that were read.
-    @SuppressWarnings("MustBeClosedChecker") // The next call closes the arena, and an empty one holds nothing.
     public void clear() {
-        memory.close();
-        memory = Arena.ofConfined();
+        handOver().run();
+    }
+
+    /// Frees all rows, and says whether other threads may use the next ones. Freeing those stops each thread briefly.
+    void share(boolean shared) {
+        isShared = shared;
+        clear();
+    }
+
+    /// Keeps the rows that were read beyond the next [#clear].
+    ///
+    /// @return frees them; the caller must run it on this thread
+    @SuppressWarnings("MustBeClosedChecker") // The next call returns the arena, and an empty one holds nothing.
+    Runnable handOver() {
+        Arena full = memory;
+        memory = isShared ? Arena.ofShared() : Arena.ofConfined();
+        return full::close;
     }
 
     /// Finds the batches that the disk has corrupted or cannot read.

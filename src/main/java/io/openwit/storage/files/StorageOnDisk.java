@@ -5,6 +5,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.parquet.ColumnEncoders;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ public final class StorageOnDisk implements Closeable {
     public final StoredBatchIndex known;
     public final RetentionDecider retention;
     public final CrashLoopGuard crashLoopGuard;
+    public final ColumnEncoders encoders;
 
     private final Closeable lock;
     private volatile boolean isStopping;
@@ -34,7 +36,8 @@ public final class StorageOnDisk implements Closeable {
     /// Opens the data directory, and repairs what an earlier run left unfinished.
     ///
     /// @throws IOException the directory cannot be read or written, has an unknown format, or is in use
-    public static StorageOnDisk open(Disk disk, StorageConfig config, Clocks clocks, Telemetry telemetry)
+    public static StorageOnDisk open(
+            Disk disk, StorageConfig config, ColumnEncoders encoders, Clocks clocks, Telemetry telemetry)
             throws IOException {
         StorageLayout layout = new StorageLayout(disk, config.dir().toAbsolutePath().normalize());
         disk.createDirectories(layout.root());
@@ -46,7 +49,7 @@ public final class StorageOnDisk implements Closeable {
             for (Path needed : List.of(layout.staging(), layout.parquet(), layout.temporary(), layout.known())) {
                 disk.createDirectories(needed);
             }
-            StorageOnDisk store = new StorageOnDisk(config, clocks, telemetry, layout, lock);
+            StorageOnDisk store = new StorageOnDisk(config, encoders, clocks, telemetry, layout, lock);
             opened = store;
             StagingFileRecovery.run(store);
             return store;
@@ -57,10 +60,12 @@ public final class StorageOnDisk implements Closeable {
         }
     }
 
-    private StorageOnDisk(StorageConfig config, Clocks clocks, Telemetry telemetry, StorageLayout layout,
+    private StorageOnDisk(
+            StorageConfig config, ColumnEncoders encoders, Clocks clocks, Telemetry telemetry, StorageLayout layout,
             Closeable lock)
             throws IOException {
         this.config = config;
+        this.encoders = encoders;
         this.clocks = clocks;
         this.telemetry = telemetry;
         this.layout = layout;
@@ -103,6 +108,7 @@ public final class StorageOnDisk implements Closeable {
     @Override
     public void close() throws IOException {
         try (lock) {
+            encoders.releaseMemory();
             crashLoopGuard.close();
         }
     }

@@ -98,7 +98,7 @@ public final class ParquetCompaction {
             ParquetFooter footer = ParquetMerge.merge(
                     disk, drafts.of(file), ParquetSchema.of(signal), sources,
                     ParquetFileSummary.metadata(signal, batches),
-                    store::isStopping);
+                    store::isStopping, store.encoders);
             if (!sources.stream().allMatch(disk::exists)) {
                 throw new IOException("a file was found damaged or missing during the merge");
             }

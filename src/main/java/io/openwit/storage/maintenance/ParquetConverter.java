@@ -72,6 +72,7 @@ public final class ParquetConverter implements OnDemandStepper {
     public boolean step() {
         if (store.clocks.monotonicNanos() - convertedNanos >= KEEP_ENCODER.toNanos()) {
             encoder = null;
+            store.encoders.releaseMemory();
         }
         if (store.isStopping() || store.clocks.monotonicNanos() < notBefore) {
             return false;
@@ -131,7 +132,9 @@ public final class ParquetConverter implements OnDemandStepper {
                 StagedRowReader staged = new StagedRowReader(found.file(), in);
                 damaged.putAll(staged.damaged(found.batches()));
                 staging = withoutDamaged(found);
-                encoder = encoder != null ? encoder : new StagedBatchParquetEncoder(disk, store::checkGoingOn);
+                if (encoder == null) {
+                    encoder = new StagedBatchParquetEncoder(disk, store::checkGoingOn, store.encoders);
+                }
                 StagingToParquetWriter parquetWriter = new StagingToParquetWriter(store, encoder, staged);
                 ConversionTarget.Converted converted = conversion.write(staging, parquetWriter);
                 checkComplete(staging, converted, parquetWriter);

@@ -55,7 +55,7 @@ final class ColumnChunkWriter {
     private static final int UNUSED = -1;
 
     private final LeafColumn leaf;
-    private final PageWriter out;
+    private final PageTarget out;
     private final Memory memory;
     private final StringDictionary dictionary;
     private final Bytes page;
@@ -103,6 +103,12 @@ final class ColumnChunkWriter {
 
         /// For each entry of the dictionary, the last page whose bounds include it.
         private int[] boundedIn = {};
+
+        long heldBytes() {
+            return texts.heldBytes() + binaries.heldBytes() + page.array().length + plain.array().length
+                    + definitions.length + repetitions.length
+                    + ((long) ids.length + numbers.length + boundedIn.length) * Integer.BYTES;
+        }
     }
 
     /// A page whose ids wait for the dictionary.
@@ -114,7 +120,7 @@ final class ColumnChunkWriter {
     record Chunk(ColumnMetaData metadata, ColumnIndex columnIndex, OffsetIndex offsetIndex) {}
 
     /// @param keepsDictionary whether the dictionary is never left
-    ColumnChunkWriter(LeafColumn leaf, boolean keepsDictionary, PageWriter out, Memory memory) {
+    ColumnChunkWriter(LeafColumn leaf, boolean keepsDictionary, PageTarget out, Memory memory) {
         this.leaf = leaf;
         this.keepsDictionary = keepsDictionary;
         this.out = out;
@@ -145,6 +151,7 @@ final class ColumnChunkWriter {
     void append(LeafValues next) throws IOException {
         Place from = Place.START;
         while (from.rows() < next.rows) {
+            out.checkRoom();
             Place to;
             if (usesDictionary) {
                 to = appendIds(next);

@@ -145,7 +145,7 @@ public final class LakeFileWriter implements AutoCloseable {
                         true));
         Predicate<LeafColumn> hasDictionary =
                 leaf -> leaf.isText() && LocalParquetColumnReader.column(group, leaf).isSetDictionary_page_offset();
-        return new RowGroupSource(rows, expansion, hasDictionary, (leaf, sink) -> {
+        return new RowGroupSource(rows, expansion, hasDictionary, (leaf, _, sink) -> {
             guard.check();
             switch (leaf.content()) {
                 case SEALED, BATCH_ID -> readChosen(columns, group, chosen, local.leaves().get(leaf.number()), values);

@@ -68,6 +68,11 @@ final class LeafValues {
         return value > 0 && !eachOnce && ids[value] == ids[value - 1];
     }
 
+    long heldBytes() {
+        return (long) definitions.length + repetitions.length + numbers.length + textBytes.length
+                + ((long) textOffsets.length + ids.length) * Integer.BYTES;
+    }
+
     /// Makes room for the levels of this many slots.
     void ensureSlots(int needed) {
         if (definitions.length < needed) {

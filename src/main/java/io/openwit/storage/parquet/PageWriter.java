@@ -14,7 +14,7 @@ import org.apache.parquet.format.PageHeader;
 import org.apache.parquet.format.Util;
 
 /// Compresses pages and writes them to the file. Owned by one thread.
-final class PageWriter implements Closeable {
+final class PageWriter implements PageTarget, Closeable {
     private static final int ZSTD_LEVEL = 1;
     private static final int BUFFER_BYTES = 64 << 10;
 
@@ -23,9 +23,7 @@ final class PageWriter implements Closeable {
 
     private final Counted out;
 
-    /// With the checksum of zstd, which also readers verify that ignore the checksum of the page.
-    private final ZstdCompressCtx zstd = new ZstdCompressCtx().setLevel(ZSTD_LEVEL).setChecksum(true);
-
+    private final ZstdCompressCtx zstd = newCompressor();
     private final Memory memory;
 
     /// Where a page was written.
@@ -38,6 +36,27 @@ final class PageWriter implements Closeable {
     static final class Memory {
         private final byte[] unwritten = new byte[BUFFER_BYTES];
         private byte[] compressed = {};
+
+        /// Compresses a page, and sets the sizes and the checksum in its header.
+        ///
+        /// @return begins with the compressed content; used again for the next page
+        byte[] compress(ZstdCompressCtx zstd, PageHeader header, Bytes content) {
+            int bound = Math.toIntExact(Zstd.compressBound(content.size()));
+            if (compressed.length < bound) {
+                compressed = new byte[bound];
+            }
+            int length = zstd.compressByteArray(compressed, 0, bound, content.array(), 0, content.size());
+            CRC32 crc = new CRC32();
+            crc.update(compressed, 0, length);
+            header.setUncompressed_page_size(content.size());
+            header.setCompressed_page_size(length);
+            header.setCrc((int) crc.getValue());
+            return compressed;
+        }
+
+        long heldBytes() {
+            return (long) unwritten.length + compressed.length;
+        }
     }
 
     /// A buffered stream that knows the number and the checksums of its bytes.
@@ -114,6 +133,11 @@ final class PageWriter implements Closeable {
         this.memory = memory;
     }
 
+    /// It writes the checksum of zstd, which also readers verify that ignore the checksum of the page.
+    static ZstdCompressCtx newCompressor() {
+        return new ZstdCompressCtx().setLevel(ZSTD_LEVEL).setChecksum(true);
+    }
+
     /// The stream for everything that is not a page.
     OutputStream out() {
         return out;
@@ -134,22 +158,10 @@ final class PageWriter implements Closeable {
         return (int) out.checksum.getValue();
     }
 
-    /// Writes a page.
-    ///
-    /// @param header the sizes are set here
-    /// @param content before compression
-    Written page(PageHeader header, Bytes content) throws IOException {
-        int bound = Math.toIntExact(Zstd.compressBound(content.size()));
-        if (memory.compressed.length < bound) {
-            memory.compressed = new byte[bound];
-        }
-        byte[] compressed = memory.compressed;
-        int length = zstd.compressByteArray(compressed, 0, bound, content.array(), 0, content.size());
-        CRC32 crc = new CRC32();
-        crc.update(compressed, 0, length);
-        header.setUncompressed_page_size(content.size());
-        header.setCompressed_page_size(length);
-        header.setCrc((int) crc.getValue());
+    @Override
+    public Written page(PageHeader header, Bytes content) throws IOException {
+        byte[] compressed = memory.compress(zstd, header, content);
+        int length = header.getCompressed_page_size();
         long offset = position();
         Util.writePageHeader(header, out);
         int headerBytes = (int) (position() - offset);

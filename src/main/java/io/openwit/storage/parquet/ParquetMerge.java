@@ -45,9 +45,7 @@ public final class ParquetMerge implements AutoCloseable {
     private final Disk disk;
     private final BooleanSupplier stopping;
     private final ParquetWriter out;
-    private final ColumnPageReader pages = new ColumnPageReader();
-    private final ColumnChunkReader reader = new ColumnChunkReader(pages);
-    private final LeafValues values = new LeafValues();
+    private final ParquetWriter.Memory memory = new ParquetWriter.Memory();
     private final List<DiskFile> opened = new ArrayList<>();
 
     /// Consecutive small row groups that are not written yet.
@@ -106,17 +104,19 @@ public final class ParquetMerge implements AutoCloseable {
 
     private record Part(DiskFile in, Path file, RowGroup group) {}
 
-    private ParquetMerge(Disk disk, Path target, ParquetSchema schema, BooleanSupplier stopping) throws IOException {
+    private ParquetMerge(
+            Disk disk, Path target, ParquetSchema schema, BooleanSupplier stopping, ColumnEncoders encoders)
+            throws IOException {
         this.disk = disk;
         this.stopping = stopping;
-        out = new ParquetWriter(disk, target, schema, new ParquetWriter.Memory());
+        out = new ParquetWriter(disk, target, schema, memory, encoders);
     }
 
     /// Writes the rows of all sources to a new file. The caller must force it, or delete it after a failure.
     ///
     /// @param sources files with these columns; see [ParquetFooter#isMergeable]
     /// @param metadata key-value metadata of the new file
-    /// @param stopping asked between columns; if it is true, the merge ends with an exception
+    /// @param stopping asked between columns, by any thread; if it is true, the merge ends with an exception
     /// @return the metadata of the new file
     /// @throws IOException a source cannot be read or is damaged, or the file cannot be written
     public static ParquetFooter merge(
@@ -125,9 +125,10 @@ public final class ParquetMerge implements AutoCloseable {
             ParquetSchema schema,
             List<Path> sources,
             Map<String, String> metadata,
-            BooleanSupplier stopping)
+            BooleanSupplier stopping,
+            ColumnEncoders encoders)
             throws IOException {
-        try (ParquetMerge merge = new ParquetMerge(disk, target, schema, stopping)) {
+        try (ParquetMerge merge = new ParquetMerge(disk, target, schema, stopping, encoders)) {
             long rows = 0;
             for (Path source : sources) {
                 rows += merge.add(source, schema);
@@ -180,14 +181,18 @@ public final class ParquetMerge implements AutoCloseable {
         if (small.size() == 1) {
             copy(small.getFirst());
         } else if (!small.isEmpty()) {
-            out.writeGroup(
-                    new RowGroupSource((int) smallSize.rows, smallSize.expansion, LeafColumn::isText, (leaf, sink) -> {
-                        checkStopping();
-                        for (Part part : small) {
-                            reader.read(part.in, part.file, part.group, leaf, values);
-                            sink.take(values);
-                        }
-                    }));
+            List<Part> parts = List.copyOf(small);
+            RowGroupSource.Columns columns = (leaf, its, sink) -> {
+                checkStopping();
+                ColumnChunkReader reader = new ColumnChunkReader(its.reader());
+                for (Part part : parts) {
+                    reader.read(part.in, part.file, part.group, leaf, its.values());
+                    sink.take(its.values());
+                }
+            };
+            out.offerGroup(
+                    new RowGroupSource((int) smallSize.rows, smallSize.expansion, LeafColumn::isText, columns),
+                    parts.stream().mapToLong(part -> part.group.getTotal_compressed_size()).sum());
         }
         small.clear();
         smallSize = Size.NONE;
@@ -195,7 +200,7 @@ public final class ParquetMerge implements AutoCloseable {
 
     private void copy(Part part) throws IOException {
         checkStopping();
-        out.copyGroup(part.in, part.file, part.group, pages);
+        out.copyGroup(part.in, part.file, part.group, memory.reader());
     }
 
     private void checkStopping() throws IOException {
@@ -206,8 +211,11 @@ public final class ParquetMerge implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        try (out;
-                pages) {
+        // The writer closes first, because its encoders may still be reading the sources.
+        try {
+            out.close();
+        } finally {
+            memory.close();
             for (DiskFile in : opened) {
                 in.close();
             }

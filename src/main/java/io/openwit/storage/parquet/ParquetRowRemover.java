@@ -110,7 +110,7 @@ public record ParquetRowRemover(Disk disk, ParquetSchema schema,
     private static RowGroupSource remainder(Source source, RowGroup group, BitSet removed) {
         int rows = (int) group.getNum_rows() - removed.cardinality();
         RowGroupExpansion expansion = RowGroupExpansion.of(group).orElse(RowGroupExpansion.NONE);
-        return new RowGroupSource(rows, expansion, leaf -> isInDictionary(group, leaf), (leaf, sink) -> {
+        return new RowGroupSource(rows, expansion, leaf -> isInDictionary(group, leaf), (leaf, _, sink) -> {
             source.read(group, leaf, source.values);
             source.kept.pass(leaf, source.values, removed, sink);
         });

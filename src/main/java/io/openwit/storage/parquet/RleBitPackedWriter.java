@@ -37,14 +37,16 @@ final class RleBitPackedWriter {
         RleBitPackedWriter hybrid = new RleBitPackedWriter(out);
         long mask = EACH_BYTE * ((1 << width) - 1);
         for (int i = from; i < to;) {
-            long eight = LittleEndian.getLong(levels, i);
-            int run = eight == levels[i] * EACH_BYTE ? run(levels, i, to) : 0;
+            // The bytes after the last level are left from other columns, and must not change the encoding.
+            long own = to - i < 8 ? (1L << (to - i) * 8) - 1 : -1;
+            long eight = LittleEndian.getLong(levels, i) & own;
+            int run = eight == (levels[i] * EACH_BYTE & own) ? run(levels, i, to) : 0;
             if (run >= MIN_RUN || run == to - i) {
                 hybrid.run(run, levels[i], 1);
                 i += run;
                 continue;
             }
-            long packed = Long.compress(to - i < 8 ? eight & (1L << (to - i) * 8) - 1 : eight, mask);
+            long packed = Long.compress(eight, mask);
             hybrid.group();
             out.putWord(packed, width);
             i += 8;

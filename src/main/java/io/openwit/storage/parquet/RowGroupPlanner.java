@@ -10,7 +10,7 @@ import java.util.List;
 ///
 /// ```java
 /// if (!groups.hasRoomFor(batch)) {
-///     groups.write();   // earlier batches are not needed any more
+///     groups.write();   // the writer has all earlier batches
 /// }
 /// groups.add(batch);
 /// ```
@@ -83,7 +83,7 @@ public final class RowGroupPlanner {
 
     /// Adds a batch for which there is room. If it is too large for one row group, all but its last rows are written.
     ///
-    /// @param batch borrowed until the next call of [#write]
+    /// @param batch borrowed until its rows are written; see [ParquetWriter#afterGroups]
     /// @param sealedBytes its compressed size, which stands for the cost of another copy of its dictionaries
     public void add(Batch batch, long sealedBytes) throws IOException {
         int all = batch.columns().rows();

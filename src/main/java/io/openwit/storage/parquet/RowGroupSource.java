@@ -10,7 +10,8 @@ import java.util.function.Predicate;
 record RowGroupSource(int rows, RowGroupExpansion expansion, Predicate<LeafColumn> keepsDictionary, Columns columns) {
     /// Reads a column of all rows.
     interface Columns {
-        void read(LeafColumn leaf, Sink sink) throws IOException;
+        /// @param memory of the calling thread. A writer with [ColumnEncoders] reads several columns at the same time
+        void read(LeafColumn leaf, ParquetWriter.Memory memory, Sink sink) throws IOException;
     }
 
     /// Takes the values of a column, part by part.

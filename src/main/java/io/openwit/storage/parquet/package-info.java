@@ -12,6 +12,8 @@
 ///  ColumnChunkReader ─► FilteredColumnValues ─► ColumnChunkWriter, without some rows      ParquetRowRemover
 /// ```
 ///
+/// [ColumnEncoders] runs the readers and `ColumnChunkWriter` of large row groups on several threads.
+///
 /// [ParquetFileChecksums] and [LargePageChecksums] protect the files. [ParquetConsistencyCheck] checks the files of
 /// earlier releases.
 ///

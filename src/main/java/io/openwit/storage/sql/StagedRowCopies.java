@@ -22,6 +22,7 @@ import io.openwit.storage.files.StagedRowReader;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StorageLayout;
 import io.openwit.storage.files.StorageOnDisk;
+import io.openwit.storage.parquet.ColumnEncoders;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.ParquetTimeRanges;
@@ -260,7 +261,7 @@ public final class StagedRowCopies implements AutoCloseable {
     private Optional<Encoded> encode(StagedRowReader staged, List<StagedBatchLocation> batches,
             StagedBatchParquetEncoder.Target target)
             throws IOException {
-        return new StagedBatchParquetEncoder(disk, inMemory::checkLimit)
+        return new StagedBatchParquetEncoder(disk, inMemory::checkLimit, ColumnEncoders.NONE)
                 .write(target, ParquetSchema.of(batches.getFirst().signal()), staged, batches, (batch, cause) -> {});
     }
 

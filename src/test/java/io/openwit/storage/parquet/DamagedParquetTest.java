@@ -109,12 +109,13 @@ class DamagedParquetTest {
         Path file = dir.resolve("1.parquet");
         ParquetSchema schema = ParquetSchema.of(Signal.LOGS);
         try (ParquetWriter out = new ParquetWriter(new FileSystemDisk(), file, schema, new ParquetWriter.Memory())) {
-            out.writeGroup(new RowGroupSource(-1, RowGroupExpansion.NONE, _ -> false, (_, _) -> {}));
+            out.writeGroup(new RowGroupSource(-1, RowGroupExpansion.NONE, _ -> false, (_, _, _) -> {}));
             var _ = out.finish(METADATA);
         }
 
         assertThatThrownBy(() -> ParquetMerge.merge(
-                new FileSystemDisk(), dir.resolve("2.parquet"), schema, List.of(file), METADATA, () -> false))
+                new FileSystemDisk(), dir.resolve("2.parquet"), schema, List.of(file), METADATA, () -> false,
+                        ColumnEncoders.NONE))
                 .isInstanceOf(IOException.class)
                 .hasMessage(file + " is damaged: a row group has a negative number of rows");
     }
@@ -134,7 +135,7 @@ class DamagedParquetTest {
         assertThat(footer.isMergeable(ParquetSchema.of(Signal.LOGS))).isFalse();
         assertThatThrownBy(() -> ParquetMerge.merge(
                 new FileSystemDisk(), dir.resolve("2.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file), METADATA,
-                () -> false))
+                () -> false, ColumnEncoders.NONE))
                 .hasMessageContaining(file + " has other columns, or comes from another writer");
     }
 }

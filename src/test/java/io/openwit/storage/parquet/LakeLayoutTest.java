@@ -64,7 +64,8 @@ class LakeLayoutTest {
         Path second = write(Signal.TRACES, List.of(spans.subList(0, 10)));
         Path merged = dir.resolve("merged");
         ParquetMerge.merge(
-                new FileSystemDisk(), merged, schema(Signal.TRACES), List.of(first, second), Map.of(), () -> false);
+                new FileSystemDisk(), merged, schema(Signal.TRACES), List.of(first, second), Map.of(), () -> false,
+                ColumnEncoders.NONE);
 
         assertThat(encodings(first, "trace_id")).containsOnly(Encoding.RLE_DICTIONARY);
         assertThat(encodings(first, "span_id")).contains(Encoding.PLAIN);
@@ -137,7 +138,7 @@ class LakeLayoutTest {
                 Optional.of(ByteBuffer.wrap(HexFormat.of().parseHex(most))), nulls);
     }
 
-    private static ParquetSchema schema(Signal signal) {
+    static ParquetSchema schema(Signal signal) {
         Map<String, Integer> ids = new HashMap<>();
         return ParquetSchema.ofLake(signal, name -> ids.computeIfAbsent(name, _ -> ids.size() + 1));
     }

@@ -104,6 +104,6 @@ public class ParquetBenchmark {
     @OperationsPerInvocation(ROWS)
     public ParquetFooter merge() throws IOException {
         return ParquetMerge.merge(new FileSystemDisk(), merged, ParquetSchema.of(signal), List.of(written), Map.of(),
-                () -> false);
+                () -> false, ColumnEncoders.NONE);
     }
 }

@@ -53,7 +53,7 @@ class ParquetMergeTest {
     private Path merge(Signal signal, Path... sources) throws IOException {
         Path target = dir.resolve("merged.parquet");
         ParquetMerge.merge(new FileSystemDisk(), target, ParquetSchema.of(signal), List.of(sources), METADATA,
-                () -> false);
+                () -> false, ColumnEncoders.NONE);
         return target;
     }
 
@@ -176,7 +176,7 @@ class ParquetMergeTest {
         assertThatThrownBy(() -> ParquetMerge.merge(
                 new FileSystemDisk(), dir.resolve("merged.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file, file),
                 METADATA,
-                () -> ++asked[0] > 3))
+                () -> ++asked[0] > 3, ColumnEncoders.NONE))
                 .hasMessageContaining("stopped");
 
         assertThat(asked[0]).isEqualTo(4);

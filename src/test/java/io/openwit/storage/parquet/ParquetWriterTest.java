@@ -25,7 +25,7 @@ class ParquetWriterTest {
 
         assertThatThrownBy(() -> ParquetMerge.merge(
                 new FileSystemDisk(), target, ParquetSchema.of(Signal.LOGS), List.of(source), WrittenRows.METADATA,
-                () -> Files.exists(target)))
+                () -> Files.exists(target), ColumnEncoders.NONE))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("stopped");
 

@@ -73,7 +73,7 @@ class RowGroupPlannerTest {
     private Path merge(Signal signal, Path... sources) throws Exception {
         Path file = dir.resolve("merged");
         ParquetMerge.merge(new FileSystemDisk(), file, ParquetSchema.of(signal), List.of(sources), Map.of(),
-                () -> false);
+                () -> false, ColumnEncoders.NONE);
         return file;
     }
 

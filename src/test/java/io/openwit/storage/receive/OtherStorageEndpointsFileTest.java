@@ -9,6 +9,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.StorageOnDisk;
+import io.openwit.storage.parquet.ColumnEncoders;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +29,8 @@ class OtherStorageEndpointsFileTest {
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        store = StorageOnDisk.open(new FileSystemDisk(), StorageSetup.of(directory, "127.0.0.1", 0).read(), clocks,
+        store = StorageOnDisk.open(new FileSystemDisk(), StorageSetup.of(directory, "127.0.0.1", 0).read(),
+                ColumnEncoders.NONE, clocks,
                 telemetry);
     }
 

@@ -16,6 +16,7 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.StoredBatchIndex;
+import io.openwit.storage.parquet.ColumnEncoders;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,7 +43,8 @@ class StagingWriterTest {
     private StorageOnDisk store;
 
     private StagingWriter stagingWriter() throws IOException {
-        store = StorageOnDisk.open(new FileSystemDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS,
+        store = StorageOnDisk.open(new FileSystemDisk(), RunningStorage.config(dir).read(),
+                ColumnEncoders.NONE, RunningStorage.CLOCKS,
                 telemetry);
         return new StagingWriter(store, new Random(3));
     }

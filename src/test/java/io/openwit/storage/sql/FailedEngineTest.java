@@ -8,6 +8,7 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.files.StorageOnDisk;
+import io.openwit.storage.parquet.ColumnEncoders;
 import io.openwit.wal.FaultDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +23,8 @@ class FailedEngineTest {
     void anEngineThatCannotBeOpenedRaisesAnAlarmUntilItOpens(@TempDir Path dir) throws Exception {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
         try (StorageOnDisk store = StorageOnDisk.open(
-                new FileSystemDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
+                new FileSystemDisk(), RunningStorage.config(dir).read(),
+                        ColumnEncoders.NONE, RunningStorage.CLOCKS, telemetry);
                 StagedRowCopies copies = new StagedRowCopies(store);
                 RootAllocator allocator = new RootAllocator();
                 StorageQueryRunner sql =
@@ -43,7 +45,8 @@ class FailedEngineTest {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
         FaultDisk disk = new FaultDisk();
         try (StorageOnDisk store =
-                StorageOnDisk.open(disk, RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
+                StorageOnDisk.open(disk, RunningStorage.config(dir).read(),
+                        ColumnEncoders.NONE, RunningStorage.CLOCKS, telemetry);
                 StagedRowCopies copies = new StagedRowCopies(store);
                 RootAllocator allocator = new RootAllocator();
                 StorageQueryRunner sql =

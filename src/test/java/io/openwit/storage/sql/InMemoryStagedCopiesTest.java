@@ -18,6 +18,7 @@ import io.openwit.storage.files.StagedBatchParquetEncoder;
 import io.openwit.storage.files.StagedRowReader;
 import io.openwit.storage.files.StagingFileAppender;
 import io.openwit.storage.files.StagingFileAppender.Arrival;
+import io.openwit.storage.parquet.ColumnEncoders;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.wire.flight.FlightBatchMetadata;
@@ -70,7 +71,8 @@ class InMemoryStagedCopiesTest {
             arrivals.add(new Arrival(FlightBatchMetadata.parse(json), json, SealedLogs.of("acme", 4, "b"), 0));
         }
         Path copy = dir.resolve("copy.parquet");
-        StagedBatchParquetEncoder encoder = new StagedBatchParquetEncoder(new FileSystemDisk(), copies::checkLimit);
+        StagedBatchParquetEncoder encoder = new StagedBatchParquetEncoder(new FileSystemDisk(), copies::checkLimit,
+                ColumnEncoders.NONE);
 
         try (StagingFileAppender file = StagingFileAppender.create(new FileSystemDisk(), dir.resolve("1.land"), 1);
                 DiskFile in = new FileSystemDisk().openForReading(file.path())) {

@@ -156,7 +156,7 @@ final class LakeFileMerge implements Closeable {
         Path draft = directory.resolve("merged" + ParquetFileSummary.SUFFIX);
         ParquetFooter footer = ParquetMerge.merge(
                 disk, draft, table.columns(), copies, ParquetFileSummary.metadata(table.signal(), batches),
-                context.mustEnd());
+                context.mustEnd(), context.store().encoders);
         ObjectUrl url = table.newFile(partition, context.random());
         context.lake().objects().put(url, ObjectUploadBody.of(disk, draft));
         findings.weigh(url.toString(), weightOf(footer, batches));

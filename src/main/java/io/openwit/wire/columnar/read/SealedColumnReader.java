@@ -161,6 +161,11 @@ public final class SealedColumnReader {
         }
     }
 
+    /// Size of the sealed rows, as they are compressed.
+    public int sealedBytes() {
+        return rows.sealed().limit();
+    }
+
     public int rows() {
         return Math.toIntExact(rows.rows());
     }

@@ -26,6 +26,7 @@ import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.LakeTables.OpenCatalog;
 import io.openwit.storage.lake.TestLake;
+import io.openwit.storage.parquet.ColumnEncoders;
 import io.openwit.storage.parquet.StoredBodies;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -217,7 +218,7 @@ final class KeptLake implements AutoCloseable {
             this.days = days;
             StorageSetup config = RunningStorage.config(dir.resolve(name))
                     .withRetention(new RetentionConfig(days, RetentionConfig.NO_LIMIT, Map.of(), 0));
-            store = StorageOnDisk.open(new FileSystemDisk(), config.read(), clocks, telemetry);
+            store = StorageOnDisk.open(new FileSystemDisk(), config.read(), ColumnEncoders.NONE, clocks, telemetry);
             stores.add(store);
             ObjectStore objects = proxy(ObjectStore.class, (_, method, arguments) -> {
                 String call = method.getName() + " " + arguments[0];

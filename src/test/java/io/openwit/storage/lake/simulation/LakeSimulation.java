@@ -15,6 +15,7 @@ import io.openwit.follower.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
+import io.openwit.storage.SteppedPool;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
@@ -272,7 +273,9 @@ final class LakeSimulation implements Life.Fate {
 
         @Override
         void started() throws IOException {
-            process = new SteppedStore(disk, config, clocks, random.nextLong());
+            long seed = random.nextLong();
+            process = new SteppedStore(
+                    disk, config, new SteppedPool(seed).encoders(SteppedPool.threadsOf(seed)), clocks, seed);
             converter = new ParquetConverter(
                     process.store,
                     new StagedBatchPublisher(process.store, lake, new Random(random.nextLong()), Runnable::run),

@@ -11,6 +11,7 @@ import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
+import io.openwit.storage.parquet.ColumnEncoders;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetMerge;
 import java.io.IOException;
@@ -54,7 +55,8 @@ final class OtherEngine {
             copies.add(download(lake.objects(), ObjectUrl.parse(file.location()), disk));
         }
         Path merged = copies.getFirst().resolveSibling("merged");
-        ParquetFooter footer = ParquetMerge.merge(disk, merged, table.columns(), copies, Map.of(), () -> false);
+        ParquetFooter footer = ParquetMerge.merge(disk, merged, table.columns(), copies, Map.of(), () -> false,
+                ColumnEncoders.NONE);
         LakePartition partition = partitionOf(files.getFirst());
         ObjectUrl url = table.newFile(partition, random);
         lake.objects().put(url, ObjectUploadBody.of(disk, merged));
