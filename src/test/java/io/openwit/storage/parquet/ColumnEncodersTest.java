@@ -107,7 +107,11 @@ class ColumnEncodersTest {
         Throwable broken = catchThrowable(() -> Invariant.check(false, "%d is not %d", 1, 2));
         for (Throwable failure : List.of(new IOException("damaged"), new IllegalArgumentException("bad"), broken)) {
             try (ParquetWriter out = writer(atOnce(8))) {
-                out.offerGroup(ofBodies(_ -> raise(failure)), 1);
+                out.offerGroup(ofBodies(_ -> {
+                    if (isInPool) {
+                        raise(failure);
+                    }
+                }), 1);
 
                 assertThatThrownBy(() -> out.finish(Map.of())).isSameAs(failure);
             }
