@@ -6,7 +6,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.cli.load.LoadRequestFormat;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpRequestWriter;
-import io.openwit.follower.handoff.otlp.client.RequestCompressor;
+import io.openwit.follower.handoff.otlp.RequestCompressor;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
 import io.openwit.wire.encoding.ByteSink;

@@ -1,7 +1,6 @@
 package io.openwit.follower.handoff.otlp;
 
 import io.openwit.base.stepper.BacklogPool;
-import io.openwit.follower.handoff.otlp.client.RequestCompressor;
 import io.openwit.wire.columnar.bytes.Bytes;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,6 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.otlp.OtlpRequestRowIndices.Piece;
-import io.openwit.follower.handoff.otlp.client.RequestCompressor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

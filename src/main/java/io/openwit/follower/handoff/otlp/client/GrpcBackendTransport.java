@@ -14,6 +14,7 @@ import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.net.ProxyChooser.Via;
 import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
+import io.openwit.follower.handoff.otlp.RequestCompressor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

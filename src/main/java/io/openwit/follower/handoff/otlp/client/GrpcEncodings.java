@@ -6,6 +6,7 @@ import io.grpc.CompressorRegistry;
 import io.grpc.Decompressor;
 import io.grpc.DecompressorRegistry;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
+import io.openwit.follower.handoff.otlp.RequestCompressor;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

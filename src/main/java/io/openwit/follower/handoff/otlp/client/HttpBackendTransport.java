@@ -22,6 +22,7 @@ import io.openwit.base.net.ProxyChooser.Via;
 import io.openwit.base.net.UrlHostParser;
 import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
+import io.openwit.follower.handoff.otlp.RequestCompressor;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.HashSet;

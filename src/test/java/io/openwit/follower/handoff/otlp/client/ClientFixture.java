@@ -13,6 +13,7 @@ import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.follower.handoff.otlp.OtlpClient;
+import io.openwit.follower.handoff.otlp.RequestCompressor;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -11,6 +11,7 @@ import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.follower.handoff.otlp.RequestCompressor;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package io.openwit.follower.handoff.otlp.client;
+package io.openwit.follower.handoff.otlp;
 
 import com.github.luben.zstd.ZstdCompressCtx;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
@@ -30,7 +30,7 @@ public final class RequestCompressor implements AutoCloseable {
     }
 
     /// The name in `Content-Encoding` and `grpc-encoding`; empty without compression.
-    static Optional<String> nameOf(Encoding encoding) {
+    public static Optional<String> nameOf(Encoding encoding) {
         return switch (encoding) {
             case GZIP -> Optional.of("gzip");
             case ZSTD -> Optional.of("zstd");

@@ -1,4 +1,4 @@
-package io.openwit.follower.handoff.otlp.client;
+package io.openwit.follower.handoff.otlp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
