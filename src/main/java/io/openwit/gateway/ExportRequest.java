@@ -46,11 +46,6 @@ public record ExportRequest(
         return idempotencyKey == null || idempotencyKey.isBlank() ? null : RequestDedupName.of(idempotencyKey);
     }
 
-    /// A number that is the same for equal bodies, and seldom for others.
-    public long checksum() {
-        return PoisonRequestTracker.contentOf(body);
-    }
-
     /// Whether the rows are lines as loggers write them, in whose JSON the rules look for secrets.
     boolean hasLogLines() {
         return encoding.isLines() || (encoding == RequestEncoding.FOREIGN && signal == Signal.LOGS);

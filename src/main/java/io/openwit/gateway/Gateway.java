@@ -297,7 +297,7 @@ public final class Gateway implements AutoCloseable {
         RequestDedupName ownName = new RequestDedupName(incarnation, requests.incrementAndGet() << PIECE_BITS);
         // The Kafka source counts the failures of its records itself.
         boolean isRecord = request.record() != null;
-        long content = isRecord ? 0 : PoisonRequestTracker.contentOf(request.body());
+        long content = isRecord ? 0 : request.body().checksum();
         boolean again = !isRecord && poisonRequests.hasFailed(content);
         RequestDedupNamer namer = new RequestDedupNamer(ownName, expectedRetries);
         if (hasClientGone) {

@@ -5,14 +5,12 @@ import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Unavailable;
-import io.openwit.gateway.limits.RequestBody;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.zip.CRC32C;
 
 /// Ends the retries of requests on which OpenWit's own code fails. Thread-safe.
 ///
@@ -27,12 +25,10 @@ final class PoisonRequestTracker {
     /// continue to get *Unavailable*.
     static final int MAX_KEPT_BYTES = 16 << 20;
 
-    /// Bytes at each end of a request that are checksummed. They contain times of rows, so they differ among requests.
-    private static final int CHECKED_BYTES = 16 << 10;
-
     private final RejectedRowSink rejects;
 
-    /// The contents of failed requests, oldest first.
+    /// The checksums of failed requests, oldest first. If two contents have the same checksum, one of them may be kept
+    /// at its first failure.
     private final SequencedSet<Long> contents = new LinkedHashSet<>();
 
     private volatile boolean empty = true;
@@ -42,17 +38,6 @@ final class PoisonRequestTracker {
 
     PoisonRequestTracker(RejectedRowSink rejects) {
         this.rejects = rejects;
-    }
-
-    /// A number that stands for the content of a request, made from its length and both its ends. If two contents have
-    /// the same number, one of them may be kept at its first failure.
-    static long contentOf(RequestBody body) {
-        int head = Math.min(body.length(), CHECKED_BYTES);
-        int tail = Math.min(body.length() - head, CHECKED_BYTES);
-        CRC32C checksum = new CRC32C();
-        checksum.update(body.array(), 0, head);
-        checksum.update(body.array(), body.length() - tail, tail);
-        return checksum.getValue() << 32 | body.length();
     }
 
     boolean hasFailed(long content) {

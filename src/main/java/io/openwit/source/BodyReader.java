@@ -21,7 +21,14 @@ public final class BodyReader {
     /// A compressed body up to this size gives its permits to its content if the gateway has too few for both.
     private static final int MAX_UNCOVERED_BYTES = 16 << 20;
 
+    /// On a node with up to this many processors, one event loop decompresses as fast as the node takes the rows.
+    private static final int MAX_PROCESSORS_OF_ONE_LOOP = 8;
+
+    /// A compressed body up to this size takes little longer to decompress than to pass to another thread.
+    private static final int MAX_SMALL_PACKED_BYTES = 16 << 10;
+
     private final int maxBytes;
+    private final int processors;
 
     /// Limits the memory that has no permits: large blocks, and bodies up to [#MAX_UNCOVERED_BYTES].
     private final Semaphore turns;
@@ -40,9 +47,10 @@ public final class BodyReader {
     }
 
     /// @param maxBytes of a body, both as it arrives and after decompression
-    /// @param processors most bodies in [#rewrite] at a time
+    /// @param processors of the gateway, and the most bodies in [#rewrite] at a time
     public BodyReader(int maxBytes, int processors) {
         this.maxBytes = maxBytes;
+        this.processors = processors;
         turns = new Semaphore(processors);
     }
 
@@ -59,6 +67,14 @@ public final class BodyReader {
             throw new LargeBodyException();
         }
         body.fill(count, (array, at) -> bytes.getBytes(bytes.readerIndex(), array, at, count));
+    }
+
+    /// Whether an event loop leaves the body to [#decompress] while its connection has further requests open. Otherwise
+    /// the loop would limit a large node that gets all rows over one connection.
+    public boolean isWorthAThread(Packing packing, RequestBody body) {
+        return processors > MAX_PROCESSORS_OF_ONE_LOOP
+                && packing.compression != RequestBodyCompression.IDENTITY
+                && body.length() > MAX_SMALL_PACKED_BYTES;
     }
 
     /// Replaces the compressed bytes in `body` by their content, if that is quick. Never blocks.

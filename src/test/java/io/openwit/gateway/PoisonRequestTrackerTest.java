@@ -151,8 +151,20 @@ class PoisonRequestTrackerTest {
         assertThat(contentOf(bytes)).isNotEqualTo(contentOf(Arrays.copyOf(bytes, bytes.length - 1)));
     }
 
+    @Test
+    void theChecksumOfABodyFollowsItsBytes() throws Exception {
+        RequestBody body = request(new byte[] {1}).body();
+        assertThat(body.checksum()).isEqualTo(contentOf(new byte[] {1}));
+
+        body.write(new byte[] {2}, 0, 1);
+        assertThat(body.checksum()).isEqualTo(contentOf(new byte[] {1, 2}));
+
+        body.replace((_, _) -> {});
+        assertThat(body.checksum()).isEqualTo(contentOf(new byte[0]));
+    }
+
     private long contentOf(byte[] bytes) throws BodyRejectedException {
-        return PoisonRequestTracker.contentOf(request(bytes).body());
+        return request(bytes).body().checksum();
     }
 
     private ExportRequest request(byte[] bytes) throws BodyRejectedException {

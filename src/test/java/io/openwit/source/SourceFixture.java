@@ -170,13 +170,17 @@ public final class SourceFixture implements AutoCloseable {
     }
 
     public SourceFixture(RejectedRowSink rejects, Optional<String> tenantHeader) {
+        this(rejects, tenantHeader, 1);
+    }
+
+    public SourceFixture(RejectedRowSink rejects, Optional<String> tenantHeader, int processors) {
         GatewayConfig config = new GatewayConfig(
                 GatewayKeys.of(1000, 1 << 20, Duration.ofMillis(20), 64 << 20, 1 << 14)
                         .with(AccessSettings.TOKEN_HEADER, "X-Auth-Token", "test")
                         .with(AccessSettings.TENANT_HEADER, tenantHeader, "test"),
                 MAX_REQUEST_BYTES,
                 RowContentLimits.DEFAULT,
-                new GatewayConfig.Limits(1, 100, 64 << 20, 1, Duration.ofMillis(1)));
+                new GatewayConfig.Limits(processors, 100, 64 << 20, 1, Duration.ofMillis(1)));
         TokenLookup tokens = presented -> revoked ? Optional.empty() : switch (presented) {
             case TOKEN -> token(presented, EnumSet.allOf(Signal.class));
             case LOGS_TOKEN -> token(presented, Set.of(Signal.LOGS));

@@ -8,6 +8,7 @@ import io.openwit.base.telemetry.Metrics;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
 
 /// The bytes of one request after decompression. It grows as bytes arrive, and takes permits for them first.
 ///
@@ -23,6 +24,9 @@ public final class RequestBody implements AutoCloseable {
     /// Most bytes of one read, unless the stream has announced more. Limits the time in a native decompressor.
     private static final int READ_BYTES = 1 << 18;
 
+    /// Bytes at each end that are in the [#checksum]. They contain times of rows, so they differ among requests.
+    private static final int CHECKED_BYTES = 16 << 10;
+
     private static final byte[] NONE = new byte[SLACK_BYTES];
 
     private final MemoryPermits permits;
@@ -36,6 +40,9 @@ public final class RequestBody implements AutoCloseable {
     private byte[] array = NONE;
     private int length;
     private long takenBytes;
+
+    /// 0 until [#checksum] is called for the present bytes.
+    private long checksum;
 
     /// Permits beyond those of the array; see [#cover] and [#replace].
     private long extraBytes;
@@ -152,6 +159,7 @@ public final class RequestBody implements AutoCloseable {
         array = NONE;
         length = 0;
         takenBytes = 0;
+        checksum = 0;
         extraBytes += formerPermits;
         try {
             rewriter.rewrite(former, formerLength);
@@ -182,6 +190,19 @@ public final class RequestBody implements AutoCloseable {
     /// The bytes are at 0 to [#length], followed by at least [#SLACK_BYTES]. The next write may replace the array.
     public byte[] array() {
         return array;
+    }
+
+    /// A number that is the same for equal bodies, and seldom for others. It is made from the length and both ends.
+    public long checksum() {
+        if (checksum == 0) {
+            int head = Math.min(length, CHECKED_BYTES);
+            int tail = Math.min(length - head, CHECKED_BYTES);
+            CRC32C crc = new CRC32C();
+            crc.update(array, 0, head);
+            crc.update(array, length - tail, tail);
+            checksum = crc.getValue() << 32 | length;
+        }
+        return checksum;
     }
 
     /// Returns the array and all permits. Further calls do nothing.
@@ -259,6 +280,7 @@ public final class RequestBody implements AutoCloseable {
 
     private void ensure(long bytes) throws BodyRejectedException {
         rejectBeyondLimit(bytes);
+        checksum = 0;
         if (bytes + SLACK_BYTES <= array.length) {
             return;
         }

@@ -59,6 +59,11 @@ final class GrpcExportResponseWriter {
         return context.executor();
     }
 
+    /// Whether more than one call of the connection is open.
+    boolean hasSeveralCalls() {
+        return http2.connection().numActiveStreams() > 1;
+    }
+
     /// Lets the encoder write the next answer.
     void useEncoderOnce() {
         needsEncoder = true;

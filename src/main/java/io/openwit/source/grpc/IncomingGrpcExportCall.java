@@ -193,7 +193,8 @@ final class IncomingGrpcExportCall {
     private void unpack(Caller caller, RequestBody whole) {
         try {
             Packing packing = message.end();
-            if (source.bodies.decompressQuickly(packing, whole)) {
+            boolean sparesLoop = answers.hasSeveralCalls() && source.bodies.isWorthAThread(packing, whole);
+            if (!sparesLoop && source.bodies.decompressQuickly(packing, whole)) {
                 submit(caller, whole);
             } else {
                 source.virtualThreads.execute(() -> unpackSlowly(caller, whole, packing));

@@ -145,6 +145,11 @@ final class Http2Streams extends Http2EventAdapter implements AcceptedHttpConnec
         }
 
         @Override
+        boolean sharesConnection() {
+            return exchanges.size() > 1;
+        }
+
+        @Override
         void write(HttpAnswer answer) {
             if (isClosed) {
                 clientGone();

@@ -41,6 +41,11 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
     /// Ends an exchange whose client has not sent the rest of a refused body, or has not read the answer, in time.
     abstract void cut();
 
+    /// Whether other requests of the connection are open.
+    boolean sharesConnection() {
+        return false;
+    }
+
     /// Runs `next` when a [ClosedConnectionProbe] has its verdict, or at once without one.
     void afterProbe(Runnable next) {
         next.run();

@@ -107,7 +107,9 @@ final class IncomingHttpExportCall {
     void end() {
         isReceiving = false;
         try {
-            boolean isPlain = source.bodies.decompressQuickly(plan.packing(), request.body());
+            boolean sparesLoop =
+                    exchange.sharesConnection() && source.bodies.isWorthAThread(plan.packing(), request.body());
+            boolean isPlain = !sparesLoop && source.bodies.decompressQuickly(plan.packing(), request.body());
             if (isPlain && !isDryRun && charset.equals(UTF_8) && !BodyReader.isPacked(request.body())) {
                 submit();
             } else {
@@ -143,7 +145,7 @@ final class IncomingHttpExportCall {
         deadlineNanos = exchange.client().loop().nowNanos() + throttleWait.toNanos();
         // Spans and requests with a key are recognised without a lost answer.
         if (request.signal() != Signal.TRACES && request.idempotencyKey() == null && !hasClientGone) {
-            checksum = request.checksum();
+            checksum = request.body().checksum();
             if (source.repeats.holdBack(checksum, exchange, () -> backToLoop(this::attempt))) {
                 return;
             }
