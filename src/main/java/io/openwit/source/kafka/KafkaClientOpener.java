@@ -66,8 +66,11 @@ public enum KafkaClientOpener {
             }
             LOG.info(e.getMessage() + "; using Apache's Java client, which needs more memory");
         }
-        return library == null
-                ? new JavaKafkaClient(JavaClientProperties.of(all), subscription, new KafkaAdminQueries(all))
-                : new LibrdkafkaClient(library, all, subscription, new KafkaAdminQueries(all));
+        if (library == null) {
+            return new JavaKafkaClient(JavaClientProperties.of(all), subscription, new KafkaAdminQueries(all));
+        }
+        Map<String, String> withDefaults = new TreeMap<>(library.defaults());
+        withDefaults.putAll(all);
+        return new LibrdkafkaClient(library, withDefaults, subscription, new KafkaAdminQueries(all));
     }
 }

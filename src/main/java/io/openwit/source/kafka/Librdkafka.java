@@ -13,6 +13,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
+import java.util.Map;
 
 /// The functions of `librdkafka.so.1` that a consumer calls, and the layout of its structures.
 ///
@@ -80,6 +81,9 @@ final class Librdkafka {
     /// milliseconds.
     private static final int HASTY_SEEKS = 0x01090000;
     private static final int PATIENT_SEEKS = 0x02010000;
+
+    /// The first version with `fetch.queue.backoff.ms`.
+    private static final int SHORT_BACKOFFS = 0x02020000;
 
     private static final MemoryLayout SIZE = JAVA_LONG;
 
@@ -171,6 +175,16 @@ final class Librdkafka {
 
     static int seekLimit(int millis, int version) {
         return version >= HASTY_SEEKS && version < PATIENT_SEEKS ? millis * 1_000 : millis;
+    }
+
+    /// The properties that this version gets unless the operator sets them.
+    Map<String, String> defaults() {
+        return defaults((int) version.call());
+    }
+
+    static Map<String, String> defaults(int version) {
+        // Once its queue is full, the library stops fetching for a second. A large node empties the queue in a tenth.
+        return version >= SHORT_BACKOFFS ? Map.of("fetch.queue.backoff.ms", "10") : Map.of();
     }
 
     /// Makes a method callable for the library while `arena` is open.
