@@ -10,6 +10,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
+import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.follower.handoff.otlp.RequestCompressor;
 import java.io.DataInputStream;
@@ -21,6 +22,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -240,7 +242,10 @@ class HttpBackendTransportTest {
     }
 
     private static byte[] gzip(byte[] content) {
-        return RequestCompressor.gzipByJdk(content, 0, content.length).array();
+        try (RequestCompressor compressor = new RequestCompressor(content.length)) {
+            ByteBuffer packed = compressor.compress(OtlpBackendConfig.Encoding.GZIP, ByteBuffer.wrap(content));
+            return Arrays.copyOf(packed.array(), packed.limit());
+        }
     }
 
     /// Answers the request of a new connection, and closes the connection.
