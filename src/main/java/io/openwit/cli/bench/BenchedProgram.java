@@ -47,7 +47,8 @@ public interface BenchedProgram {
     /// @param script the script `openwit`
     /// @param settings as `KEY=VALUE`
     record OpenWit(String name, Path script, BenchDestination destination, List<String> settings)
-            implements BenchedProgram {
+            implements
+                BenchedProgram {
         @Override
         public List<String> prepare(Path directory, Ports ports) {
             return command(script, directory, ports,

@@ -85,7 +85,8 @@ public final class ColumnEncoders {
                 case IOException e -> throw e;
                 case Error e -> throw e;
                 case RuntimeException e -> throw e;
-                case null, default -> {}
+                case null, default -> {
+                }
             }
             if (pages == null || chunk == null) {
                 return Optional.empty();

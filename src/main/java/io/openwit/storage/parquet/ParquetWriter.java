@@ -215,8 +215,8 @@ public final class ParquetWriter implements Closeable {
             writeGroup(source);
             return;
         }
-        List<ColumnEncoders.Work> works = schema.leaves().stream()
-                .<ColumnEncoders.Work>map(leaf -> (its, pages) -> encode(source, leaf, its, pages))
+        List<ColumnEncoders.Work> works = schema.leaves()
+                .stream().<ColumnEncoders.Work>map(leaf -> (its, pages) -> encode(source, leaf, its, pages))
                 .toList();
         offered.add(new Offered(source, bytes, encoders.offer(works), new ArrayList<>()));
         rows += source.rows();

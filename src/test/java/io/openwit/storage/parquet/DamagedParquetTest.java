@@ -115,7 +115,7 @@ class DamagedParquetTest {
 
         assertThatThrownBy(() -> ParquetMerge.merge(
                 new FileSystemDisk(), dir.resolve("2.parquet"), schema, List.of(file), METADATA, () -> false,
-                        ColumnEncoders.NONE))
+                ColumnEncoders.NONE))
                 .isInstanceOf(IOException.class)
                 .hasMessage(file + " is damaged: a row group has a negative number of rows");
     }

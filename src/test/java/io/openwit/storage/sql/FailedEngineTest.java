@@ -24,7 +24,7 @@ class FailedEngineTest {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
         try (StorageOnDisk store = StorageOnDisk.open(
                 new FileSystemDisk(), RunningStorage.config(dir).read(),
-                        ColumnEncoders.NONE, RunningStorage.CLOCKS, telemetry);
+                ColumnEncoders.NONE, RunningStorage.CLOCKS, telemetry);
                 StagedRowCopies copies = new StagedRowCopies(store);
                 RootAllocator allocator = new RootAllocator();
                 StorageQueryRunner sql =
