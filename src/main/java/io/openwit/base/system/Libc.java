@@ -29,7 +29,8 @@ enum Libc {
     FCNTL(FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT), Linker.Option.firstVariadicArg(2)),
     SIGNAL(FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG)),
     EXECV(FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS)),
-    NICE(FunctionDescriptor.of(JAVA_INT, JAVA_INT)),
+    GETPRIORITY(FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT)),
+    SETPRIORITY(FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT)),
     ISATTY(FunctionDescriptor.of(JAVA_INT, JAVA_INT)),
     POLL(FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT)),
     STRERROR(FunctionDescriptor.of(ADDRESS, JAVA_INT));

@@ -29,6 +29,9 @@ final class LinuxOperatingSystem implements OperatingSystem {
 
     private static final int SIGHUP = 1;
 
+    private static final int PRIO_PROCESS = 0;
+    private static final int CALLING_THREAD = 0;
+
     @Override
     public boolean mayConfuse(String name) {
         return false;
@@ -126,7 +129,8 @@ final class LinuxOperatingSystem implements OperatingSystem {
     /// Source: the manual page setpriority(2), "BUGS": on Linux the value belongs to the thread.
     @Override
     public void lowerPriorityOfThread(int niceness) {
-        Libc.NICE.call(niceness);
+        int ofProcess = (int) Libc.GETPRIORITY.call(PRIO_PROCESS, (int) ProcessHandle.current().pid());
+        Libc.SETPRIORITY.call(PRIO_PROCESS, CALLING_THREAD, ofProcess + niceness);
     }
 
     /// The default action would end the process, so a C function without any effect handles the signal for now.

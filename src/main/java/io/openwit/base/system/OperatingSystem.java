@@ -57,7 +57,7 @@ public sealed interface OperatingSystem permits LinuxOperatingSystem, PortableOp
     /// Whether the reader of a pipe, or the terminal, is known to have gone.
     boolean isClosed(int descriptor);
 
-    /// Adds to the nice value of the calling thread alone. Best effort.
+    /// Gives the calling thread the nice value of the process plus this number. Best effort.
     void lowerPriorityOfThread(int niceness);
 
     /// Lets the JVM handle a SIGHUP that this process was started to ignore.

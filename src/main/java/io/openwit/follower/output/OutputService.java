@@ -34,6 +34,7 @@ import java.util.stream.Collectors;
 
 /// Sends rows to the outputs, and follows their changes in the configuration. Each is a [RunningOutput].
 public final class OutputService extends RecipientDeliveryService {
+    private static final Duration KEEP_POOL_MEMORY = Duration.ofSeconds(30);
     private static final Duration LOOK = Duration.ofMillis(500);
 
     private final OutputList outputs;
@@ -119,6 +120,7 @@ public final class OutputService extends RecipientDeliveryService {
         OutputAlarmWatch files = new OutputAlarmWatch(
                 wiring.directory().path().toAbsolutePath(), wiring.get(ArchiveSettings.ARCHIVE_ENABLED), isRepaired,
                 wiring.telemetry().alarms());
+        watch.start("output-memory", Job.every(KEEP_POOL_MEMORY, wiring.clocks(), requestPool::releaseIfUnused));
         watch.start("output-watch", Job.every(LOOK, wiring.clocks(), () -> {
             // Derived series with values that new rules hide must end before a new output opens.
             otherChanges.run();

@@ -3,6 +3,8 @@ package io.openwit.follower.handoff.otlp;
 import io.openwit.base.stepper.BacklogPool;
 import io.openwit.wire.columnar.bytes.Bytes;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The share of all OTLP outputs in the [BacklogPool], with the memory in which its threads write requests. The memory
@@ -19,9 +21,10 @@ public final class OtlpRequestPool implements AutoCloseable {
     final BacklogPool threads;
     final int minBacklogBytes;
 
-    /// The last used first, so that few of them grow.
-    private final ArrayDeque<Buffers> idleBuffers = new ArrayDeque<>();
+    /// The last one that came back is used next, so that few of them grow.
+    private final List<Buffers> idleBuffers = new ArrayList<>();
     private final ArrayDeque<Tools> idleTools = new ArrayDeque<>();
+    private boolean wasUsed;
     private boolean isClosed;
 
     /// The input and the result of one [PreparedRequests].
@@ -44,13 +47,14 @@ public final class OtlpRequestPool implements AutoCloseable {
 
     /// @return null if all are in use; the output then writes its requests itself
     synchronized @Nullable Buffers takeBuffers() {
-        return idleBuffers.poll();
+        wasUsed = true;
+        return idleBuffers.isEmpty() ? null : idleBuffers.removeLast();
     }
 
     synchronized void giveBack(Buffers buffers) {
         buffers.sealed.truncate(0);
         buffers.bodies.truncate(0);
-        idleBuffers.push(buffers);
+        idleBuffers.add(buffers);
     }
 
     synchronized Tools takeTools() {
@@ -62,14 +66,27 @@ public final class OtlpRequestPool implements AutoCloseable {
     synchronized void giveBack(Tools tools) {
         idleTools.push(tools);
         if (isClosed) {
-            close();
+            release();
         }
     }
 
-    /// Frees the native memory of the compressors. That of a running task is freed at its end.
+    /// Frees the memory if no output has asked for buffers since the last call.
+    public synchronized void releaseIfUnused() {
+        if (!wasUsed) {
+            release();
+        }
+        wasUsed = false;
+    }
+
+    /// The memory of a running task is freed at its end.
     @Override
     public synchronized void close() {
         isClosed = true;
+        release();
+    }
+
+    private void release() {
+        idleBuffers.replaceAll(_ -> new Buffers(new Bytes(0), new Bytes(0)));
         idleTools.forEach(tools -> tools.compressor.close());
         idleTools.clear();
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.follower.handoff.DeadLetterMoveResult;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.WhereCondition;
@@ -180,6 +181,22 @@ class PreparedRequestsTest {
         output.drain(_ -> TAKEN);
 
         assertThat(output.taken).isEqualTo(appended.stream().filter(row -> !row.endsWith("77")).toList());
+    }
+
+    @Test
+    void thePoolFreesItsBuffersOnlyAfterAPeriodWithoutUse() {
+        OtlpRequestPool pool = new OtlpRequestPool(new BacklogPool(1, Runnable::run), 1);
+        OtlpRequestPool.Buffers used = pool.takeBuffers();
+        pool.giveBack(used);
+        pool.releaseIfUnused();
+        assertThat(pool.takeBuffers()).isSameAs(used);
+        pool.giveBack(used);
+
+        pool.releaseIfUnused();
+        pool.releaseIfUnused();
+
+        assertThat(List.of(pool.takeBuffers(), pool.takeBuffers())).doesNotContain(used);
+        assertThat(pool.takeBuffers()).isNull();
     }
 
     @ParameterizedTest
