@@ -5,6 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.JoinedBatchHeader.Member;
 import io.openwit.follower.archive.UnfinishedArchiveStream.Key;
 import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
@@ -45,6 +46,10 @@ final class ArchiveSmallBatchJoiner {
     private final Writer writer;
     private int heldBytes;
 
+    /// Has the held batches up to the size of one join, and is used again when all are written. Each further batch gets
+    /// an array of its own.
+    private final Bytes copies = new Bytes(0);
+
     private record Held(Member member, ByteBuffer rows) {}
 
     interface Writer {
@@ -63,8 +68,9 @@ final class ArchiveSmallBatchJoiner {
             flush(key);
             return false;
         }
+        Held batch = new Held(member, copyOf(rows));
         List<Held> batches = held.computeIfAbsent(key, _ -> new ArrayList<>());
-        batches.add(new Held(member, ByteBuffer.allocate(rows.remaining()).put(rows.duplicate()).flip()));
+        batches.add(batch);
         heldBytes += rows.remaining();
         if (heldBytes >= MAX_HELD_BYTES) {
             flush();
@@ -78,6 +84,15 @@ final class ArchiveSmallBatchJoiner {
         while (!held.isEmpty()) {
             flush(held.firstEntry().getKey());
         }
+    }
+
+    private ByteBuffer copyOf(ByteBuffer rows) {
+        if (held.isEmpty()) {
+            copies.truncate(0);
+        }
+        Bytes into = copies.size() < MAX_JOINED_BYTES ? copies : new Bytes(rows.remaining());
+        int at = into.room(rows.remaining());
+        return ByteBuffer.wrap(into.array()).slice(at, rows.remaining()).put(rows.duplicate()).flip();
     }
 
     private void flush(Key key) throws IOException {

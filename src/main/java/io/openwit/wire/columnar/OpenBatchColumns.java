@@ -151,8 +151,12 @@ public abstract sealed class OpenBatchColumns permits LogColumns, PointColumns, 
         this.tenant = tenant;
         byte[] name = tenant.value().getBytes(US_ASCII);
         tenantBytes = Arrays.copyOf(name, name.length + Bytes.SLACK);
-        columns.forEach(named -> named.column().reset());
-        dictionaries.forEach(StringDictionary::reset);
+        for (StructColumn.Named named : columns) {
+            named.column().reset();
+        }
+        for (StringDictionary dictionary : dictionaries) {
+            dictionary.reset();
+        }
         repeated.forEach(repeats -> repeats.truncate(0));
         fingerprints.truncate(0);
         corrected.reset();

@@ -47,6 +47,7 @@ public final class StringDictionary {
     /// Each slot has the hash of a text in its upper half and the number in its lower half, or is [#FREE].
     private long[] slots = new long[256];
 
+    private final int maxTaken;
     private int taken;
 
     /// For each entry with a slot: its first and last eight bytes, as in [StringDictionaryLookupKeys].
@@ -62,12 +63,13 @@ public final class StringDictionary {
     private long prefetched;
 
     StringDictionary(CorrectedTextCounter corrected) {
-        this(corrected, false);
+        this(corrected, false, Integer.MAX_VALUE);
     }
 
-    private StringDictionary(CorrectedTextCounter corrected, boolean isBinary) {
+    private StringDictionary(CorrectedTextCounter corrected, boolean isBinary, int maxTaken) {
         this.corrected = corrected;
         this.isBinary = isBinary;
+        this.maxTaken = maxTaken;
         Arrays.fill(slots, FREE);
         offsets.put(0);
     }
@@ -79,7 +81,12 @@ public final class StringDictionary {
 
     /// A dictionary of byte sequences that need not be UTF-8, such as trace ids. Use only [#index] on it.
     public static StringDictionary ofBytes() {
-        return new StringDictionary(new CorrectedTextCounter(), true);
+        return ofBytes(Integer.MAX_VALUE);
+    }
+
+    /// As [#ofBytes()], but look-ups find only the first `maxFound` entries. Other strings are entered each time.
+    public static StringDictionary ofBytes(int maxFound) {
+        return new StringDictionary(new CorrectedTextCounter(), true, maxFound);
     }
 
     /// Allocated memory.
@@ -133,7 +140,7 @@ public final class StringDictionary {
         for (int probe = 0; probe < MAX_PROBES; probe++) {
             long entry = slots[slot];
             if (entry == FREE) {
-                return enter(bytes, from, length, hash, slot);
+                return enter(bytes, from, length, taken < maxTaken ? hash : NO_SLOT, slot);
             }
             if ((int) (entry >>> 32) == hash && equal((int) entry, bytes, from, length)) {
                 return (int) entry;

@@ -285,6 +285,21 @@ class ArchiveWriterTest {
         assertThat(Files.readString(streams().getFirst(), ISO_8859_1).split("openwit.joined")).hasSize(1 + 2);
     }
 
+    @Test
+    void aHeldBatchKeepsItsRowsWhileJoinsOfAnotherTenantAreWritten() throws Exception {
+        SplittableRandom random = new SplittableRandom(7);
+        int length = ArchiveSmallBatchJoiner.MAX_JOINED_BYTES / 25;
+        List<String> sent = new ArrayList<>();
+        for (int i = 0; i < 60; i++) {
+            sent.add(new String(random.ints(length, ' ', '~').toArray(), 0, length));
+            wal.append(TestBatches.logs(i % 20 == 0 ? new TenantId("rare") : ACME, sent.getLast()));
+        }
+
+        drain();
+
+        assertThat(allTexts().stream().map(sent::indexOf)).hasSize(60).doesNotContain(-1).doesNotHaveDuplicates();
+    }
+
     /// The checksum in the note of a large batch is derived from the one in its frame, unless rows were removed.
     @Test
     void largeBatchesWithAndWithoutDuplicatesMatchTheirChecksums() throws Exception {

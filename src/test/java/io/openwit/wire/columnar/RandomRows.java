@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// Fills columns with random values of their types, determined by a seed.
 public final class RandomRows {
     private final Random random;
+    private boolean hasRareTexts;
 
     private RandomRows(long seed) {
         random = new Random(seed);
@@ -24,6 +25,18 @@ public final class RandomRows {
         return columns;
     }
 
+    /// As [#of], but hardly any text occurs twice.
+    public static OpenBatchColumns withRareTexts(Signal signal, int rows, long seed) {
+        OpenBatchColumns columns = OpenBatchColumns.of(signal);
+        columns.reset(new TenantId("t1"));
+        RandomRows source = new RandomRows(seed);
+        source.hasRareTexts = true;
+        columns.beginPart();
+        appendRows(columns, rows, source);
+        columns.endPart();
+        return columns;
+    }
+
     /// Appends one part.
     static void append(OpenBatchColumns columns, int rows, long seed) {
         columns.beginPart();
@@ -32,7 +45,10 @@ public final class RandomRows {
     }
 
     static void appendRows(OpenBatchColumns columns, int rows, long seed) {
-        RandomRows source = new RandomRows(seed);
+        appendRows(columns, rows, new RandomRows(seed));
+    }
+
+    private static void appendRows(OpenBatchColumns columns, int rows, RandomRows source) {
         for (int row = 0; row < rows; row++) {
             source.fill(columns);
             OneRow.end(columns, source.random.nextLong(), source.random.nextLong(), true, 1 + source.random.nextInt(),
@@ -99,7 +115,7 @@ public final class RandomRows {
     }
 
     private String text(int kinds) {
-        return "é".repeat(random.nextInt(3)) + "text " + random.nextInt(kinds);
+        return "é".repeat(random.nextInt(3)) + "text " + random.nextInt(hasRareTexts ? Integer.MAX_VALUE : kinds);
     }
 
     static byte[] slack(String text) {

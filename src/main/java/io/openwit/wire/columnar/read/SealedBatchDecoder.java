@@ -33,6 +33,8 @@ public final class SealedBatchDecoder {
     private static final byte[] NO_BYTES = {};
 
     private final long maxBytes;
+    private final FieldNode nodeView = new FieldNode();
+    private final Buffer bufferView = new Buffer();
 
     /// The arrays in the order of their use. So a column gets the arrays that it had in the batch before.
     private final List<Bytes> buffers = new ArrayList<>();
@@ -111,7 +113,7 @@ public final class SealedBatchDecoder {
     private DecodedColumn column(SealedColumnReader from, Field field, int count) {
         Message rows = from.record();
         Place place = from.place(field);
-        FieldNode node = rows.batch().nodes(place.node());
+        FieldNode node = rows.batch().nodes(nodeView, place.node());
         require(count >= 0 && node.length() == count, field, "has a wrong number of values");
         int nulls = Math.toIntExact(node.nullCount());
         require(nulls <= 0 || field.isNullable(), field, "has a null");
@@ -220,7 +222,7 @@ public final class SealedBatchDecoder {
     }
 
     private Bytes read(Message from, int number) {
-        Buffer buffer = from.batch().buffers(number);
+        Buffer buffer = from.batch().buffers(bufferView, number);
         Bytes into = nextBuffer(from.bytes(buffer));
         from.read(buffer, into);
         return into;

@@ -12,12 +12,17 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import org.apache.arrow.vector.complex.MapVector;
 import org.jspecify.annotations.Nullable;
 
 /// Makes a batch of rows from other batches of one signal. Its dictionaries have only the texts of these rows.
 ///
 /// Not thread-safe.
 public final class SelectedRowsBatchBuilder {
+    /// Batches share only the first so many values of a map. Frequent values come early, and a table with every id
+    /// would outgrow the processor's cache.
+    static final int MAX_SHARED_VALUES = 1_024;
+
     private static final int UNKNOWN = -1;
 
     private final List<Copy> columns = new ArrayList<>();
@@ -112,7 +117,8 @@ public final class SelectedRowsBatchBuilder {
 
         Copy(DecodedColumn like) {
             kind = like.kind();
-            dictionary = like.dictionary() == null ? null : StringDictionary.ofBytes();
+            int maxShared = like.name().equals(MapVector.VALUE_NAME) ? MAX_SHARED_VALUES : Integer.MAX_VALUE;
+            dictionary = like.dictionary() == null ? null : StringDictionary.ofBytes(maxShared);
             if (dictionary != null) {
                 dictionaries.add(dictionary);
             }

@@ -95,6 +95,28 @@ class SelectedRowsBatchBuilderTest {
     }
 
     @Test
+    void batchesShareOnlyTheirFirstValuesAndKeepAllOthers() throws Exception {
+        ByteBuffer rows = RandomRows.withRareTexts(Signal.LOGS, 2_000, 3).seal(new BatchSealer()).rows();
+        DecodedBatchRows once = new SealedBatchDecoder(4 << 20).open(Signal.LOGS, rows);
+        SelectedRowsBatchBuilder copy = new SelectedRowsBatchBuilder();
+
+        copy.add(once, 0, once.rows());
+        copy.add(new SealedBatchDecoder(4 << 20).open(Signal.LOGS, rows), 0, once.rows());
+
+        ByteBuffer joined = copy.seal(new BatchSealer());
+        List<Map<String, Object>> expected = new ArrayList<>(OpenedRows.of(Signal.LOGS, rows));
+        expected.addAll(OpenedRows.of(Signal.LOGS, rows));
+        assertThat(OpenedRows.of(Signal.LOGS, joined)).isEqualTo(expected);
+        DecodedBatchRows twice = new SealedBatchDecoder(4 << 20).open(Signal.LOGS, joined);
+        assertThat(twice.column("attributes").mapValues().dictionarySize()).isEqualTo(
+                2 * once.column("attributes").mapValues().dictionarySize()
+                        - SelectedRowsBatchBuilder.MAX_SHARED_VALUES);
+        assertThat(twice.column("event_name").dictionarySize())
+                .isEqualTo(once.column("event_name").dictionarySize())
+                .isGreaterThan(SelectedRowsBatchBuilder.MAX_SHARED_VALUES);
+    }
+
+    @Test
     void filteredRowsCanBeFilteredAgainWithAnotherCodec() throws Exception {
         ByteBuffer rows = RandomRows.of(Signal.TRACES, ROWS, 3).seal(new BatchSealer()).rows();
         BitSet first = new BitSet();
