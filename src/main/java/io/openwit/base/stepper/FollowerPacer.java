@@ -13,7 +13,7 @@ import java.util.concurrent.locks.LockSupport;
 /// caches than on the batches.
 public final class FollowerPacer {
     /// A round with this many bytes of the WAL is usually worth its cost.
-    static final long LARGE_ROUND_BYTES = 512 << 10;
+    static final long LARGE_ROUND_BYTES = 1 << 20;
 
     private final long shortestNanos;
     private final long longestNanos;

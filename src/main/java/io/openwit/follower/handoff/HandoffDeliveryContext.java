@@ -138,7 +138,7 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
             @Override
             public RowChoice choose(DecodedBatchRows rows, BitSet wanted) {
                 if (!looksAtRows(batch.signal)) {
-                    return OutputRowSelection.ALL.choose(rows, wanted);
+                    return RowChoice.of(wanted);
                 }
                 if (batch.choice == null) {
                     batch.choice = capper.choose(rows, batch.uniqueRows(), batch.tenant, batch.arrivalNanos,

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// The share of all OTLP outputs in the [BacklogPool], with the memory in which its threads write requests. The memory
 /// grows on demand, up to [BacklogPool#THREAD_BYTES] for each thread: one [Tools] and two [Buffers]. Thread-safe.
 public final class OtlpRequestPool implements AutoCloseable {
-    /// A queue with fewer bytes of the WAL wakes no thread of the pool. A round of light traffic is smaller.
+    /// The fewest bytes of the WAL that are worth a task. A queue that has no task yet needs twice as many, which is
+    /// more than a round of 10,000 rows a second.
     public static final int MIN_BACKLOG_BYTES = 384 << 10;
 
     public static final OtlpRequestPool NONE = new OtlpRequestPool(BacklogPool.NONE, MIN_BACKLOG_BYTES);

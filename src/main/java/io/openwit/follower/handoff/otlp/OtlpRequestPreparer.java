@@ -41,12 +41,16 @@ final class OtlpRequestPreparer {
         while (!queue.prepared.isEmpty() && (queue.isFailing() || queue.prepared.getFirst().isUsedUp())) {
             dropFirst(queue);
         }
-        while (held < maxHeld && queue.unpreparedBytes() >= pool.minBacklogBytes && queue.suitsPool(maxBytes)) {
+        while (held < maxHeld && hasBacklog(queue) && queue.suitsPool(maxBytes)) {
             Buffers buffers = pool.takeBuffers();
             if (buffers == null || !startNext(queue, buffers, maxBytes)) {
                 return;
             }
         }
+    }
+
+    private boolean hasBacklog(OutputRowQueue queue) {
+        return queue.unpreparedBytes() >= (queue.prepared.isEmpty() ? 2L : 1L) * pool.minBacklogBytes;
     }
 
     /// @return false if the next batch is too large for the buffers

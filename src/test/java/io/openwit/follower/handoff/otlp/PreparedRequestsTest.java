@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -85,6 +86,22 @@ class PreparedRequestsTest {
 
         assertThat(output.tasks).isEmpty();
         assertThat(output.taken).isEqualTo(appended);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, false", "5, true"})
+    void aQueueThatKeepsUpWakesThePoolOnlyForTwoTasks(int batches, boolean wakesPool) throws IOException {
+        output.minBacklogBytes = 100_000;
+        start();
+        SplittableRandom random = new SplittableRandom(7);
+        for (int batch = 0; batch < batches; batch++) {
+            // Random letters do not compress.
+            output.append("r" + batch + " " + new String(random.ints(45_000, 'a', 'z').toArray(), 0, 45_000));
+        }
+
+        output.pass(1_000);
+
+        assertThat(!output.tasks.isEmpty()).isEqualTo(wakesPool);
     }
 
     @Test
