@@ -2,6 +2,9 @@ package io.openwit.base.telemetry;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.openwit.base.model.TenantId;
+import io.prometheus.metrics.config.ExemplarsProperties;
+import io.prometheus.metrics.config.MetricsProperties;
+import io.prometheus.metrics.config.PrometheusProperties;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.Gauge;
@@ -29,6 +32,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each process has one instance. Each test creates its own, so tests share nothing.
 public final class Metrics {
+    /// A busy series with exemplars wakes a thread of the Prometheus client once in this interval, by default 90 ms.
+    private static final PrometheusProperties RARE_EXEMPLARS = PrometheusProperties.builder()
+            .defaultMetricsProperties(MetricsProperties.builder().build())
+            .exemplarProperties(ExemplarsProperties.builder().sampleIntervalMilliseconds(5_000).build())
+            .build();
+
     private static final double[] SECONDS = {
         0.00005, 0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
         1, 2.5, 5, 10, 30, 60, 300
@@ -704,7 +713,8 @@ public final class Metrics {
 
     private Histogram.Builder histogram(String name, String unit, String help, Label... labels) {
         String[] labelNames = define(name, "histogram", unit, help, labels);
-        return Histogram.builder().name(name).help(help).labelNames(labelNames).classicOnly().withoutExemplars();
+        return Histogram.builder(RARE_EXEMPLARS).name(name).help(help).labelNames(labelNames).classicOnly()
+                .withoutExemplars();
     }
 
     private Info info(String name, String help, Label... labels) {
