@@ -83,6 +83,14 @@ class ScriptTest {
     }
 
     @Test
+    void aNodeAsksForHugePagesBeforeTheFlagsOfTheUser() throws Exception {
+        environment.put("OPENWIT_JAVA_OPTS", "-XX:-UseTransparentHugePages");
+
+        assertThat(jvms("run").getLast()).containsSubsequence(
+                "-XX:+UseTransparentHugePages -Xlog:pagesize=off", "-XX:-UseTransparentHugePages");
+    }
+
+    @Test
     void aCrashLeavesNoCoreFileUnlessTheUserAsksForOne() throws Exception {
         assertThat(jvms("demo")).hasSize(3).allMatch(jvm -> jvm.startsWith("core=0 "));
 
