@@ -292,7 +292,8 @@ class ArchiveWriterTest {
         List<String> sent = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
             sent.add(new String(random.ints(length, ' ', '~').toArray(), 0, length));
-            wal.append(TestBatches.logs(i % 20 == 0 ? new TenantId("rare") : ACME, sent.getLast()));
+            // After the first join, the joiner's memory has its full size and is used again.
+            wal.append(TestBatches.logs(i == 25 ? new TenantId("rare") : ACME, sent.getLast()));
         }
 
         drain();
