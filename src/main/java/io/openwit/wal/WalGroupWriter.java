@@ -233,7 +233,10 @@ final class WalGroupWriter {
                 0);
         int crc = group.encode(groupHeader, nonce, checksum);
         int odd = (int) (bytes() % multiple);
-        if (odd > 0) {
+        if (odd > 0 && pieceCount == 1 && !copiesAll && open.remaining() >= multiple) {
+            copy(ZEROS.slice(0, multiple - odd));
+            pieces[0] = open.slice(0, open.position());
+        } else if (odd > 0) {
             addPiece(ZEROS.slice(0, multiple - odd));
         }
         try {

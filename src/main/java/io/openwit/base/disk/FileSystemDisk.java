@@ -180,6 +180,13 @@ public final class FileSystemDisk implements Disk {
         public void write(ByteBuffer[] buffers, int count, long offset) throws IOException {
             boolean interrupted = Thread.interrupted();
             try {
+                if (count == 1) {
+                    // Unlike a gathering write, this one needs no second system call for its position.
+                    for (long at = offset; buffers[0].hasRemaining();) {
+                        at += channel.write(buffers[0], at);
+                    }
+                    return;
+                }
                 channel.position(offset);
                 int first = 0;
                 while (first < count) {

@@ -1,15 +1,24 @@
 package io.openwit.base.model;
 
-import java.util.regex.Pattern;
-
 /// The name of a node, which stays the same over restarts: 1 to 64 letters, digits, `.`, `_` and `-`.
 public record NodeId(String value) implements Comparable<NodeId> {
-    private static final Pattern FORM = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+    private static final int MAX_CHARS = 64;
 
     public NodeId {
-        if (!FORM.matcher(value).matches()) {
+        if (!isValid(value)) {
             throw new IllegalArgumentException("not a node id (1 to 64 characters of A-Z a-z 0-9 . _ -): " + value);
         }
+    }
+
+    /// A regular expression would take most of the time in which a catalogue of batch ids is read.
+    private static boolean isValid(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            char next = text.charAt(i);
+            if (next > 'z' || !Character.isLetterOrDigit(next) && next != '.' && next != '_' && next != '-') {
+                return false;
+            }
+        }
+        return !text.isEmpty() && text.length() <= MAX_CHARS;
     }
 
     @Override

@@ -48,7 +48,7 @@ public final class OutputConfigEntry extends ConfigValues {
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof OutputConfigEntry entry && values().equals(entry.values())
+        return this == other || other instanceof OutputConfigEntry entry && values().equals(entry.values())
                 && hasSample() == entry.hasSample();
     }
 

@@ -40,6 +40,11 @@ public final class BatchSealer {
     private static final int ALIGNMENT = 8;
     private static final int ZSTD_LEVEL = 1;
 
+    /// For buffers of this size, zstd would also look for shorter matches, in a table beyond the processor's first
+    /// cache. Among ids and numbers, such matches cost time and save nothing.
+    private static final int ZSTD_MIN_MATCH = 7;
+    private static final int ZSTD_HASH_LOG = 12;
+
     /// Smaller buffers are not compressed, because the compressed frame has a header and an end of its own.
     private static final int MIN_COMPRESSED_BYTES = 64;
 
@@ -206,7 +211,7 @@ public final class BatchSealer {
 
     private void compressWithZstd(byte[] bytes, int from, int length) {
         if (zstd == null) {
-            zstd = new ZstdCompressCtx().setLevel(ZSTD_LEVEL);
+            zstd = new ZstdCompressCtx().setLevel(ZSTD_LEVEL).setMinMatch(ZSTD_MIN_MATCH).setHashLog(ZSTD_HASH_LOG);
         }
         int room = Math.toIntExact(Zstd.compressBound(length));
         int at = bodies.room(room);
