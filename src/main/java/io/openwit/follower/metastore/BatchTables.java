@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// *log epoch*: the epoch of the start at which the node's WAL began.
 public final class BatchTables implements MetastoreTables {
     private static final Logger LOG = Logger.getLogger(BatchTables.class.getName());
-    private static final int DAYS_OF_HISTORY = 8;
+    static final int DAYS_OF_HISTORY = 8;
 
     private static final String RECORD = """
             insert into openwit_logs as known (node, epoch, log_epoch, position, writes) values (?, ?, ?, 0, 1)

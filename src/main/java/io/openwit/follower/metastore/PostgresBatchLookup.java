@@ -46,11 +46,14 @@ public final class PostgresBatchLookup {
             else 'WAL_WRITTEN' end"""
             .formatted(POSITION.formatted(""), POSITION.formatted(" || '" + ReportedFollowerPosition.SENT + "'"));
 
-    /// The time at which a follower passed batch `b`.
+    /// The time at which a follower passed batch `b`. If the history has lost that time, its oldest entry is a later
+    /// one. So an old batch has a time only if the history still has a position before it.
     private static final String PASSED_AT = """
             (select h.at from openwit_follower_history h
             where h.node = b.node and h.log_epoch = b.log_epoch and h.follower = %s and h.position >= b.end_position
-            order by h.position limit 1)""";
+            and (b.arrival > now() - interval 'DAYS days' or exists (select from openwit_follower_history e
+            where e.node = b.node and e.log_epoch = b.log_epoch and e.follower = %1$s and e.position < b.end_position))
+            order by h.position limit 1)""".replace("DAYS", Integer.toString(BatchTables.DAYS_OF_HISTORY));
 
     private static final String FIND = """
             select b.*, %s as state, %s as handed_off_at, %s as stored_at, %s as archived_at,

@@ -182,7 +182,7 @@ class BatchTablesTest {
     @Test
     void statesAndTheirTimesFollowFromThePositions() throws IOException {
         write(
-                List.of(row(1, 0, 4096), row(2, 4096, 8192)),
+                List.of(row(1, false, "handoff", 0, 4096, Instant.now()), row(2, 4096, 8192)),
                 new FollowerPositionSample("handoff:sent", 8192, 20 * SECOND),
                 new FollowerPositionSample("handoff", 4000, 20 * SECOND),
                 new FollowerPositionSample("handoff", 4096, 21 * SECOND),
@@ -228,6 +228,20 @@ class BatchTablesTest {
 
         assertThat(state(1)).isEqualTo(State.STORED);
         assertThat(state(2)).isEqualTo(State.WAL_WRITTEN);
+    }
+
+    @Test
+    void aBatchWhoseHistoryIsDeletedShowsNoTimeRatherThanThatOfALaterBatch() throws Exception {
+        long arrival = ARRIVAL.getEpochSecond() * SECOND;
+        write(List.of(row(1, 0, 10)), new FollowerPositionSample("handoff", 0, arrival),
+                new FollowerPositionSample("handoff", 10, arrival + SECOND),
+                new FollowerPositionSample("handoff", 20, arrival + 86_400 * SECOND));
+        assertThat(finder.find(id(1)).orElseThrow().times()).containsKey(State.STORED);
+
+        new BatchTables(database, 30, Long.MAX_VALUE).forgetOld(arrival + (8 * 86_400 + 60) * SECOND);
+
+        assertThat(finder.find(id(1)).orElseThrow().times()).containsOnlyKeys(State.WAL_WRITTEN);
+        assertThat(state(1)).isEqualTo(State.STORED);
     }
 
     @Test
