@@ -34,7 +34,8 @@ final class SqlFunctions {
             case "length" -> new Operand.Call(arguments, ScalarType.INTEGER, unlessNull(SqlFunctions::length));
             case "log_pattern" ->
                 call(arguments, ScalarType.TEXT, unlessNull((values, into) -> LogPattern.write(values[0], into)));
-            case "lower" -> text(arguments, values -> SqlTexts.lower(values[0].string()));
+            case "lower" ->
+                call(arguments, ScalarType.TEXT, unlessNull((values, into) -> SqlTexts.lower(values[0], into)));
             case "upper" -> text(arguments, values -> SqlTexts.upper(values[0].string()));
             case "trim" -> text(arguments, values -> values.length == 1
                     ? SqlTexts.trim(values[0].string())

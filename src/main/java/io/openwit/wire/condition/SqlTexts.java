@@ -1,10 +1,16 @@
 package io.openwit.wire.condition;
 
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.bytes.Slice;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 
 /// The plain functions of SQL on texts. They count in code points.
 final class SqlTexts {
+    private static final long ONES = 0x0101010101010101L;
+    private static final long HIGH_BITS = 0x8080808080808080L;
+
     /// A function cuts a longer result, because nested replacements would multiply it. No row holds so much. For
     /// `regexp_replace`, these are bytes.
     static final int MAX_CHARS = 4 << 20;
@@ -21,8 +27,25 @@ final class SqlTexts {
                 : text.toString();
     }
 
-    static String lower(String text) {
-        return mapped(text, Character::toLowerCase);
+    /// Maps ASCII eight characters at a time.
+    static void lower(OperandValue text, OperandValue into) {
+        int length = text.end - text.from;
+        Bytes lower = into.emptyScratch();
+        lower.put(text.bytes, text.from, length);
+        lower.putLong(0);
+        long all = 0;
+        for (int at = 0; at < length; at += Long.BYTES) {
+            long word = LittleEndian.getLong(lower.array, at);
+            // The first sum sets the high bit of each byte from `A` on, and the second that of each byte after `Z`.
+            long capitals = (word + (0x80 - 'A') * ONES) & ~(word + (0x7F - 'Z') * ONES) & HIGH_BITS;
+            LittleEndian.putLong(lower.array, at, word | capitals >>> 2);
+            all |= word;
+        }
+        if ((all & HIGH_BITS) == 0) {
+            into.setText(lower.array, Slice.of(0, length));
+        } else {
+            into.setText(mapped(text.string(), Character::toLowerCase));
+        }
     }
 
     static String upper(String text) {

@@ -102,9 +102,16 @@ final class ValueTests {
     private static boolean has(OperandValue text, OperandValue part, boolean isAtStart) {
         int length = part.end - part.from;
         int last = Math.min(text.end - length, isAtStart ? text.from : text.end);
+        if (length == 0) {
+            return true;
+        }
+        byte[] bytes = text.bytes;
+        byte first = part.bytes[part.from];
+        byte end = part.bytes[part.end - 1];
         for (int at = text.from; at <= last; at++) {
-            if (length == 0 || text.bytes[at] == part.bytes[part.from]
-                    && Arrays.equals(text.bytes, at, at + length, part.bytes, part.from, part.end)) {
+            // One letter alone matches too often for the processor to predict the branch.
+            if ((bytes[at] ^ first | bytes[at + length - 1] ^ end) == 0
+                    && Arrays.equals(bytes, at, at + length, part.bytes, part.from, part.end)) {
                 return true;
             }
         }
