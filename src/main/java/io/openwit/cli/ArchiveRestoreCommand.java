@@ -14,8 +14,8 @@ import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.cli.terminal.ResendProgressPrinter;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.CataloguedArchiveFile;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;
+import io.openwit.follower.archive.scan.ArchiveSample;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
@@ -167,10 +167,9 @@ final class ArchiveRestoreCommand extends Subcommand {
         ScannedArchive archive = archiveOptions.isBucket() || rowOptions.isGiven()
                 ? archiveOptions.scanned(disk, resources.register(configuration.objects()), configuration.archiveUrl())
                 : new ScannedArchive.OnDisk(disk, archiveOptions.open(disk), Optional.empty());
-        // The catalogues have the sums of whole files only.
-        if (archive instanceof ScannedArchive.OnDisk own
-                && selection.equals(selection.between(Long.MIN_VALUE, Long.MAX_VALUE))) {
-            bar.expect(() -> own.reader().sum(selection, CataloguedArchiveFile::rows));
+        // To count the rows in a bucket would take a request for each pack.
+        if (archive instanceof ScannedArchive.OnDisk) {
+            bar.expect(() -> ArchiveSample.countRows(archive, selection));
         }
         return archive;
     }

@@ -23,8 +23,11 @@ import io.openwit.wal.BadSectorTolerantDisk;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,6 +42,12 @@ import picocli.CommandLine.Option;
                     + " the node may be running. Exit code 1 if rows in the time range are damaged or missing."
         })
 final class CostCommand extends Subcommand {
+    /// A core reads so many rows in about 15 seconds.
+    private static final long QUICK_ROWS = 3_000_000;
+
+    /// The heap that one thread may need for its traces and its part of the sent record.
+    private static final long THREAD_BYTES = 384L << 20;
+
     enum Format {
         TEXT,
         JSON
@@ -61,6 +70,10 @@ final class CostCommand extends Subcommand {
     @Option(names = "--forward", paramLabel = "URL", description = "As for run: adds an output named forward.")
     private @Nullable String forward;
 
+    @Option(names = "--sample",
+            description = "Estimates the figures within seconds, from up to " + CostScan.SAMPLE_ROWS + " rows.")
+    private boolean samples;
+
     @Option(names = "--format", paramLabel = "FORMAT", description = "text or json. Default: text.")
     private Format format = Format.TEXT;
 
@@ -75,9 +88,10 @@ final class CostCommand extends Subcommand {
         try (ProgressBar bar = openBar("reading", Unit.ROWS); ObjectStore store = configuration.objects()) {
             ScannedArchive archive =
                     archiveOptions.scanned(new BadSectorTolerantDisk(new FileSystemDisk()), store, Optional.empty());
-            report = new CostScan(
-                    archive, new CostScan.Request(part, tried, Long.MAX_VALUE, OutputSampling.Context.MAX_IDS),
-                    new SplittableRandom(), new SystemClocks()).run(bar::add).with(List.of(), notes);
+            CostScan.Request request = new CostScan.Request(
+                    part, tried, samples ? CostScan.SAMPLE_ROWS : Long.MAX_VALUE, OutputSampling.Context.MAX_IDS);
+            report = run(new CostScan(archive, request, new SplittableRandom(), new SystemClocks()), bar)
+                    .with(List.of(), notes);
         } catch (IOException e) {
             throw archiveOptions.unreadable(e);
         }
@@ -88,6 +102,19 @@ final class CostCommand extends Subcommand {
         out().flush();
         report.missing().forEach(line -> tell("missing: " + line));
         return report.missing().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+    }
+
+    private CostReport run(CostScan scan, ProgressBar bar) throws IOException {
+        Runtime runtime = Runtime.getRuntime();
+        int threads = Math.clamp(runtime.maxMemory() / THREAD_BYTES, 1, runtime.availableProcessors());
+        if (scan.rowsToRead() > threads * QUICK_ROWS) {
+            tell(String.format(Locale.ROOT, "reading %,d rows twice; --sample gives estimates within seconds",
+                    scan.rowsToRead()));
+        }
+        bar.expect(() -> 2 * scan.rowsToRead());
+        try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
+            return scan.run(threads, pool, bar::add);
+        }
     }
 
     /// The output of `--output`, or else the only one of the given configuration.

@@ -43,6 +43,12 @@ public sealed interface ArchiveCatalogueEntry {
             return length == 0;
         }
 
+        /// An entry that also stands for the rows of earlier batches.
+        Archived plus(int moreRows) {
+            return new Archived(
+                    file, id, position, offset, length, rows + moreRows, minTimeNanos, maxTimeNanos, arrivalNanos);
+        }
+
         /// The entry of the same batch after it was copied to another file.
         Archived movedTo(int otherFile, long otherOffset) {
             return new Archived(

@@ -16,9 +16,11 @@ import io.openwit.follower.archive.ArchiveCatalogueEntry.Merged;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.TenantErased;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Trimmed;
 import io.openwit.follower.archive.ArchiveCatalogueTailReader.Mark;
+import io.openwit.wire.columnar.bytes.LittleEndian;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// The binary format of a day's catalogue, `archive/day=YYYY-MM-DD/batches.catalogue`. Little-endian.
@@ -47,6 +49,12 @@ final class ArchiveCatalogueFormat {
     static final int MAX_ENTRY_BYTES = 1024;
 
     private static final int PREFIX_BYTES = 8;
+
+    /// Where some fields are in an entry of the type "archived".
+    private static final int LENGTH_AT = PREFIX_BYTES + 21;
+    private static final int ROWS_AT = LENGTH_AT + 8;
+    private static final int ARRIVAL_AT = ROWS_AT + 20;
+
     private static final byte BEGUN = 1;
     private static final byte ARCHIVED = 2;
     private static final byte ENDED = 3;
@@ -158,6 +166,43 @@ final class ArchiveCatalogueFormat {
                 };
         in.position(entry == null ? start : start + PREFIX_BYTES + length);
         return entry;
+    }
+
+    /// Passes over the valid entries of joined batches at the buffer's position, up to the last one. It stops earlier
+    /// where the selected time begins or ends.
+    ///
+    /// @param in begins where its array begins
+    /// @return the rows that were passed
+    static int passJoined(ByteBuffer in, ArchiveSelection selection) {
+        CRC32C crc = new CRC32C();
+        byte[] bytes = in.array();
+        int at = in.position();
+        int next = endOfJoined(bytes, at, in.limit(), crc);
+        int rows = 0;
+        while (next > 0) {
+            int end = endOfJoined(bytes, next, in.limit(), crc);
+            if (end < 0 || selection.divides(
+                    LittleEndian.getLong(bytes, at + ARRIVAL_AT), LittleEndian.getLong(bytes, next + ARRIVAL_AT))) {
+                break;
+            }
+            rows += LittleEndian.getInt(bytes, at + ROWS_AT);
+            at = next;
+            next = end;
+        }
+        in.position(at);
+        return rows;
+    }
+
+    /// @return -1 if no valid entry of a joined batch is there
+    private static int endOfJoined(byte[] bytes, int at, int limit, CRC32C crc) {
+        int length = limit - at < PREFIX_BYTES ? 0 : LittleEndian.getInt(bytes, at);
+        if (length < ARRIVAL_AT || length > limit - at - PREFIX_BYTES || bytes[at + PREFIX_BYTES] != ARCHIVED
+                || LittleEndian.getLong(bytes, at + LENGTH_AT) != 0) {
+            return -1;
+        }
+        crc.reset();
+        crc.update(bytes, at + PREFIX_BYTES, length);
+        return LittleEndian.getInt(bytes, at + 4) == (int) crc.getValue() ? at + PREFIX_BYTES + length : -1;
     }
 
     private static void putFile(ByteBuffer out, Signal signal, long schemaBytes, TenantId tenant, String name) {

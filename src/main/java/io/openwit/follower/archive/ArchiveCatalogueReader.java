@@ -1,9 +1,11 @@
 package io.openwit.follower.archive;
 
 import io.openwit.base.disk.DiskFile;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 
@@ -28,6 +30,13 @@ final class ArchiveCatalogueReader {
     /// @return the end of the last valid entry within the limit; `from` if there is none
     static long read(DiskFile file, long from, long limit, ObjLongConsumer<ArchiveCatalogueEntry> entries)
             throws IOException {
+        return read(file, from, limit, Optional.empty(), entries);
+    }
+
+    /// @param skimmed if present, one entry stands for the consecutive batches of a join that this selects alike. It is
+    ///     the last one, with the rows of all. The others are verified but not decoded, which is ten times as fast
+    static long read(DiskFile file, long from, long limit, Optional<ArchiveSelection> skimmed,
+            ObjLongConsumer<ArchiveCatalogueEntry> entries) throws IOException {
         long at = from;
         if (from == 0) {
             byte[] magic = new byte[ArchiveCatalogueFormat.MAGIC.length];
@@ -44,9 +53,14 @@ final class ArchiveCatalogueReader {
             file.read(piece, at);
             piece.flip();
             long pieceAt = at;
-            for (var entry = ArchiveCatalogueFormat.read(piece); entry != null;
-                    entry = ArchiveCatalogueFormat.read(piece)) {
-                entries.accept(entry, at);
+            while (true) {
+                int passedRows = skimmed.isPresent() ? ArchiveCatalogueFormat.passJoined(piece, skimmed.get()) : 0;
+                long offset = pieceAt + piece.position();
+                ArchiveCatalogueEntry entry = ArchiveCatalogueFormat.read(piece);
+                if (entry == null) {
+                    break;
+                }
+                entries.accept(passedRows > 0 ? ((Archived) entry).plus(passedRows) : entry, offset);
                 at = pieceAt + piece.position();
             }
             if (at == pieceAt) {

@@ -175,7 +175,13 @@ final class ArchiveDayCatalogue {
     /// @param added receives each of them with its offset
     /// @return the end of the last valid entry within the limit; 0 if the file is not a catalogue
     long readOn(DiskFile file, long limit, ObjLongConsumer<ArchiveCatalogueEntry> added) throws IOException {
-        return ArchiveCatalogueReader.read(file, lastOffset, limit, (entry, offset) -> {
+        return readOn(file, limit, Optional.empty(), added);
+    }
+
+    /// @param skimmed as for [ArchiveCatalogueReader]; the files then lack some batches in their counts and row times
+    long readOn(DiskFile file, long limit, Optional<ArchiveSelection> skimmed,
+            ObjLongConsumer<ArchiveCatalogueEntry> added) throws IOException {
+        return ArchiveCatalogueReader.read(file, lastOffset, limit, skimmed, (entry, offset) -> {
             if (offset > lastOffset) {
                 add(entry);
                 lastEntry = entry;
@@ -255,6 +261,12 @@ final class ArchiveDayCatalogue {
 
     Collection<Listed> files() {
         return files.values();
+    }
+
+    /// Whether the file with this number has a selected tenant and signal.
+    boolean isSelected(int number, ArchiveSelection selection) {
+        Listed file = files.get(number);
+        return file != null && selection.holds(file.key);
     }
 
     /// Whether the batches of the file with this number were erased or evicted.

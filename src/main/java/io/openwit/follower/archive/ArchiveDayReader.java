@@ -32,13 +32,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by one thread.
 public final class ArchiveDayReader implements ArchivedRows.Source {
-    private static final int PIECE_BYTES = 128 << 10;
+    private static final int PIECE_BYTES = 16 << 10;
 
     private final Disk disk;
     private final LocalDate date;
     private final ArchiveReader.DayState day;
     private final ArchiveSelection selection;
     private final Observer observer;
+    private final Optional<ArchiveSelection> skimmed;
     private final ArchiveReadFileCache streams;
 
     /// The entries that were read and not given yet: a piece of the catalogue at most.
@@ -58,12 +59,28 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
     /// The offset of the last entry that has bytes, during the first reading.
     private long unjoinedAt;
 
+    /// Where [#skip] can go on: one place for each piece of the catalogue that has selected rows.
+    private final Deque<Stop> stops = new ArrayDeque<>();
+
+    /// The selected rows that the present reading has passed.
+    private long passedRows;
+
+    private record Stop(long offset, long rowsBefore) {}
+
     /// Reads the catalogue.
     ///
     /// @param damages receives what is wrong with the catalogue, and what it is known to lack
     public ArchiveDayReader(
             ArchiveReader archive, LocalDate date, ArchiveSelection selection, Observer observer,
             Consumer<ArchiveDamage> damages) throws IOException {
+        this(archive, date, selection, false, observer, damages);
+    }
+
+    /// @param skims whether the first reading, and so the observer, leaves out the batches in the middle of each join
+    public ArchiveDayReader(
+            ArchiveReader archive, LocalDate date, ArchiveSelection selection, boolean skims, Observer observer,
+            Consumer<ArchiveDamage> damages) throws IOException {
+        skimmed = Optional.of(selection).filter(_ -> skims);
         this.date = date;
         this.selection = selection;
         this.observer = observer;
@@ -97,11 +114,16 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
             read = readCatalogue();
         }
         end = Math.min(end, read.wholeBytes());
+        passedRows = 0;
+        if (!files.withdrawnFiles(day.dir()).isEmpty()) {
+            stops.clear(); // they count the rows of those files too
+        }
     }
 
     private ArchiveDayCatalogue.Read readCatalogue() throws IOException {
         close();
         files = new ArchiveDayCatalogue();
+        passedRows = 0;
         at = Long.MAX_VALUE;
         end = 0;
         try {
@@ -110,7 +132,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
             return new ArchiveDayCatalogue.Read(files, 0, 0);
         }
         long size = catalogue.size();
-        return new ArchiveDayCatalogue.Read(files, files.readOn(catalogue, size, this::noteEntry), size);
+        return new ArchiveDayCatalogue.Read(files, files.readOn(catalogue, size, skimmed, this::noteEntry), size);
     }
 
     /// Finds the part of the catalogue that has the selected time. It does not divide joined batches.
@@ -124,6 +146,12 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
             if (selection.holds(batch)) {
                 at = Math.min(at, unjoinedAt);
                 end = Long.MAX_VALUE;
+            }
+            if (selection.holds(batch) && files.isSelected(batch.file(), selection)) {
+                if (!batch.isJoined() && (stops.isEmpty() || offset - stops.getLast().offset >= PIECE_BYTES)) {
+                    stops.add(new Stop(offset, passedRows));
+                }
+                passedRows += batch.rows();
             }
         }
     }
@@ -158,11 +186,39 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
                     joined.stream().anyMatch(selection::holds) ? locate(joined.getFirst()) : Optional.empty();
             if (found.isPresent()) {
                 Located first = found.get();
+                passedRows += joined.stream().filter(selection::holds).mapToLong(Archived::rows).sum();
                 return new ArchivedRows(first.tenant(), first.signal(), joined, first.file().toString(), first.offset(),
-                        () -> read(first));
+                        () -> read(streams, first.file(), first.entry(), first.offset()));
             }
         }
         return null;
+    }
+
+    @Override
+    public long skip(long rows) {
+        long before = passedRows;
+        while (!stops.isEmpty() && stops.getFirst().rowsBefore - before <= rows) {
+            Stop stop = stops.removeFirst();
+            if (stop.offset >= at) {
+                pending.clear();
+                at = stop.offset;
+                passedRows = stop.rowsBefore;
+            }
+        }
+        return passedRows - before;
+    }
+
+    @Override
+    public ArchivedRows.Reader lastingReader(ArchivedRows last) {
+        Path file = Path.of(last.place());
+        Archived entry = last.batches().getFirst();
+        long offset = last.offset();
+        Disk itsDisk = disk;
+        return () -> {
+            try (ArchiveReadFileCache own = new ArchiveReadFileCache(itsDisk)) {
+                return read(own, file, entry, offset);
+            }
+        };
     }
 
     /// An entry that has bytes, and those that are joined to it; empty at the end.
@@ -245,22 +301,25 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
         }
     }
 
-    private ByteBuffer read(Located batch) throws IOException, MalformedBatchException {
-        if (!exists(batch.file())) {
-            throw new LostFileException(new ArchiveDamage(batch.file(), 0, -1, "the file is missing"));
+    private static ByteBuffer read(ArchiveReadFileCache from, Path file, Archived entry, long offset)
+            throws IOException, MalformedBatchException {
+        try {
+            ArchiveStreamReader stream = from.of(file);
+            ByteBuffer noted = stream.noted(entry.movedTo(entry.file(), offset));
+            if (noted.remaining() < entry.length()) {
+                throw new LostFileException(
+                        new ArchiveDamage(file, stream.file().size(), -1, "the file ends too early"));
+            }
+            return noted;
+        } catch (NoSuchFileException _) {
+            throw new LostFileException(new ArchiveDamage(file, 0, -1, "the file is missing"));
         }
-        ArchiveStreamReader stream = streams.of(batch.file());
-        ByteBuffer noted = stream.noted(batch.entry().movedTo(batch.entry().file(), batch.offset()));
-        if (noted.remaining() < batch.entry().length()) {
-            throw new LostFileException(
-                    new ArchiveDamage(batch.file(), stream.file().size(), -1, "the file ends too early"));
-        }
-        return noted;
     }
 
     @Override
     public void close() throws IOException {
         try (streams; DiskFile _ = catalogue) {
+            stops.clear();
             catalogue = null;
         }
     }

@@ -68,6 +68,16 @@ public record ArchiveSelection(
     }
 
     public boolean holds(Archived batch) {
-        return batch.arrivalNanos() >= fromArrivalNanos && batch.arrivalNanos() < toArrivalNanos;
+        return holdsArrival(batch.arrivalNanos());
+    }
+
+    public boolean holdsArrival(long nanos) {
+        return nanos >= fromArrivalNanos && nanos < toArrivalNanos;
+    }
+
+    /// Whether the selected time begins or ends between two arrivals, or the clock has gone back between them.
+    boolean divides(long firstNanos, long nextNanos) {
+        return nextNanos < firstNanos || firstNanos < fromArrivalNanos && nextNanos >= fromArrivalNanos
+                || firstNanos < toArrivalNanos && nextNanos >= toArrivalNanos;
     }
 }

@@ -30,13 +30,24 @@ public record ArchivedRows(
         /// @return null at the end; it can be read until the next call
         @Nullable
         ArchivedRows next() throws IOException;
+
+        /// Passes over up to so many selected rows, as far as that is faster than [#next].
+        ///
+        /// @return their number
+        default long skip(long rows) {
+            return 0;
+        }
+
+        /// Reads the rows that [#next] has given last, on any thread, and also after this source is closed.
+        Reader lastingReader(ArchivedRows last);
     }
 
     /// Is told what a [Source] finds beside the selected rows.
     public interface Observer {
         Observer NONE = _ -> {};
 
-        /// Called for the entries of all tenants and signals, possibly more than once.
+        /// Called for the entries of all tenants and signals, possibly more than once. A scan leaves out the batches
+        /// in the middle of a join.
         void listed(ArchiveCatalogueEntry entry);
 
         /// Called after a catalogue was read. From this arrival on, the source passes over what retention has deleted.

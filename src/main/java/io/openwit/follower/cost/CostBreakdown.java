@@ -1,5 +1,6 @@
 package io.openwit.follower.cost;
 
+import com.google.common.collect.Streams;
 import io.openwit.follower.cost.CostReport.Line;
 import io.openwit.follower.handoff.select.MinSeverityCondition;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
@@ -37,6 +38,8 @@ final class CostBreakdown {
     private final LargestKeys metrics = new LargestKeys("metric", MAX_METRICS);
     private final LargestKeys keys = new LargestKeys("attribute_key", MAX_KEYS);
     private final LargestKeys resourceKeys = new LargestKeys("resource_key", MAX_KEYS);
+    private final List<LargestKeys> dimensions =
+            List.of(signals, services, levels, patterns, spans, metrics, keys, resourceKeys);
 
     void add(MeasuredRows measured) {
         DecodedBatchRows rows = measured.rows();
@@ -56,6 +59,11 @@ final class CostBreakdown {
         }
         measured.countKeys(keys);
         measured.countResourceKeys(resourceKeys);
+    }
+
+    void merge(CostBreakdown other) {
+        total.merge(other.total);
+        Streams.forEachPair(dimensions.stream(), other.dimensions.stream(), LargestKeys::merge);
     }
 
     long logsWithoutLevel() {
@@ -91,7 +99,7 @@ final class CostBreakdown {
     /// @param scale as for [RowTally#total]
     Map<String, List<Line>> lines(double scale) {
         Map<String, List<Line>> by = new LinkedHashMap<>();
-        for (LargestKeys each : List.of(signals, services, levels, patterns, spans, metrics, keys, resourceKeys)) {
+        for (LargestKeys each : dimensions) {
             by.put(each.dimension, each.lines(LINES, total, scale, each.equals(keys) || each.equals(resourceKeys)));
         }
         return by;

@@ -1,12 +1,18 @@
 package io.openwit.follower.cost;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchivedRows;
+import io.openwit.follower.archive.scan.ArchiveSample;
 import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.ArchiveScan.Joined;
-import io.openwit.follower.archive.scan.ArchiveScan.Part;
 import io.openwit.follower.archive.scan.MissingTimes;
 import io.openwit.follower.archive.scan.OtlpSizeMeter;
 import io.openwit.follower.archive.scan.ScannedArchive;
@@ -16,23 +22,30 @@ import io.openwit.follower.sent.SentRecordOwner;
 import io.openwit.follower.traces.PredictedTraces;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.LongPredicate;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /// Makes a [CostReport] of a part of an archive. A first pass counts the rows, and a second one tries the suggestions
-/// that the counts have led to. Owned by one thread, and used for one run.
+/// that the counts have led to. Each pass reads several parts of the time side by side.
+///
+/// Owned by one thread, and used for one run.
 public final class CostScan {
-    private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
+    /// Both passes over a sample of up to this size take a few seconds.
+    public static final long SAMPLE_ROWS = 200_000;
+
     private static final int MAX_MISSING_LINES = 20;
 
     private final ScannedArchive archive;
@@ -40,14 +53,17 @@ public final class CostScan {
     private final RandomGenerator random;
     private final Clocks clocks;
     private final OutputRowSelection selection;
-    private final OtlpSizeMeter meter = new OtlpSizeMeter();
-    private final SavingCandidates candidates = new SavingCandidates();
+    private final MissingTimes lacked;
+    private final ArchiveSample sample;
+    private final boolean isSampled;
+
+    /// Guarded by this object while the parts are read.
     private final Set<String> missing = new LinkedHashSet<>();
-    private final LongSummaryStatistics arrivals = new LongSummaryStatistics();
-    private boolean lacksTraces;
+    private volatile boolean lacksTraces;
+    private volatile boolean hasFailed;
 
     /// @param output whose selection is tried
-    /// @param maxRows beyond so many rows, only evenly spread minutes are read
+    /// @param maxRows beyond so many rows, only an [ArchiveSample] is read
     /// @param maxTraces how many kept traces each selection remembers at a time
     public record Request(ArchiveSelection part, Optional<Output> output, long maxRows, int maxTraces) {}
 
@@ -59,187 +75,150 @@ public final class CostScan {
         }
     }
 
-    private interface RowCounter {
-        void add(Joined joined, DecodedBatchRows rows) throws IOException, MalformedBatchException;
-    }
-
-    /// The counts for one output.
-    private final class Draft {
-        private final PredictedOutput output = newOutput();
-        private final SentRecord record;
-        private final CostBreakdown wouldSend = new CostBreakdown();
-        private final RowTally sent = new RowTally();
-        private final RowTally sentWithoutOmit = new RowTally();
-        private final RowTally unknown = new RowTally();
-        private final RowTally errorsLeftOut = new RowTally();
-        private final LargestKeys errors = new LargestKeys("error", CostBreakdown.MAX_KEYS);
-
-        Draft(SentRecordOwner owner, long maxNoteBytes) {
-            record = new SentRecord(owner, archive.sentRecord(owner, random), _ -> true, CostScan.this::noteMissing)
-                    .limitedTo(maxNoteBytes);
-        }
-
-        /// @return the rows that the output would send
-        MeasuredRows add(Joined joined, MeasuredRows all) throws IOException, MalformedBatchException {
-            MeasuredRows sending = output.measure(joined, all.rows(), output.choose(joined, all.rows()));
-            if (!sending.counted().isEmpty()) {
-                wouldSend.add(sending);
-            }
-            BitSet lost =
-                    selection.takes(joined.tenant(), joined.signal()) ? (BitSet) all.errors().clone() : new BitSet();
-            lost.andNot(sending.counted());
-            errorsLeftOut.addAll(all, lost);
-            all.only(lost, all.sizes()).countByKind(errors);
-            BitSet confirmed = new BitSet();
-            for (Part part : joined.parts()) {
-                SentRecord.Rows noted = record.of(part.batch().id(), part.batch().arrivalNanos());
-                part.shifted(noted.sent()).forEach(confirmed::set);
-                if (!noted.isPassed()) {
-                    unknown.addAll(all, part.among(all.counted()));
-                }
-            }
-            sent.addAll(confirmed.equals(sending.counted()) ? sending
-                    : all.only(confirmed, meter.measure(sending.rows(), joined.parts(), confirmed)), confirmed);
-            if (omits()) {
-                sentWithoutOmit.addAll(
-                        all.only(confirmed, meter.measure(all.rows(), joined.parts(), confirmed)), confirmed);
-            }
-            return sending;
-        }
-    }
-
-    public CostScan(ScannedArchive archive, Request request, RandomGenerator random, Clocks clocks) {
+    /// Counts the selected rows by the catalogues.
+    public CostScan(ScannedArchive archive, Request request, RandomGenerator random, Clocks clocks) throws IOException {
         this.archive = archive;
         this.request = request;
         this.random = random;
         this.clocks = clocks;
         selection = request.output.map(Output::selection).orElse(OutputRowSelection.ALL);
+        lacked = new MissingTimes(archive, request.part, clocks.wallNanos() - archive.delay().toNanos());
+        sample = new ArchiveSample(
+                archive, request.part, Math.min(request.maxRows, SAMPLE_ROWS), lacked, this::noteMissing);
+        isSampled = sample.allRows() > request.maxRows;
+    }
+
+    /// About the rows that each of the two passes reads.
+    public long rowsToRead() {
+        return isSampled ? sample.rows() : sample.allRows();
+    }
+
+    /// Reads all on the calling thread.
+    public CostReport run(LongConsumer progress) throws IOException {
+        return run(1, Runnable::run, progress);
+    }
+
+    /// @param progress takes the number of rows that were just passed, in each pass and on any of the threads
+    public CostReport run(int threads, Executor executor, LongConsumer progress) throws IOException {
+        List<ArchiveSelection> parts = sample.divide(threads);
+        CostCounts counts = read(parts, lacked.ofLaterScans(), this::newCounts, executor, progress);
+        long rows = counts.received.total.rows;
+        double scale = isSampled ? (double) sample.allRows() / Math.max(1, rows) : 1;
+        counts.arrivals.combine(sample.arrivals());
+        counts.candidates.scaleMinutes(scaleInMinute());
+        lacked.skipped().forEach(this::noteMissing);
+        CostReport report = counts.report(scale, missing, notes(counts.logsWithoutLevel(), scale));
+        if (rows == 0) {
+            return report;
+        }
+        // A tenant must not see the operator's conditions, which an edit repeats if it replaces them.
+        List<SelectEdits.Edit> edits = new SelectEdits(selection, counts.candidates).list().stream()
+                .filter(edit -> !edit.replaces() || request.part.tenant().isEmpty()).toList();
+        // The archive may have grown since the first pass.
+        parts.add(request.part.between(parts.removeLast().fromArrivalNanos(), counts.arrivals.getMax() + 1));
+        long sentBytes = counts.candidates.sentBytes();
+        CostSuggestions suggestions = read(
+                parts, ArchivedRows.Observer.NONE, () -> new CostSuggestions(newOutput(), edits), executor, progress);
+        return report.with(suggestions.list(sentBytes, scale), !lacksTraces ? List.of()
+                : List.of("More than " + request.maxTraces + " traces would be kept or dropped at a time, so the"
+                        + " figures for `keep_traces` and `drop_traces` are rough."));
+    }
+
+    private CostCounts newCounts() {
+        Predicate<BatchId> isAsked = isSampled ? sample.batches()::contains : _ -> true;
+        return new CostCounts(selection, newOutput(), request.output.map(own -> new SentRecord(
+                own.owner, archive.sentRecord(own.owner, random), isAsked, this::noteMissing)
+                .limitedTo(own.maxNoteBytes)));
     }
 
     private PredictedOutput newOutput() {
+        RandomGenerator ofPart = new SplittableRandom(random.nextLong());
         return new PredictedOutput(selection, Optional.empty(),
-                own -> new PredictedTraces(own, request.maxTraces, random, clocks), meter, clocks);
+                own -> new PredictedTraces(own, request.maxTraces, ofPart, clocks), new OtlpSizeMeter(),
+                scaleInMinute(), clocks);
     }
 
-    private boolean omits() {
-        return !selection.omitted().keys().isEmpty();
+    private double scaleInMinute() {
+        return isSampled ? sample.scaleInMinute() : 1;
     }
 
-    private void noteMissing(String line) {
+    private synchronized void noteMissing(String line) {
         if (missing.size() < MAX_MISSING_LINES) {
             missing.add(line);
         }
     }
 
-    /// @param progress takes the number of rows that were just passed, in each pass
-    public CostReport run(LongConsumer progress) throws IOException {
-        LongPredicate isRead = minutesToRead();
-        CostReport counts = count(isRead, progress);
-        if (arrivals.getCount() == 0) {
-            return counts;
+    private <P extends CostPass<P>> P read(List<ArchiveSelection> parts, ArchivedRows.Observer observer,
+            Supplier<P> passes, Executor executor, LongConsumer progress) throws IOException {
+        List<Future<P>> results = new ArrayList<>();
+        for (ArchiveSelection part : parts) {
+            P pass = passes.get();
+            results.add(Futures.submit(() -> read(part, observer, pass, progress), executor));
         }
-        // A tenant must not see the operator's conditions, which an edit repeats if it replaces them.
-        CostSuggestions suggestions = new CostSuggestions(newOutput(), new SelectEdits(selection, candidates).list()
-                .stream().filter(edit -> !edit.replaces() || request.part.tenant().isEmpty()).toList());
-        // The archive may have grown since the first pass.
-        read(request.part.between(request.part.fromArrivalNanos(), arrivals.getMax() + 1), ArchivedRows.Observer.NONE,
-                suggestions.outputs(), isRead, progress, suggestions::add);
-        return counts.with(suggestions.list(candidates.sentBytes(), 1 / counts.readShare()), !lacksTraces ? List.of()
-                : List.of("More than " + request.maxTraces + " traces would be kept or dropped at a time, so the"
-                        + " figures for `keep_traces` and `drop_traces` are rough."));
+        P all = resultOf(results.removeFirst());
+        for (Future<P> result : results) {
+            all.merge(resultOf(result));
+        }
+        return all;
     }
 
-    /// Whole minutes are read, so that caps and traces behave as they do with all rows.
-    private LongPredicate minutesToRead() throws IOException {
-        if (request.maxRows == Long.MAX_VALUE) {
-            return _ -> true;
+    private static <P> P resultOf(Future<P> part) throws IOException {
+        try {
+            return requireNonNull(Uninterruptibles.getUninterruptibly(part));
+        } catch (ExecutionException e) {
+            Throwables.throwIfInstanceOf(requireNonNull(e.getCause()), IOException.class);
+            throw new IllegalStateException(e.getCause());
         }
-        long rows = 0;
-        LongSummaryStatistics minutes = new LongSummaryStatistics();
-        try (ArchiveScan scan = new ArchiveScan(archive, request.part, _ -> {})) {
-            for (Joined joined = scan.next(); joined != null; joined = scan.next()) {
-                rows += joined.rows().cardinality();
-                minutes.accept(joined.parts().getFirst().batch().arrivalNanos() / MINUTE_NANOS);
+    }
+
+    private <P extends CostPass<P>> P read(ArchiveSelection part, ArchivedRows.Observer observer, P pass,
+            LongConsumer progress) throws IOException {
+        List<PredictedTraces> traces =
+                pass.outputs().stream().flatMap(output -> output.traces.stream()).distinct().toList();
+        // Only the first scan reports the damage.
+        try (ArchiveScan scan = scanOf(part, observer, this::noteMissing);
+                TraceLookAhead ahead = new TraceLookAhead(archive, request.part, part, traces,
+                        wider -> scanOf(wider, ArchivedRows.Observer.NONE, _ -> {}))) {
+            for (Joined joined = scan.next(); joined != null && !hasFailed; joined = scan.next()) {
+                ahead.readFor(joined);
+                add(joined, pass);
+                progress.accept(joined.rows().cardinality());
             }
+        } catch (IOException | RuntimeException e) {
+            hasFailed = true;
+            throw e;
         }
-        long every = Math.max(1, Math.ceilDiv(rows, request.maxRows));
-        long first = minutes.getMin();
-        return arrivalNanos -> every == 1 || (arrivalNanos / MINUTE_NANOS - first) % every == 0;
+        if (traces.stream().anyMatch(PredictedTraces::isIncomplete)) {
+            lacksTraces = true;
+        }
+        return pass;
     }
 
-    /// @return the number of rows in the minutes that were not read
-    private long read(ArchiveSelection part, ArchivedRows.Observer observer, List<PredictedOutput> outputs,
-            LongPredicate isRead, LongConsumer progress, RowCounter counter) throws IOException {
-        List<PredictedTraces> traces = outputs.stream().flatMap(output -> output.traces.stream()).distinct().toList();
-        long unreadRows = 0;
-        try (ArchiveScan scan = new ArchiveScan(archive, part, observer, this::noteMissing);
-                TraceLookAhead ahead = new TraceLookAhead(archive, part, traces, isRead)) {
-            for (Joined joined = scan.next(); joined != null; joined = scan.next()) {
-                int rows = joined.rows().cardinality();
-                joined.parts().forEach(each -> arrivals.accept(each.batch().arrivalNanos()));
-                if (isRead.test(joined.parts().getFirst().batch().arrivalNanos())) {
-                    ahead.readFor(joined);
-                    add(joined, counter);
-                } else {
-                    unreadRows += rows;
-                }
-                progress.accept(rows);
-            }
-        }
-        lacksTraces |= traces.stream().anyMatch(PredictedTraces::isIncomplete);
-        return unreadRows;
+    private ArchiveScan scanOf(ArchiveSelection part, ArchivedRows.Observer observer, Consumer<String> damages)
+            throws IOException {
+        return isSampled ? sample.scan(part, damages) : new ArchiveScan(archive, part, observer, damages);
     }
 
-    private static void add(Joined joined, RowCounter counter) throws IOException {
+    private static void add(Joined joined, CostPass<?> pass) throws IOException {
         DecodedBatchRows rows = joined.open(_ -> true);
         try {
             if (rows != null) {
-                counter.add(joined, rows);
+                pass.add(joined, rows);
             }
         } catch (MalformedBatchException e) {
             joined.damaged(e);
         }
     }
 
-    /// The first pass. Its report has no suggestions.
-    private CostReport count(LongPredicate isRead, LongConsumer progress) throws IOException {
-        CostBreakdown received = new CostBreakdown();
-        Optional<Draft> draft = request.output.map(own -> new Draft(own.owner, own.maxNoteBytes));
-        List<PredictedOutput> outputs = draft.stream().map(own -> own.output).toList();
-        MissingTimes lacked = new MissingTimes(archive, request.part, clocks.wallNanos() - archive.delay().toNanos());
-        long unreadRows = read(request.part, lacked, outputs, isRead, progress, (joined, rows) -> {
-            BitSet counted = joined.rows();
-            MeasuredRows all =
-                    MeasuredRows.of(rows, joined.parts(), counted, meter.measure(rows, joined.parts(), counted));
-            received.add(all);
-            candidates.add(all, draft.isPresent() ? draft.get().add(joined, all) : all);
-        });
-        lacked.skipped().forEach(this::noteMissing);
+    private List<String> notes(long logsWithoutLevel, double scale) throws IOException {
         // A healthy archive may begin later than the selected time, and an idle bucket ends earlier.
         List<String> notes = new ArrayList<>();
         lacked.deleted().ifPresent(notes::add);
         lacked.notReached().ifPresent(notes::add);
-        RowTally total = received.total;
-        double scale = unreadRows == 0 ? 1 : 1 + (double) unreadRows / Math.max(1, total.rows);
-        Optional<LongSummaryStatistics> times = Optional.of(arrivals).filter(own -> own.getCount() > 0);
-        Optional<CostBreakdown> wouldSend = draft.map(own -> own.wouldSend);
-        notes.addAll(notes(wouldSend.orElse(received).logsWithoutLevel(), scale));
-        return new CostReport(
-                times.map(own -> ArchiveScan.timeOf(own.getMin())), times.map(own -> ArchiveScan.timeOf(own.getMax())),
-                1 / scale, total.total(scale), received.largest(scale), received.lines(scale),
-                wouldSend.map(own -> own.total.total(scale)), wouldSend.map(own -> own.largest(scale)),
-                wouldSend.map(own -> own.lines(scale)), draft.map(own -> own.sent.total(scale)),
-                draft.filter(_ -> omits()).map(own -> own.sentWithoutOmit.total(scale)),
-                draft.map(own -> own.unknown.total(scale)), draft.map(own -> own.errorsLeftOut.total(scale)),
-                draft.map(own -> own.errors.lines(CostBreakdown.LINES, total, scale, false)), List.of(),
-                List.copyOf(missing), notes);
-    }
-
-    private List<String> notes(long logsWithoutLevel, double scale) {
-        List<String> notes = new ArrayList<>();
-        if (scale > 1) {
-            notes.add(String.format(Locale.ROOT, "All figures are estimates from %.1f %% of the rows, in evenly spread"
-                    + " minutes. `openwit cost` reads all rows.", 100 / scale));
+        if (isSampled) {
+            notes.add(String.format(Locale.ROOT, "All figures are estimates from %.3g %% of the rows. Such a sample"
+                    + " can miss rare errors and series, and its figures for `cap`, `keep_traces` and `drop_traces`"
+                    + " are rough. `openwit cost` without `--sample` reads all rows.", 100 / scale));
         }
         if (logsWithoutLevel > 0) {
             notes.add(String.format(Locale.ROOT, "Logs without a level: %,d. They may be errors, so the suggestions"

@@ -1,5 +1,6 @@
 package io.openwit.follower.cost;
 
+import com.google.common.collect.Streams;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.archive.scan.ArchiveScan.Joined;
 import io.openwit.follower.cost.CostReport.Suggestion;
@@ -11,7 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// Runs each edit of an output's `select` beside the present `select`, and counts the difference. Owned by one thread.
-final class CostSuggestions {
+final class CostSuggestions implements CostPass<CostSuggestions> {
     /// A smaller saving is not worth an entry.
     private static final double MIN_SHARE = 0.01;
 
@@ -25,11 +26,13 @@ final class CostSuggestions {
         trials = edits.stream().map(edit -> new Trial(edit, present.with(edit.selection()), new RowTally())).toList();
     }
 
-    List<PredictedOutput> outputs() {
+    @Override
+    public List<PredictedOutput> outputs() {
         return Stream.concat(Stream.of(present), trials.stream().map(Trial::output)).toList();
     }
 
-    void add(Joined joined, DecodedBatchRows rows) throws MalformedBatchException {
+    @Override
+    public void add(Joined joined, DecodedBatchRows rows) throws MalformedBatchException {
         PredictedOutput.Chosen chosen = present.choose(joined, rows);
         MeasuredRows sent = present.measure(joined, rows, chosen);
         for (Trial trial : trials) {
@@ -43,6 +46,12 @@ final class CostSuggestions {
                 trial.saved.errors += lost.cardinality();
             }
         }
+    }
+
+    /// @param other has the same edits
+    @Override
+    public void merge(CostSuggestions other) {
+        Streams.forEachPair(trials.stream(), other.trials.stream(), (own, added) -> own.saved.merge(added.saved));
     }
 
     /// The largest saving first.

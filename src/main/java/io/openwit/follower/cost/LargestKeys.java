@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ final class LargestKeys {
 
     static final class Entry extends RowTally {
         final String key;
-        private final boolean isLate;
+        private boolean isLate;
 
         /// Only for the key of an attribute: how often it is written.
         long values;
@@ -83,6 +84,22 @@ final class LargestKeys {
         Entry entry = new Entry(key, hasForgotten);
         entries.put(hash, entry);
         return entry;
+    }
+
+    void merge(LargestKeys other) {
+        entries.forEach((hash, own) -> own.isLate |= other.hasForgotten && !other.entries.containsKey(hash));
+        other.entries.forEach((hash, added) -> {
+            Entry own = Objects.requireNonNullElseGet(entries.get(hash), () -> add(hash, added.key));
+            own.merge(added);
+            own.values += added.values;
+            own.isLate |= added.isLate;
+            if (added.series != null) {
+                own.series = Objects.requireNonNullElseGet(own.series, SeriesEstimate::new);
+                own.series.merge(added.series);
+            }
+        });
+        hasForgotten |= other.hasForgotten;
+        prune();
     }
 
     /// Call this after each batch.

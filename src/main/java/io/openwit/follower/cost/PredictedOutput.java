@@ -8,8 +8,10 @@ import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.ArchiveScan.Part;
 import io.openwit.follower.archive.scan.OtlpSizeMeter;
 import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.handoff.select.RowCap;
 import io.openwit.follower.handoff.select.RowCapper;
 import io.openwit.follower.handoff.select.RowChoice;
+import io.openwit.follower.handoff.select.RowCondition;
 import io.openwit.follower.traces.PredictedTraces;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.time.Duration;
@@ -32,6 +34,7 @@ final class PredictedOutput {
     private final OutputRowSelection selection;
     private final Function<OutputRowSelection, PredictedTraces> newTraces;
     private final OtlpSizeMeter meter;
+    private final double scaleInMinute;
     private final Clocks clocks;
 
     /// The caps hold for each node.
@@ -55,21 +58,32 @@ final class PredictedOutput {
     }
 
     /// @param known the traces of a selection that keeps and drops the same ones, or empty
+    /// @param scaleInMinute as [ArchiveSample#scaleInMinute]; 1 for all rows
     PredictedOutput(OutputRowSelection configured, Optional<PredictedTraces> known,
-            Function<OutputRowSelection, PredictedTraces> newTraces, OtlpSizeMeter meter, Clocks clocks) {
+            Function<OutputRowSelection, PredictedTraces> newTraces, OtlpSizeMeter meter, double scaleInMinute,
+            Clocks clocks) {
+        this.scaleInMinute = scaleInMinute;
         this.configured = configured;
         this.newTraces = newTraces;
         this.meter = meter;
         this.clocks = clocks;
         traces = known.or(() -> configured.keptTraces().map(_ -> newTraces.apply(configured)));
-        selection = traces.map(own -> configured.knowing(own::isKept)).orElse(configured);
+        OutputRowSelection scaled = new OutputRowSelection(configured.signals(), configured.tenants(),
+                configured.conditions().stream().map(this::scaled).toList());
+        selection = traces.map(own -> scaled.knowing(own::isKept)).orElse(scaled);
+    }
+
+    private RowCondition scaled(RowCondition condition) {
+        return condition instanceof RowCap cap
+                ? new RowCap(cap.signal(), cap.where(), cap.by(), (int) Math.ceil(cap.perMinute() / scaleInMinute))
+                : condition;
     }
 
     /// An output with another selection. The two share their traces if they keep and drop the same ones.
     PredictedOutput with(OutputRowSelection other) {
         boolean isAlike =
                 other.keptTraces().equals(configured.keptTraces()) && other.dropping().equals(configured.dropping());
-        return new PredictedOutput(other, traces.filter(_ -> isAlike), newTraces, meter, clocks);
+        return new PredictedOutput(other, traces.filter(_ -> isAlike), newTraces, meter, scaleInMinute, clocks);
     }
 
     /// The chosen rows as the backend gets them.

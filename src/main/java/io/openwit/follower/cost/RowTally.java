@@ -20,6 +20,12 @@ class RowTally {
         }
     }
 
+    final void merge(RowTally other) {
+        rows += other.rows;
+        bytes += other.bytes;
+        errors += other.errors;
+    }
+
     /// @param scale all rows for each one that was read
     final CostReport.Total total(double scale) {
         return new CostReport.Total(Math.round(rows * scale), Math.round(bytes * scale));

@@ -87,6 +87,20 @@ final class SavingCandidates {
         });
     }
 
+    /// @param other of other minutes
+    void merge(SavingCandidates other) {
+        patterns.merge(other.patterns);
+        keys.merge(other.keys);
+        keysOfLogs.merge(other.keysOfLogs);
+        sentBytes += other.sentBytes;
+        mostDoubtful = Math.max(mostDoubtful, other.mostDoubtful);
+    }
+
+    /// For a sample in which each row stands for so many rows of its minute.
+    void scaleMinutes(double scale) {
+        mostDoubtful = Math.round(mostDoubtful * scale);
+    }
+
     long sentBytes() {
         return sentBytes;
     }

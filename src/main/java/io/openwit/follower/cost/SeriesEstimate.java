@@ -58,6 +58,18 @@ final class SeriesEstimate {
                 (byte) Math.max(registers[register], Long.numberOfLeadingZeros(hash << REGISTER_BITS | 1) + 1);
     }
 
+    void merge(SeriesEstimate other) {
+        merge(series, other.series);
+        other.attributes
+                .forEach((key, added) -> merge(attributes.computeIfAbsent(key, _ -> added).values, added.values));
+    }
+
+    private static void merge(byte[] registers, byte[] others) {
+        for (int i = 0; i < REGISTERS; i++) {
+            registers[i] = (byte) Math.max(registers[i], others[i]);
+        }
+    }
+
     long series() {
         return count(series);
     }

@@ -9,11 +9,11 @@ import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the archive ahead of a [CostScan], and finds the kept and dropped traces of its selections, as the finder of a
@@ -28,7 +28,6 @@ final class TraceLookAhead implements Closeable {
     private static final long EARLIER_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final List<PredictedTraces> traces;
-    private final LongPredicate isRead;
     private final long aheadNanos;
     private final ArchiveScan scan;
 
@@ -36,37 +35,34 @@ final class TraceLookAhead implements Closeable {
     private ArchiveScan.@Nullable Joined next;
     private boolean hasBegun;
 
-    /// @param isRead tests the arrival of a batch
-    TraceLookAhead(ScannedArchive archive, ArchiveSelection part, List<PredictedTraces> traces, LongPredicate isRead)
-            throws IOException {
+    interface Scans {
+        ArchiveScan of(ArchiveSelection part) throws IOException;
+    }
+
+    /// @param whole the selection of the report, of which `part` is a time
+    TraceLookAhead(ScannedArchive archive, ArchiveSelection whole, ArchiveSelection part, List<PredictedTraces> traces,
+            Scans scans) throws IOException {
         this.traces = traces;
-        this.isRead = isRead;
         aheadNanos = traces.stream().mapToLong(PredictedTraces::waitNanos).max().orElse(0)
                 + (archive instanceof ScannedArchive.InBucket ? BUCKET_DISORDER_NANOS : DISORDER_NANOS);
-        // The other scan reports the damage.
-        scan = new ArchiveScan(archive, new ArchiveSelection(
-                part.day(), part.tenant(), Optional.empty(),
-                LongMath.saturatedSubtract(part.fromArrivalNanos(), EARLIER_NANOS),
-                LongMath.saturatedAdd(part.toArrivalNanos(), aheadNanos)), _ -> {});
+        long from = Math.max(whole.fromArrivalNanos(),
+                LongMath.saturatedSubtract(part.fromArrivalNanos(), PredictedTraces.MEMORY.toNanos()));
+        scan = scans.of(new ArchiveSelection(
+                part.day(), part.tenant(), Optional.empty(), LongMath.saturatedSubtract(from, EARLIER_NANOS),
+                LongMath.saturatedAdd(part.toArrivalNanos(), aheadNanos)));
     }
 
     /// Finds the traces that decide about these batches.
     void readFor(ArchiveScan.Joined judged) throws IOException {
-        traces.forEach(each -> each.forgetBefore(firstArrivalOf(judged)));
+        traces.forEach(each -> each.forgetBefore(judged.firstArrivalNanos()));
         if (!hasBegun && !traces.isEmpty()) {
             hasBegun = true;
             next = scan.next();
         }
         long untilNanos = judged.parts().getLast().batch().arrivalNanos() + aheadNanos;
-        for (; next != null && firstArrivalOf(next) < untilNanos; next = scan.next()) {
-            if (isRead.test(firstArrivalOf(next))) {
-                note(next);
-            }
+        for (; next != null && next.firstArrivalNanos() < untilNanos; next = scan.next()) {
+            note(next);
         }
-    }
-
-    private static long firstArrivalOf(ArchiveScan.Joined joined) {
-        return joined.parts().getFirst().batch().arrivalNanos();
     }
 
     private void note(ArchiveScan.Joined joined) throws IOException {
@@ -75,8 +71,12 @@ final class TraceLookAhead implements Closeable {
         DecodedBatchRows rows = columns.isEmpty() ? null : joined.open(columns::contains);
         for (PredictedTraces each : traces) {
             if (rows != null && !each.columns(joined.tenant(), joined.signal()).isEmpty()) {
-                joined.parts().forEach(part -> each.note(rows, part.from(), part.end(), part.batch().id().node(),
-                        joined.tenant(), part.batch().arrivalNanos()));
+                for (ArchiveScan.Part part : joined.parts()) {
+                    // A sample has only some rows of a large batch.
+                    BitSet own = part.among(joined.rows());
+                    each.note(rows, Math.max(0, own.nextSetBit(0)), own.length(), part.batch().id().node(),
+                            joined.tenant(), part.batch().arrivalNanos());
+                }
             }
         }
     }

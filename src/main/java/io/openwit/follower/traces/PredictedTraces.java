@@ -6,6 +6,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -15,6 +17,10 @@ import java.util.random.RandomGenerator;
 /// The kept and dropped traces of a selection, for rows that are read from the archive in the order of their arrival.
 /// It does without Postgres what finder and gate do for a running output. Owned by one thread.
 public final class PredictedTraces {
+    /// The whole minutes for which a row can decide about later rows of its trace.
+    public static final Duration MEMORY =
+            Duration.ofNanos(KeptTraceGate.KEPT_NANOS).truncatedTo(ChronoUnit.MINUTES).plusMinutes(1);
+
     /// One for each node, because `per_minute` holds for each.
     private final Map<NodeId, TraceIdFinder> finders = new HashMap<>();
     private final Supplier<TraceIdFinder> newFinder;

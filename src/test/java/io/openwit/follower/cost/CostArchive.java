@@ -44,8 +44,11 @@ final class CostArchive implements AutoCloseable {
                 new FileSystemDisk(), clocks, random, new Telemetry(clocks, OpenTelemetry.noop()));
     }
 
-    void append(Signal signal, MessageLite request) throws Exception {
-        wal.append(new Reading(signal).read(request).seal());
+    /// The archive joins the requests if they are small.
+    void append(Signal signal, MessageLite... requests) throws Exception {
+        for (MessageLite request : requests) {
+            wal.append(new Reading(signal).read(request).seal());
+        }
         for (int round = 0; round < 3; round++) {
             archive.step();
             clocks.advanceMillis(1_000);

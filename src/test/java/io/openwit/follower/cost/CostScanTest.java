@@ -13,6 +13,8 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.scan.ScannedArchive;
+import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.sent.SentRecordOwner;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;
 import io.openwit.wire.otlp.OtlpRequests;
@@ -21,6 +23,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -110,6 +114,52 @@ class CostScanTest {
         assertThat(report.readShare()).isEqualTo(0.25);
         assertThat(report.by().get("log_pattern")).extracting("rows", "estimate").containsExactly(tuple(800L, true));
         assertThat(report.notes()).singleElement().asString().contains("estimates from 25.0 %");
+    }
+
+    @Test
+    void aStormOfSecondsHasItsShareInASample() throws Exception {
+        for (int minute = 0; minute < 20; minute++) {
+            appendLogs(500, _ -> log("tick", 9));
+            if (minute == 13) {
+                appendLogs(10_000, _ -> log("storm", 9));
+            }
+            archive.clocks.advanceMillis(57_000);
+        }
+
+        CostReport report = scan(1_000, 2);
+
+        assertThat(report.readShare()).isLessThan(0.05);
+        assertThat(report.total().rows()).isEqualTo(20_000);
+        assertThat(report.by().get("log_pattern")).hasSize(2)
+                .allSatisfy(line -> assertThat(line.rows()).isCloseTo(10_000, withinPercentage(2)));
+        assertThat(savedByCap(report)).isCloseTo(savedByCap(scan(Long.MAX_VALUE, 1)), withinPercentage(10));
+    }
+
+    private static long savedByCap(CostReport report) {
+        return report.suggestions().stream().filter(each -> each.yaml().startsWith("cap")).findAny().orElseThrow()
+                .rows();
+    }
+
+    @Test
+    void theReportIsTheSameWithAnyNumberOfThreads() throws Exception {
+        ByteString failed = ByteString.copyFromUtf8("0000000000000001");
+        appendLogs(1, _ -> log("failed", 17).setTraceId(failed));
+        for (int part = 0; part < 3; part++) {
+            archive.clocks.advanceMillis(150_000);
+            appendLogs(10, _ -> log("in the failed trace", 9).setTraceId(failed));
+            plant();
+        }
+
+        assertThat(scan(Long.MAX_VALUE, 8)).isEqualTo(scan(Long.MAX_VALUE, 1));
+    }
+
+    private CostReport scan(long maxRows, int threads) throws IOException {
+        CostScan.Output output = new CostScan.Output(OutputRowSelection.ALL, new SentRecordOwner("", "", "", false));
+        try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
+            return new CostScan(new ScannedArchive.OnDisk(new FileSystemDisk(), data),
+                    new CostScan.Request(ArchiveSelection.ALL, Optional.of(output), maxRows, 10_000), random,
+                    archive.clocks).run(threads, pool, _ -> {});
+        }
     }
 
     private void plant() throws Exception {

@@ -42,8 +42,7 @@ import java.util.stream.Stream;
 
 /// Answers `/api/cost`, `/api/caps` and `/api/sent`. Thread-safe.
 public final class CostPages {
-    /// A scan for the console reads about so many rows, and remembers so many traces for each selection.
-    private static final long MAX_ROWS = 5_000_000;
+    /// A scan for the console remembers so many traces for each selection.
     private static final int MAX_TRACES = 3 << 16;
 
     private static final int MAX_BATCHES = 50;
@@ -99,15 +98,15 @@ public final class CostPages {
 
     private Record cost(AdminRequest request) throws IOException, InterruptedException {
         Duration period = ConfigValueType.duration(request.parameter("from").orElse("1h"));
-        if (period.compareTo(Duration.ofDays(1)) > 0) {
-            throw new IllegalArgumentException("from is at most 24h; openwit cost reads longer times");
+        if (period.compareTo(Duration.ofDays(7)) > 0) {
+            throw new IllegalArgumentException("from is at most 168h; openwit cost reads longer times");
         }
         Optional<TenantId> tenant = request.caller().tenant();
         Optional<String> name = request.parameter("output");
         Optional<CostScan.Output> output = name.isEmpty() && request.body().isBlank()
                 ? Optional.empty()
                 : Optional.of(tried(request, name));
-        CostScan.Request asked = new CostScan.Request(last(period, tenant), output, MAX_ROWS, MAX_TRACES);
+        CostScan.Request asked = new CostScan.Request(last(period, tenant), output, CostScan.SAMPLE_ROWS, MAX_TRACES);
         return costs.answer(List.of(tenant, period, output), (archive, progress) -> new CostScan(
                 archive, asked, wiring.randomOfOneThread(), wiring.clocks()).run(progress));
     }

@@ -25,7 +25,8 @@ import java.util.random.RandomGenerator;
 /// What each output has done with the spans and logs of a trace that this node has archived.
 ///
 /// @param otherBatches how many of the named batches the archive lacks: those of other nodes, and the very latest
-record SentTrace(long rows, int otherBatches, List<AtOutput> outputs) {
+/// @param from the first arrival of its batches, and `to` the last; empty without rows
+record SentTrace(long rows, int otherBatches, Optional<String> from, Optional<String> to, List<AtOutput> outputs) {
     /// @param state `sent`, `partly_sent`, `left_out`, `rejected` or `unknown`
     /// @param rejected rows that went to the dead letters, or were in a request with a partial success
     /// @param unknown rows that the output has not passed yet, or of which it has no record
@@ -61,8 +62,11 @@ record SentTrace(long rows, int otherBatches, List<AtOutput> outputs) {
             states.add(at(output.name(), found.values(),
                     new SentRecord(owner, archive.sentRecord(owner, random), found::containsKey, _ -> {})));
         }
+        List<Long> arrivals = found.values().stream().map(each -> each.batch.arrivalNanos()).toList();
         return new SentTrace(found.values().stream().mapToLong(each -> each.rows.cardinality()).sum(),
-                Sets.difference(batches, found.keySet()).size(), states);
+                Sets.difference(batches, found.keySet()).size(),
+                arrivals.stream().min(Long::compare).map(ArchiveScan::timeOf),
+                arrivals.stream().max(Long::compare).map(ArchiveScan::timeOf), states);
     }
 
     private static AtOutput at(String output, Collection<Found> found, SentRecord record) throws IOException {

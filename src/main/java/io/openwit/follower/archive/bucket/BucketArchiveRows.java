@@ -34,7 +34,7 @@ public final class BucketArchiveRows implements ArchivedRows.Source {
 
     private Iterator<Listed> packs = Collections.emptyIterator();
     private @Nullable ArchivePackReader pack;
-    private @Nullable ObjectUrl url;
+    private @Nullable Listed opened;
     private List<ArchivePackReader.Entry> entries = List.of();
     private int next;
 
@@ -72,15 +72,26 @@ public final class BucketArchiveRows implements ArchivedRows.Source {
                 () -> own.bytesOf(first.batch()));
     }
 
+    @Override
+    public ArchivedRows.Reader lastingReader(ArchivedRows last) {
+        Listed object = requireNonNull(opened);
+        Archived first = last.batches().getFirst();
+        return () -> {
+            try (ArchivePackReader own = new ArchivePackReader(reader.store(), object)) {
+                return own.bytesOf(first);
+            }
+        };
+    }
+
     /// The pack of the rows that [#next] has given last.
     ObjectUrl url() {
-        return requireNonNull(url);
+        return requireNonNull(opened).url();
     }
 
     private void open(Listed object) throws IOException {
         close();
         pack = new ArchivePackReader(reader.store(), object);
-        url = object.url();
+        opened = object;
         entries = List.of();
         next = 0;
         try {

@@ -36,6 +36,7 @@ public final class ArchiveScan implements Closeable {
     private final ArchiveSelection selection;
     private final Consumer<String> damages;
     private final ArchivedRows.Source source;
+    private final Consumer<BitSet> thinner;
     private final SealedBatchDecoder decoder = new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES);
     private final BatchIdSet seen = new BatchIdSet();
     private final BatchSealer sealer = new BatchSealer();
@@ -64,13 +65,18 @@ public final class ArchiveScan implements Closeable {
     public final class Joined {
         private final ArchivedRows archived;
         private final List<Part> parts;
+        private final BitSet rows = new BitSet();
         private ArchivedRows.@Nullable Content content;
         private @Nullable DecodedBatchRows whole;
         private boolean isDamaged;
 
         private Joined(ArchivedRows archived, List<Part> parts) {
             this.archived = archived;
-            this.parts = parts;
+            parts.forEach(part -> rows.set(part.from, part.end()));
+            thinner.accept(rows);
+            this.parts = parts.stream()
+                    .filter(part -> part.batch.rows() == 0 || rows.previousSetBit(part.end() - 1) >= part.from)
+                    .toList();
         }
 
         public TenantId tenant() {
@@ -91,11 +97,19 @@ public final class ArchiveScan implements Closeable {
             return parts;
         }
 
-        /// The rows of all parts, as a new set.
+        public long firstArrivalNanos() {
+            return parts.getFirst().batch.arrivalNanos();
+        }
+
+        /// The rows of all parts, or those of them that are in an [ArchiveSample], as a new set.
         public BitSet rows() {
-            BitSet rows = new BitSet();
-            parts.forEach(part -> rows.set(part.from, part.end()));
-            return rows;
+            return (BitSet) rows.clone();
+        }
+
+        /// These rows for a later scan. Call this before the next [#next].
+        ArchivedRows lasting() {
+            return new ArchivedRows(
+                    tenant(), signal(), archived.batches(), place(), archived.offset(), source.lastingReader(archived));
         }
 
         /// @return valid until the next call; null if the rows are damaged, which is reported
@@ -166,9 +180,22 @@ public final class ArchiveScan implements Closeable {
     public ArchiveScan(
             ScannedArchive archive, ArchiveSelection selection, ArchivedRows.Observer observer,
             Consumer<String> damages) throws IOException {
+        this(archive.rows(selection, observer, damages), selection, _ -> {}, damages);
+    }
+
+    /// @param thinner clears some of the selected rows that the source has given last
+    ArchiveScan(
+            ArchivedRows.Source source, ArchiveSelection selection, Consumer<BitSet> thinner,
+            Consumer<String> damages) {
+        this.source = source;
         this.selection = selection;
+        this.thinner = thinner;
         this.damages = damages;
-        source = archive.rows(selection, observer, damages);
+    }
+
+    /// As [ArchivedRows.Source#skip].
+    long skip(long rows) {
+        return source.skip(rows);
     }
 
     /// @return null at the end
@@ -186,9 +213,10 @@ public final class ArchiveScan implements Closeable {
                 }
                 from += batch.rows();
             }
-            if (!parts.isEmpty() && selection.holds(rows.tenant(), rows.signal())) {
-                last = new Joined(rows, parts);
-                return last;
+            Joined joined = new Joined(rows, parts);
+            if (!joined.parts.isEmpty() && selection.holds(rows.tenant(), rows.signal())) {
+                last = joined;
+                return joined;
             }
         }
         return null;

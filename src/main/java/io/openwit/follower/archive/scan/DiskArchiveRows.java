@@ -1,5 +1,7 @@
 package io.openwit.follower.archive.scan;
 
+import static java.util.Objects.requireNonNull;
+
 import io.openwit.follower.archive.ArchiveDayReader;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
@@ -35,10 +37,20 @@ final class DiskArchiveRows implements ArchivedRows.Source {
         while (rows == null && days.hasNext()) {
             close();
             day = new ArchiveDayReader(
-                    archive, days.next(), selection, observer, damage -> damages.accept(damage.line()));
+                    archive, days.next(), selection, true, observer, damage -> damages.accept(damage.line()));
             rows = day.next();
         }
         return rows;
+    }
+
+    @Override
+    public long skip(long rows) {
+        return day == null ? 0 : day.skip(rows);
+    }
+
+    @Override
+    public ArchivedRows.Reader lastingReader(ArchivedRows last) {
+        return requireNonNull(day).lastingReader(last);
     }
 
     @Override

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// Finds the times in a selection that an archive has deleted, has skipped, or has not reached. Create it before an
 /// [ArchiveScan], pass it to the scan, and ask it afterwards.
 ///
-/// A selection without a beginning asks for all rows that have not expired. Owned by one thread.
+/// A selection without a beginning asks for all rows that have not expired. Owned by one thread, except for
+/// [#ofLaterScans].
 public final class MissingTimes implements ArchivedRows.Observer {
     /// A day's first batch may arrive this long after midnight, although the archive has all rows of the day.
     private static final long QUIET_NANOS = Duration.ofMinutes(1).toNanos();
@@ -105,11 +106,24 @@ public final class MissingTimes implements ArchivedRows.Observer {
     }
 
     @Override
-    public void refreshed(long arrivalNanos) throws IOException {
+    public synchronized void refreshed(long arrivalNanos) throws IOException {
         long deleted = archive.deletedBefore().orElse(Long.MIN_VALUE);
         if (deleted > Math.max(arrivalNanos, neededFromNanos)) {
             deletedBeforeNanos = deleted;
         }
+    }
+
+    /// For further scans of the same selection, on any threads. It hears only what is deleted meanwhile.
+    public ArchivedRows.Observer ofLaterScans() {
+        return new ArchivedRows.Observer() {
+            @Override
+            public void listed(ArchiveCatalogueEntry entry) {}
+
+            @Override
+            public void refreshed(long arrivalNanos) throws IOException {
+                MissingTimes.this.refreshed(arrivalNanos);
+            }
+        };
     }
 
     /// A line about the beginning of the selection, if the archive lacks it. Call this after [#skipped].
@@ -161,7 +175,7 @@ public final class MissingTimes implements ArchivedRows.Observer {
             for (LocalDate day : Arrays.asList(
                     needsEarlier ? others.lower(first) : null, needsLater ? others.higher(first) : null)) {
                 if (day != null) {
-                    new ArchiveDayReader(reader, day, ArchiveSelection.ALL, this, _ -> {}).close();
+                    new ArchiveDayReader(reader, day, ArchiveSelection.ALL, true, this, _ -> {}).close();
                 }
             }
         }
