@@ -22,7 +22,7 @@ export async function readAnswer(response) {
       name => `Several columns have the name ${name}, and only the last is shown. Give each a name of its own.`,
     ),
   ];
-  return {rows, warnings: warnings.filter(Boolean)};
+  return {rows, isCut, warnings: warnings.filter(Boolean)};
 }
 
 /** Ends the query if its answer is too large. */

@@ -35,8 +35,8 @@ export async function get(path, parameters = {}, signal = undefined) {
   return (await call(path, parameters, {signal})).json();
 }
 
-export async function post(path, body, parameters = {}) {
-  return (await call(path, parameters, {method: 'POST', body})).json();
+export async function post(path, body, parameters = {}, signal = undefined) {
+  return (await call(path, parameters, {method: 'POST', body, signal})).json();
 }
 
 const SCAN_PAUSE_MILLIS = 500;
@@ -44,7 +44,7 @@ const SCAN_PAUSE_MILLIS = 500;
 /** Repeats a request that reads the archive until its result is there. `onWait` takes words about the progress. */
 export async function scan(path, body, parameters, signal, onWait) {
   for (;;) {
-    const {state, rows, result} = await (await call(path, parameters, {method: 'POST', body, signal})).json();
+    const {state, rows, result} = await post(path, body, parameters, signal);
     if (state === 'done') {
       return result;
     }

@@ -13,6 +13,7 @@ const DRAFT_COLUMNS = 60;
 const PERIODS = [
   ['1h', 'last hour'],
   ['24h', 'last day'],
+  ['168h', 'last 7 days'],
 ];
 const DIMENSIONS = {
   signal: 'Signal',

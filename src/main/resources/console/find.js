@@ -3,31 +3,15 @@
 import * as api from './api.js';
 import {h, patch, show} from './dom.js';
 import * as format from './format.js';
-import {
-  LOG_COLUMNS,
-  badge,
-  choice,
-  empty,
-  facts,
-  failure,
-  field,
-  form,
-  heading,
-  idLink,
-  notes,
-  panel,
-  rowLine,
-  table,
-  tenantLink,
-} from './parts.js';
+import {LEVELS} from './matches.js';
+import {badge, choice, empty, facts, failure, field, form, heading, idLink, panel, table, tenantLink} from './parts.js';
 import {RANGES} from './period.js';
 import {link} from './route.js';
-import {LEVELS, showMatches} from './search.js';
+import {showMatches} from './search.js';
 import {showSent} from './sent.js';
-import {MAX_SPANS, fetchSpans, waterfall} from './waterfall.js';
+import {asWords, showTrace} from './trace.js';
 
 const REFRESH_MILLIS = 2000;
-const MAX_LOGS = 200;
 const MAX_BATCHES = 5;
 const NEWEST_BATCHES = 15;
 
@@ -57,9 +41,7 @@ function traceIdOf(text) {
 /** A batch id is the name of a node, eight hex digits and two numbers. */
 const isId = text => traceIdOf(text) !== undefined || /^\S+-[0-9a-f]{8}-\d+-\d+$/i.test(text);
 
-const asWords = words => h('a', {href: link('find', {words})}, 'Search the logs and spans for this text');
-
-export function openFind(root, {id = '', span, ...filter}, visit) {
+export function openFind(root, {id = '', span, at, whole, ...filter}, visit) {
   const [data, sent, batches] = [h('.stack', h('p.muted', 'Looking …')), h(''), h('.stack')];
   const input = (name, value, placeholder) =>
     h('input', {name, value, placeholder, spellcheck: 'false', autocomplete: 'off'});
@@ -69,10 +51,12 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
   const hideRange = () => times.some(time => time.value) && (range.selectedIndex = -1);
   range.onchange = () => times.forEach(time => (time.value = ''));
   times.forEach(time => (time.oninput = hideRange));
+  const traceId = traceIdOf(id);
   const hasFilters = visit.flow.has.storage && !id;
   const submit = values => {
     const words = values.words.trim();
-    const target = link('find', isId(words) ? {id: words} : {...values, words, service: values.service?.trim()});
+    const ofId = {id: words, from: values.from, to: values.to};
+    const target = link('find', isId(words) ? ofId : {...values, words, service: values.service?.trim()});
     // The same search again changes no URL, but must show the newer rows.
     history[target === location.hash ? 'replaceState' : 'pushState'](null, '', target);
     dispatchEvent(new Event('hashchange'));
@@ -83,10 +67,9 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
     form(
       submit,
       field('Words, or the id of a trace or batch', input('words', id || filter.words, 'timeout "order 41" key=value')),
+      hasFilters && field('Time', range),
+      (hasFilters || (traceId && visit.flow.has.storage)) && [field('From', times[0]), field('To', times[1])],
       hasFilters && [
-        field('Time', range),
-        field('From', times[0]),
-        field('To', times[1]),
         field('Service', input('service', filter.service)),
         field('Level', choice('level', filter.level, LEVELS)),
       ],
@@ -98,7 +81,6 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
   );
   hideRange();
   const failedIn = element => error => patch(element, failure(error), id && h('p', asWords(id)));
-  const traceId = traceIdOf(id);
   if (id && !traceId) {
     visit.every(REFRESH_MILLIS, async () => patch(data, await batch(id, visit)), failedIn(data));
     return;
@@ -110,7 +92,7 @@ export function openFind(root, {id = '', span, ...filter}, visit) {
     }
   } else if (traceId) {
     const showAll = async () => {
-      const ids = await showTrace(data, {traceId, id, span}, visit);
+      const ids = await showTrace(data, {...filter, traceId, id, span, at, whole}, visit);
       await Promise.all([showBatches(batches, ids, visit), ids.length > 0 && showSent(sent, traceId, ids, visit)]);
     };
     visit.attempt(showAll, failedIn(data));
@@ -146,7 +128,9 @@ async function newestBatches(visit) {
 
 async function batch(id, visit) {
   const found = await api.get(`batches/${encodeURIComponent(id)}`, {}, visit.signal);
-  const sql = `select * from ${found.signal} where batch_id = ${api.literal(found.batch_id)} limit 100`;
+  const time = {logs: 'event_time', traces: 'start_time', metrics: 'time'}[found.signal];
+  const during = found.min_time ? `\n  and ${time} between '${found.min_time}' and '${found.max_time}'` : '';
+  const sql = `select * from ${found.signal} where batch_id = ${api.literal(found.batch_id)}${during} limit 100`;
   return panel(
     ['Batch ', h('span.id', found.batch_id), stateBadge(found.state, found.outputs_only)],
     steps(found),
@@ -189,38 +173,6 @@ function steps({times, state, archived_at: archived, outputs_only: isForOutputs}
     // The node may have no archive, and Postgres keeps this time only for some days.
     step('Archived', archived, Boolean(archived), 'not recorded'),
   );
-}
-
-/** Returns the ids of the trace's batches. */
-async function showTrace(root, {traceId, id, span}, visit) {
-  const [spans, logs] = await Promise.all([
-    fetchSpans(traceId, visit.signal),
-    api.query(
-      `select ${LOG_COLUMNS} from logs where trace_id = ${api.literal(traceId)} order by event_time limit ${MAX_LOGS}`,
-      visit.signal,
-    ),
-  ]);
-  const all = [...spans.rows, ...logs.rows];
-  const counted = ({rows}, limit, noun) =>
-    `${rows.length === limit ? 'The first ' : ''}${format.plural(rows.length, noun)}`;
-  show(
-    root,
-    notes(spans, logs),
-    all.length === 0 &&
-      empty(
-        'Storage has no row of this trace',
-        ['It may still wait in the ', h('a', {href: link('backlog')}, 'backlog')],
-        [', or be among the ', h('a', {href: link('rejects')}, 'rejects'), '. '],
-        ['A sampler or a rule may also have left it out. ', asWords(id), '.'],
-      ),
-    spans.rows.length > 0 && panel(counted(spans, MAX_SPANS, 'span'), waterfall(spans.rows, span)),
-    logs.rows.length > 0 &&
-      panel(
-        counted(logs, MAX_LOGS, 'log record'),
-        logs.rows.map(row => rowLine(row)),
-      ),
-  );
-  return [...new Set(all.map(row => row.batch_id))];
 }
 
 async function showBatches(root, ids, visit) {

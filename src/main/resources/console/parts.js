@@ -18,8 +18,8 @@ export const field = (label, control) => h('label.field', h('span', label), cont
 
 export const tenantLink = tenant => (tenant ? h('a', {href: link('tenants', {tenant})}, tenant) : 'unknown');
 
-/** @param span the span to open in a trace */
-export const idLink = (id, span = undefined) => h('a.id', {href: link('find', {id, span})}, id);
+/** For a trace, `span` is the span to open, and `at` the time at which the search for it begins. */
+export const idLink = (id, span = undefined, at = undefined) => h('a.id', {href: link('find', {id, span, at})}, id);
 
 /** The warnings of some answers to queries, each once. */
 export const notes = (...answers) =>
@@ -151,7 +151,7 @@ export function rowLine(row, {isOpen = false, mark = text => text, excerpts = []
       excerpts.map(([key, text]) => h('span.excerpt', key && h('small', key), mark(text))),
     ),
     facts([
-      row.trace_id && ['trace', idLink(row.trace_id, row.span_id)],
+      row.trace_id && ['trace', idLink(row.trace_id, row.span_id, row.time)],
       ...marked([...eventPairs(row.events), ...pairs(row.attributes)]),
       ...pairs(row.resource, 'resource: '),
       row.tenant && ['tenant', tenantLink(row.tenant)],

@@ -19,7 +19,7 @@ const TIME = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?(?:Z|U
 /** Seconds since 1970 as `2026-07-01 12:00:00`. */
 export const timeText = seconds => new Date(seconds * 1000).toISOString().slice(0, 19).replace('T', ' ');
 
-function secondsOf(text) {
+export function secondsOf(text) {
   const [, day, clock = '00:00', hours = '+00', minutes = '00'] = text.trim().match(TIME) ?? [];
   const millis = Date.parse(`${day}T${clock.replace(',', '.')}${hours}:${minutes}`);
   // A browser takes 30 February for a day of March.

@@ -6,6 +6,7 @@ import * as format from './format.js';
 import {badge, code, failure, panel, table} from './parts.js';
 
 const MAX_BATCHES = 50;
+const HOUR_MILLIS = 3_600_000;
 const LEVELS = {sent: 'ok', partly_sent: 'warn', left_out: 'warn', rejected: 'bad', unknown: ''};
 
 /** @param batches the ids of the trace's batches; without them the node searches the last hour of its archive */
@@ -24,8 +25,11 @@ export async function showSent(root, traceId, batches, visit) {
   );
 }
 
-function outputs({rows, outputs: all}, traceId, otherBatches) {
+function outputs({rows, from, to, outputs: all}, traceId, otherBatches) {
   const lacking = all.find(each => each.left_out > 0)?.output;
+  // A batch that is not counted here may have arrived at another time.
+  const margin = otherBatches > 0 ? HOUR_MILLIS : HOUR_MILLIS / 60;
+  const [first, last] = [Date.parse(from) - margin, Date.parse(to) + margin];
   const count = (title, name) => [title, each => format.count(each[name]), 'number'];
   const columns = [
     ['Output', each => each.output],
@@ -41,6 +45,9 @@ function outputs({rows, outputs: all}, traceId, otherBatches) {
     otherBatches > 0 &&
       h('p.note.warn', `${format.plural(otherBatches, 'batch', 'batches')} of the trace are not counted here.`),
     lacking &&
-      code(`openwit archive restore DATA_DIR --config FILE --output ${lacking} --left-out --trace ${traceId}`),
+      code(
+        `openwit archive restore DATA_DIR --config FILE --output ${lacking} --left-out --trace ${traceId} \\\n` +
+          `  --from ${new Date(first).toISOString()} --to ${new Date(last).toISOString()}`,
+      ),
   );
 }

@@ -134,7 +134,7 @@ function answer(rows, seconds) {
   }
   const columns = Object.keys(rows[0]).map(name => [
     name,
-    row => cell(name, row[name]),
+    row => cell(name, row),
     rows.some(row => typeof row[name] === 'number') ? 'number' : 'value',
   ]);
   const cut = rows.length > MAX_SHOWN_ROWS ? `, of which ${MAX_SHOWN_ROWS} are shown` : '';
@@ -149,13 +149,14 @@ function answer(rows, seconds) {
   );
 }
 
-function cell(name, value) {
+function cell(name, row) {
+  const value = row[name];
   if (value === null) {
     return h('span.muted', 'null');
   }
   const text = format.text(value);
   if (name === 'trace_id' || name === 'batch_id') {
-    return idLink(text);
+    return idLink(text, undefined, Object.values(row).find(each => TIME.test(each)));
   }
   if (TIME.test(text)) {
     return text.replace(/\.(\d*?)0*Z$/, (_, digits) => `${digits && '.'}${digits}Z`);

@@ -1,12 +1,9 @@
 // The spans of one trace, each below its parent. A span opens to its status, events and attributes.
 
-import * as api from './api.js';
 import {h} from './dom.js';
 import * as format from './format.js';
 import {colorAt} from './chart.js';
 import {eventPairs, facts, idLink, pairs} from './parts.js';
-
-export const MAX_SPANS = 1000;
 
 /** Deeper spans are not indented any further. */
 const MAX_DEPTH = 12;
@@ -17,15 +14,10 @@ const MAX_OPEN = 3;
 const STATUSES = ['unset', 'ok', 'error'];
 const KINDS = ['unspecified', 'internal', 'server', 'client', 'producer', 'consumer'];
 
-export const fetchSpans = (traceId, signal) =>
-  api.query(
-    `
-    select span_id, parent_span_id, service_name, name, kind, status_code, status_message, start_time, attributes,
-           events, links, resource, batch_id,
-           (epoch_ns(start_time) - min(epoch_ns(start_time)) over ()) / 1e9 as start, duration_ms / 1e3 as seconds
-    from traces where trace_id = ${api.literal(traceId)} order by start_time limit ${MAX_SPANS}`,
-    signal,
-  );
+/** What `waterfall` needs of the view `traces`. */
+export const SPAN_COLUMNS = `span_id, parent_span_id, service_name, name, kind, status_code, status_message, start_time,
+  attributes, events, links, resource, batch_id, epoch(coalesce(start_time, end_time)) as start,
+  duration_ms / 1e3 as seconds`;
 
 /** Each span once, with its depth. A span whose parent is missing, or is its own descendant, counts as a root. */
 function inTreeOrder(spans) {
@@ -49,7 +41,7 @@ function detailsOf(span) {
     ...eventPairs(span.events),
     ...pairs(span.attributes),
     ...pairs(span.resource, 'resource: '),
-    ...(span.links ?? []).filter(to => to.trace_id).map(to => ['link', idLink(to.trace_id, to.span_id)]),
+    ...(span.links ?? []).filter(to => to.trace_id).map(to => ['link', idLink(to.trace_id, to.span_id, span.start_time)]),
     ['span', `${span.span_id}, ${KINDS[span.kind] ?? span.kind}, began ${format.time(span.start_time)}`],
   ]);
 }
@@ -57,7 +49,8 @@ function detailsOf(span) {
 /** @param wanted the id of a span that is open at first, like the deepest ones that have failed */
 export function waterfall(spans, wanted) {
   const length = span => Math.max(0, span.seconds ?? 0);
-  const total = Math.max(1e-9, ...spans.map(span => span.start + length(span)));
+  const first = Math.min(...spans.map(span => span.start));
+  const total = Math.max(1e-9, ...spans.map(span => span.start - first + length(span)));
   const services = [...new Set(spans.map(span => span.service_name))];
   const failed = spans.filter(span => span.status_code === 2);
   const causes = failed.filter(span => !failed.some(child => child.parent_span_id === span.span_id)).slice(0, MAX_OPEN);
@@ -76,7 +69,7 @@ export function waterfall(spans, wanted) {
       h(
         'span.track',
         h(`i.${colorOf(span)}`, {
-          style: {left: `${(span.start / total) * 100}%`, width: `${(length(span) / total) * 100}%`},
+          style: {left: `${((span.start - first) / total) * 100}%`, width: `${(length(span) / total) * 100}%`},
         }),
       ),
       h('span.number', format.duration(span.seconds < 0 ? null : span.seconds)),

@@ -10,9 +10,10 @@ const EXCEPTION_KEY = '(^|[._])(exc|err|thrown|throwable)|exception|stack_?trace
 const VISIBLE_CHARS = 100;
 const CHARS_BEFORE_MATCH = 40;
 const EXCERPT_CHARS = 200;
+const MAX_PIECE_CHARS = 32;
 
-const patternOf = (texts, flags) =>
-  new RegExp(`(${texts.map(text => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|')})`, flags);
+const escaped = text => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+const patternOf = (texts, flags) => new RegExp(`(${texts.map(escaped).join('|')})`, flags);
 
 /** Each is `{text}`: a word, or a phrase in quotes. `key=value` and `key:part` also have `{key, isWhole, value}`. */
 export const termsOf = (words = '') =>
@@ -29,12 +30,30 @@ export const termsOf = (words = '') =>
  * SQL for the text in which words are looked up: some columns, and the exceptions among the list `entries`.
  * A colon follows each part, so that a pasted `Type: message` is found as a row shows it.
  */
-export const searchedText = columns => `lower(array_to_string(list_concat([${columns}], list_transform(
+const searchedText = columns => `lower(array_to_string(list_concat([${columns}], list_transform(
     list_filter(entries, lambda e: regexp_matches(e.key, '(?i)${EXCEPTION_KEY}')),
     lambda e: e.value), ['']), ': '))`;
 
+/**
+ * SQL that most rows without a match fail, at a fraction of the cost of `searchedText`: the longest piece of any term
+ * must be somewhere in the row. A piece has no colon or blank, which may stand between two parts of the row. It has no
+ * `i`, because `lower` makes that of a dotted capital, and a regular expression does not. It does not begin with `s`
+ * or `k`, which have a third form in Unicode, so that the engine could not search for its first letters.
+ */
+function quickCondition(terms, texts) {
+  const [{piece, key}] = terms
+    .flatMap(term => (term.value ?? term.text).split(/[: iİ][sk]*|^[sk]+/i).map(each => ({piece: each, key: term.key})))
+    .sort((a, b) => b.piece.length - a.piece.length);
+  const pattern = literal(`(?i)${escaped([...piece].slice(0, MAX_PIECE_CHARS).join(''))}`);
+  const all = key ? [...texts, valuesOf('resource')] : texts;
+  return `(${all.map(text => `regexp_matches(${text}, ${pattern})`).join('\n  or ')})`;
+}
+
+/** SQL for the values of a map as one text. */
+export const valuesOf = map => `array_to_string(map_values(${map}), ' ')`;
+
 /** SQL on `searched` and `entries`. A term with a key also matches as text, because a body may have `user=ann`. */
-export function conditionOf({text, key, isWhole, value}) {
+function exactCondition({text, key, isWhole, value}) {
   const asText = `contains(searched, lower(${literal(text)}))`;
   if (!key) {
     return asText;
@@ -44,6 +63,19 @@ export function conditionOf({text, key, isWhole, value}) {
   const test = key === '*' ? hasValue : `e.key = ${literal(key)} and ${hasValue}`;
   return `(${asText} or len(list_filter(list_concat(entries, map_entries(resource)), lambda e: ${test})) > 0)`;
 }
+
+/**
+ * SQL for all terms. The engine would compute the columns of a subquery for all rows, so `case` and lambdas take
+ * its place.
+ *
+ * @param text the column in which most words are found
+ * @param texts together they have everything in which a word is looked up, and may have more
+ */
+export const conditionOf = (terms, {text, texts, shown, entries}) => `case
+  when ${quickCondition(terms, texts)} then case
+  when ${terms.map(term => `contains(lower(${text}), lower(${literal(term.text)}))`).join(' and ')} then true
+  else list_transform([${entries}], lambda entries: list_transform([${searchedText(shown)}], lambda searched:
+  ${terms.map(exactCondition).join('\n  and ')})[1])[1] end end`;
 
 /** A function that marks the terms in a text. */
 export function marker(terms) {

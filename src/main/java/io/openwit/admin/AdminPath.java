@@ -51,6 +51,21 @@ public enum AdminPath {
                     + " statement or the answer is too large, or takes too long. 500 if storage fails or lacks rows."
                     + " 503 if too many queries run. If a query fails after its answer has begun, the connection is"
                     + " closed."),
+    SLICES(
+            "GET", "/api/slices",
+            "Divides the newest part of a time into slices that one query reads quickly.",
+            AdminAccessLevel.OWNER,
+            "All optional: `signal`, by default `logs`; `from` and `to`, in seconds since 1970.",
+            "200 with `slices`, the newest first, each from `from` to before `to`. Ask again for the time before the"
+                    + " last one. Errors as for `/api/query`."),
+    TRACE(
+            "POST", "/api/trace",
+            "Finds when a trace has happened, as `openwit trace` does. Repeat the request while it gives `next`.",
+            AdminAccessLevel.OWNER,
+            "`id`. Optional: `from`, `to` and `near`, the time of one of its rows, in seconds since 1970;"
+                    + " `whole=true`; `next` of the last answer.",
+            "200 with `spans` and `logs`, whose `where` selects the rows that were found, and with the time that was"
+                    + " `searched`. Errors as for `/api/query`."),
     FLOW(
             "GET", "/api/flow",
             "The stages of this node with their rates, the row counts, the bottleneck and the alarms.",
@@ -89,9 +104,9 @@ public enum AdminPath {
                     + " 503 if too many viewers wait."),
     COST(
             "POST", "/api/cost",
-            "What is large in this node's archive, as `openwit cost` shows it. Repeat the request until it is done.",
+            "What is large in this node's archive, as `openwit cost --sample` shows it. Repeat the request until it is done.",
             AdminAccessLevel.OWNER,
-            "All optional: `from`, an age such as `1h` (the default), at most `24h`; `output`, whose selection is"
+            "All optional: `from`, an age such as `1h` (the default), at most `168h`; `output`, whose selection is"
                     + " tried. An operator's body is a draft of `select`.",
             "200 with `state`: `waiting`, `reading`, or `done` with `result`. 400 for a mistake. 404 on a node"
                     + " without an archive."),
@@ -321,7 +336,7 @@ public enum AdminPath {
     /// The answer of a node that lacks the part behind this path.
     public AdminRouteException missing() {
         return AdminRouteException.unknown(switch (this) {
-            case QUERY -> "this node has no storage: ask a storage node";
+            case QUERY, SLICES, TRACE -> "this node has no storage: ask a storage node";
             case COST, SENT -> "this node has no archive: ask an ingest node with archive.enabled";
             case BATCH, BATCHES -> "this node keeps no metadata of batches: ask an ingest node";
             case LETTERS, LETTER, REDRIVE, SET_ASIDE ->

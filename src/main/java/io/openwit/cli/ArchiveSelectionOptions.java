@@ -1,7 +1,6 @@
 package io.openwit.cli;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -19,8 +18,6 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -50,8 +47,7 @@ final class ArchiveSelectionOptions {
         @Option(
                 names = "--from",
                 paramLabel = "TIME",
-                description = "Only batches that arrived at this time or later, such as '2026-11-24 10:00' in UTC,"
-                        + " 2026-11-24T10:00:00Z, or 2h for two hours ago.")
+                description = "Only batches that arrived at this time or later, " + TimeOption.EXAMPLES)
         private @Nullable String from;
 
         @Option(names = "--to", paramLabel = "TIME", description = "Only batches that arrived before this time.")
@@ -61,43 +57,15 @@ final class ArchiveSelectionOptions {
 
         /// @param usualFrom counts if `--from` is not given
         ArchiveSelection of(ArchiveSelection part, Optional<String> usualFrom) throws CommandException {
-            long first = nanos("--from", from == null ? usualFrom.orElse(null) : from, Long.MIN_VALUE);
-            return part.between(first, nanos("--to", to, Long.MAX_VALUE));
+            long first = TimeOption.nanos("--from", from == null ? usualFrom.orElse(null) : from, now, Long.MIN_VALUE);
+            return part.between(first, TimeOption.nanos("--to", to, now, Long.MAX_VALUE));
         }
 
         /// The options that give the same times later; empty if no time is relative.
         String absolute(ArchiveSelection selected) {
-            return (isRelative(from) ? " --from " + Instant.ofEpochSecond(0, selected.fromArrivalNanos()) : "")
-                    + (isRelative(to) ? " --to " + Instant.ofEpochSecond(0, selected.toArrivalNanos()) : "");
-        }
-
-        private static boolean isRelative(@Nullable String text) {
-            return text != null && !text.contains(":");
-        }
-
-        private long nanos(String option, @Nullable String text, long absent) throws CommandException {
-            if (text == null) {
-                return absent;
-            }
-            try {
-                Instant time = isRelative(text) ? now.minus(ConfigValueType.duration(text)) : instantOf(text);
-                return Instant.EPOCH.until(time, ChronoUnit.NANOS);
-            } catch (DateTimeException | ArithmeticException | IllegalArgumentException e) {
-                throw CommandException.usage(
-                        option + " must be a time such as '2026-11-24 10:00' in UTC or 2026-11-24T10:00:00Z, or an age"
-                                + " such as 2h, not " + text,
-                        e);
-            }
-        }
-
-        /// A time without an offset is in UTC, as in the console.
-        private static Instant instantOf(String text) {
-            String iso = text.strip().replaceFirst(" +UTC$", "").replaceFirst(" ", "T");
-            try {
-                return Instant.parse(iso);
-            } catch (DateTimeException _) {
-                return DateTimeFormatter.ISO_DATE_TIME.withZone(ZoneOffset.UTC).parse(iso, Instant::from);
-            }
+            return (TimeOption.isRelative(from) ? " --from " + Instant.ofEpochSecond(0, selected.fromArrivalNanos())
+                    : "")
+                    + (TimeOption.isRelative(to) ? " --to " + Instant.ofEpochSecond(0, selected.toArrivalNanos()) : "");
         }
     }
 

@@ -9,9 +9,17 @@ import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.terminal.TraceNote;
 import io.openwit.cli.terminal.TraceWaterfall;
 import io.openwit.follower.archive.scan.ArchivedRowFilter;
+import io.openwit.storage.search.TimeSlice;
+import io.openwit.storage.search.TraceLocator;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -21,6 +29,7 @@ import picocli.CommandLine.Parameters;
         name = "trace",
         description = {
             "Prints a trace as a waterfall, then a line for each exception and log. It asks a node with storage.",
+            "It searches from new to old up to the first row, and then the time around the trace.",
             "It shows the first " + TraceCommand.MAX_ROWS + " spans and log records. Exit code 1 if storage has none."
         })
 final class TraceCommand extends AdminClientCommand {
@@ -32,6 +41,9 @@ final class TraceCommand extends AdminClientCommand {
     /// A span shows so many of its last events, and all its exceptions.
     private static final int MAX_EVENTS = 32;
 
+    /// A step of the search takes about a second.
+    private static final int STEPS_PER_NOTE = 5;
+
     private static final String SPANS = """
             select span_id as id, parent_span_id as parent, service_name as service, left(name, 200) as name,
                    epoch_ns(start_time) as start, epoch_ns(end_time) as "end",
@@ -42,7 +54,7 @@ final class TraceCommand extends AdminClientCommand {
                        'message': left(e.attributes['exception.message'], %1$d),
                        'stack': left(e.attributes['exception.stacktrace'], %1$d)}) as events
             from (select *, list_filter(events, lambda e, i: i > len(events) - %2$d or e.name = 'exception') as shown
-                  from traces where trace_id = '%%s')
+                  from traces where %%s)
             order by start_time limit %%d""".formatted(MAX_CHARS, MAX_EVENTS);
 
     private static final String LOGS = """
@@ -50,12 +62,22 @@ final class TraceCommand extends AdminClientCommand {
                    left(coalesce(body, event_name), %1$d) as text, left(attributes['exception.type'], 200) as type,
                    left(attributes['exception.message'], %1$d) as message,
                    left(attributes['exception.stacktrace'], %1$d) as stack
-            from logs where trace_id = '%%s' order by event_time limit %%d""".formatted(MAX_CHARS);
+            from logs where %%s order by event_time limit %%d""".formatted(MAX_CHARS);
 
     @Option(
             names = "--stacks",
             description = "Prints whole stack traces and messages, up to " + MAX_CHARS + " characters each.")
     private boolean showsStacks;
+
+    @Option(names = "--from", paramLabel = "TIME",
+            description = "Searches from this time on, " + TimeOption.EXAMPLES)
+    private @Nullable String from;
+
+    @Option(names = "--to", paramLabel = "TIME", description = "Searches up to this time.")
+    private @Nullable String to;
+
+    @Option(names = "--whole", description = "Searches all of the time, for a trace with long pauses.")
+    private boolean isWhole;
 
     @Parameters(paramLabel = "ID", description = "The id of the trace, or a traceparent header.")
     private String id;
@@ -65,11 +87,17 @@ final class TraceCommand extends AdminClientCommand {
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
         String digits = checked("ID ", () -> ArchivedRowFilter.traceIdOf(id));
-        List<TraceWaterfall.Span> spans = ask(admin, SPANS.formatted(digits, MAX_ROWS + 1), TraceWaterfall.Span.class);
-        List<TraceNote> logs = ask(admin, LOGS.formatted(digits, MAX_ROWS + 1), TraceNote.class);
+        List<TraceLocator.Step> steps = locate(admin, digits);
+        List<TraceWaterfall.Span> spans =
+                ask(admin, SPANS, steps.stream().flatMap(step -> step.spans().stream()), TraceWaterfall.Span.class);
+        List<TraceNote> logs = ask(admin, LOGS, steps.stream().flatMap(step -> step.logs().stream()), TraceNote.class);
         warnings.forEach(this::warn);
+        String searched = steps.getLast().searched();
         if (spans.isEmpty() && logs.isEmpty()) {
-            throw CommandException.failed("storage has no span and no log of the trace " + id.strip());
+            throw CommandException.failed("storage has no span and no log of the trace " + id.strip() + " " + searched);
+        }
+        if (steps.getLast().isPartial()) {
+            tell("note: these are the trace's rows " + searched + (isWhole ? "" : "; --whole searches further"));
         }
         String text = new TraceWaterfall(spans, logs, showsStacks).text();
         System.out.writeBytes(TerminalEscaper.lines(text).getBytes(UTF_8));
@@ -77,8 +105,35 @@ final class TraceCommand extends AdminClientCommand {
         return ExitCode.DONE;
     }
 
-    private <R> List<R> ask(AdminClient admin, String sql, Class<R> row) throws CommandException, InterruptedException {
-        List<R> rows = admin.rows(sql, row, warnings::add);
+    private List<TraceLocator.Step> locate(AdminClient admin, String digits)
+            throws CommandException, InterruptedException {
+        Instant now = Instant.now();
+        long first = TimeOption.nanos("--from", from, now, 0);
+        long last = TimeOption.nanos("--to", to, now, Long.MAX_VALUE);
+        if (first > last) {
+            throw CommandException.usage("--from must not be after --to");
+        }
+        TimeSlice time = TimeSlice.around(first, last);
+        String path = "/api/trace?id=" + digits + "&from=" + time.from() + "&to=" + time.to() + "&whole=" + isWhole;
+        List<TraceLocator.Step> steps = new ArrayList<>();
+        for (Optional<String> next = Optional.of(""); next.isPresent(); next = steps.getLast().next()) {
+            if (steps.size() % STEPS_PER_NOTE == STEPS_PER_NOTE - 1) {
+                tell("still searching, " + steps.getLast().searched() + "; --from and --to shorten the search");
+            }
+            steps.add(admin.post(path + "&next=" + next.get(), "", TraceLocator.Step.class));
+            warnings.addAll(steps.getLast().warnings());
+        }
+        return steps;
+    }
+
+    private <R> List<R> ask(AdminClient admin, String sql, Stream<TraceLocator.Found> found, Class<R> row)
+            throws CommandException, InterruptedException {
+        List<R> rows = new ArrayList<>();
+        for (TraceLocator.Found part : found.sorted(Comparator.comparingLong(TraceLocator.Found::from)).toList()) {
+            if (rows.size() <= MAX_ROWS) {
+                rows.addAll(admin.rows(sql.formatted(part.where(), MAX_ROWS + 1 - rows.size()), row, warnings::add));
+            }
+        }
         if (rows.size() > MAX_ROWS) {
             warnings.add("the trace has more than " + MAX_ROWS + " spans or log records; query shows the later ones");
         }

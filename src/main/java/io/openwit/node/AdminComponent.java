@@ -13,6 +13,7 @@ import io.openwit.admin.api.LakeImportPages;
 import io.openwit.admin.api.LakeRepairPage;
 import io.openwit.admin.api.RejectedBatchPrinter;
 import io.openwit.admin.api.RejectedInputRecorder;
+import io.openwit.admin.api.SearchPages;
 import io.openwit.admin.api.SeenSchemaPage;
 import io.openwit.admin.api.SourceTokenChecker;
 import io.openwit.admin.api.SqlQueryPage;
@@ -105,18 +106,20 @@ final class AdminComponent {
             String cause = config.where(HandoffSettings.HANDOFF_ENABLED).startsWith("--forward")
                     ? "it was started with --forward; add --set handoff.enabled=true to store its rows too"
                     : "handoff.enabled is false";
-            routes().add(AdminPath.QUERY, _ -> {
-                throw AdminRouteException.unknown("this node has no storage, because " + cause);
-            });
+            for (AdminPath path : List.of(AdminPath.QUERY, AdminPath.SLICES, AdminPath.TRACE)) {
+                routes().add(path, _ -> {
+                    throw AdminRouteException.unknown("this node has no storage, because " + cause);
+                });
+            }
         }
     }
 
     void show(StorageNode storage, ClusterComponent cluster) {
         hasStorage = true;
         OtherStorageNodes others = new OtherStorageNodes(self, cluster.members(), storage::otherEndpoints);
-        routes().add(
-                AdminPath.QUERY,
-                new SqlQueryPage(storage.sql(), storage.hasLake() ? Optional::empty : others::warning));
+        SqlQueryPage sql = new SqlQueryPage(storage.sql(), storage.hasLake() ? Optional::empty : others::warning);
+        routes().add(AdminPath.QUERY, sql);
+        new SearchPages(sql, storage.slicer(), wiring.clocks()).addTo(routes());
         new LakeImportPages(storage.lakeImport(), wiring.telemetry()).addTo(routes());
     }
 

@@ -37,6 +37,7 @@ import io.openwit.storage.receive.IncomingBatchValidator;
 import io.openwit.storage.receive.OtherStorageEndpointsFile;
 import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.receive.StorageFlightServers;
+import io.openwit.storage.search.TimeSlicer;
 import io.openwit.storage.sql.ForeignParquetBatchIdReader;
 import io.openwit.storage.sql.SqlQueryRunner;
 import io.openwit.storage.sql.StagedRowCopies;
@@ -66,6 +67,7 @@ public final class StorageNode implements AutoCloseable {
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private final StagingWriter stagingWriter;
     private final StorageQueryRunner sql;
+    private final TimeSlicer slicer;
     private final ParquetConverter converter;
     private final TaskMailbox stagingWriterMailbox;
     private final TaskMailbox housekeeper;
@@ -129,6 +131,7 @@ public final class StorageNode implements AutoCloseable {
             }
             sql = new StorageQueryRunner(store, copies, inLake.map(LakeParts::reader), allocator, queryThreads);
             opened.push(sql);
+            slicer = inLake.isPresent() ? inLake.get().reader.slicer() : TimeSlicer.onDisk(store, copies);
             stagingWriter = new StagingWriter(store, random);
             opened.push(stagingWriter);
             inLake.ifPresent(its -> its.watch.afterEachReport(stagingWriter::checkSettledInLake));
@@ -264,6 +267,10 @@ public final class StorageNode implements AutoCloseable {
 
     public SqlQueryRunner sql() {
         return sql;
+    }
+
+    public TimeSlicer slicer() {
+        return slicer;
     }
 
     /// The files of the lake that queries have downloaded; empty without a lake. Runs on the thread `lake-cache`.

@@ -19,6 +19,7 @@
 /// | `files` | the data directory, and the state that the parts share |
 /// | `receive` | the Flight port, and the staging writer that acknowledges batches |
 /// | `maintenance` | conversion, merges, retention and the scrub of local files |
+/// | `search` | slices of time for Find, and the search for a trace |
 /// | `parquet` | the writer of Parquet files, and their merge and checks |
 /// | `sql` | queries |
 /// | `lake` | Iceberg tables, with their ledger, maintenance, scans, erasure and repair |

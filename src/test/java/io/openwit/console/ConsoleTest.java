@@ -25,6 +25,8 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.arrow.flight.CallStatus;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -57,7 +59,7 @@ class ConsoleTest {
         browser = new ConsoleBrowser();
         http = HttpClient.newHttpClient();
         StringBuilder tokens = new StringBuilder("tokens:\n");
-        for (String tenant : List.of("acme", "strict", "flood", "ann", "bob", "till")) {
+        for (String tenant : List.of("acme", "strict", "flood", "ann", "bob", "till", "clock")) {
             tokens.append("  - {id: %1$s, sha256: %2$s, tenant: %1$s}\n".formatted(tenant, Token.sha256Of(tenant)));
         }
         tokens.append("quotas: {flood: {rows_per_second: 10}}\n");
@@ -356,6 +358,23 @@ class ConsoleTest {
         assertThat(browser.sees(".rows", "").lines().filter(line -> line.startsWith("order ")))
                 .hasSize(250).doesNotHaveDuplicates();
         assertThat(browser.sees("[data-signal=logs]", "")).doesNotContain("Show older", "newest");
+    }
+
+    @Test
+    void pagesOfALargeSliceFollowWithoutAGap() throws Exception {
+        LocalDate day = DAY.minusDays(2);
+        String lines =
+                IntStream.range(0, 3_000).mapToObj(n -> "{\"time\": \"%sT12:00:00.%03dZ\", \"message\": \"tick %04d\"}"
+                        .formatted(day, 999 - n / 7, n)).collect(Collectors.joining("\n"));
+        assertThat(post(node, "clock", "/v1/logs", "application/x-ndjson", lines)).isEqualTo(200);
+        node.awaitDone("handoff", LIMIT);
+
+        open("find?from=" + day, "clock");
+        browser.clicks("text=Show older");
+
+        browser.sees("h2", "3,000 log records, of which the newest 200");
+        assertThat(browser.sees(".rows", "").lines().filter(line -> line.startsWith("tick ")))
+                .isEqualTo(IntStream.range(0, 200).mapToObj("tick %04d"::formatted).toList());
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.openwit.admin.AdminPath;
 import io.openwit.cli.demo.KafkaBrokerProcess;
@@ -138,6 +139,21 @@ class IncidentCommandsTest {
                 .doesNotContain("--stacks");
         assertThat(ask(1, "trace", "ab").errors()).contains("no span and no log of the trace ab");
         assertThat(ask(2, "trace", "x' or true --").errors()).contains("ID must be");
+    }
+
+    @Test
+    void anotherTenantCannotLocateATrace() throws Exception {
+        String other = openwit(0, "token", "create", "--tenant", "other", "--file",
+                directory.resolve("tokens.yaml").toString()).out().strip();
+
+        assertThat(locate(reader)).contains(TRACE);
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(locate(other)).contains("at any time").doesNotContain(TRACE));
+    }
+
+    private static String locate(String token) throws Exception {
+        return new String(Otlp.post(node.url("admin", "/api/trace?id=" + TRACE), "text/plain", new byte[0],
+                "Authorization", "Bearer " + token).body(), UTF_8);
     }
 
     @Test

@@ -48,7 +48,7 @@ public record SqlQueryPage(SqlQueryRunner store, Supplier<Optional<String>> othe
     }
 
     private Streamed streamed(AdminRequest request, String contentType, Function<Appendable, QueryResultSink> format) {
-        VisibleTenants visible = request.caller().tenant().map(VisibleTenants::only).orElse(VisibleTenants.ALL);
+        VisibleTenants visible = visibleTo(request);
         boolean isStrict = switch (request.given("strict").orElse("false")) {
             case "true" -> true;
             case "false" -> false;
@@ -63,7 +63,7 @@ public record SqlQueryPage(SqlQueryRunner store, Supplier<Optional<String>> othe
             } catch (RefusedWarningException e) {
                 throw new AdminRouteException(HttpStatus.CONFLICT_409, "the answer may be wrong: " + e.getMessage());
             } catch (QueryFailedException e) {
-                throw new AdminRouteException(status(e), String.valueOf(e.getMessage()));
+                throw refusal(e);
             }
             rows.finish();
             text.flush();
@@ -104,6 +104,14 @@ public record SqlQueryPage(SqlQueryRunner store, Supplier<Optional<String>> othe
         public void row(List<@Nullable Object> values) throws IOException {
             rows.row(values);
         }
+    }
+
+    static VisibleTenants visibleTo(AdminRequest request) {
+        return request.caller().tenant().map(VisibleTenants::only).orElse(VisibleTenants.ALL);
+    }
+
+    static AdminRouteException refusal(QueryFailedException e) {
+        return new AdminRouteException(status(e), String.valueOf(e.getMessage()));
     }
 
     private static int status(QueryFailedException e) {

@@ -1,10 +1,13 @@
 package io.openwit.storage.files;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.openwit.base.fairness.TenantCapacityLimiter;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Metrics;
+import io.openwit.storage.parquet.ParquetTimeRanges;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -30,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 public final class FileVisibilityTracker {
     /// Partitions that wait for the housekeeper's next look. Further ones are merged after the next change or start.
     private static final int MAX_CHANGED = 65_536;
+
+    /// Partitions whose times are remembered, in about 10 MiB.
+    public static final int MAX_KNOWN_TIMES = 32_768;
 
     /// Woken when a staging file should be closed.
     public final Wakeup stagingWriterWakeup = new Wakeup();
@@ -67,19 +73,31 @@ public final class FileVisibilityTracker {
     /// When each partition got its last file, since the last [#takeChanged].
     private final Map<DayPartition, Long> changedNanos = new LinkedHashMap<>();
 
+    /// The times of all files of a partition, from its last listing until it gets a further file.
+    private final Cache<DayPartition, ParquetTimeRanges> knownTimes =
+            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(MAX_KNOWN_TIMES).build();
+
     /// The state of some partitions at one moment. The Parquet files that it sees are not deleted until it is closed,
     /// or until [#keepOnly] has said which of them are read.
     public final class View implements AutoCloseable {
         private final Predicate<DayPartition> scope;
         private final Set<Path> hidden = ConcurrentHashMap.newKeySet();
 
+        /// The partitions with new files that this view does not see. Guarded by the catalogue.
+        private final Set<DayPartition> grown = new HashSet<>();
+
         /// Null until [#keepOnly]. Guarded by the catalogue.
         private @Nullable Set<Path> kept;
 
         private View(Predicate<DayPartition> scope) {
             this.scope = scope;
-            unfinished.forEach(this::hide);
+            unfinished.forEach(this::hideNew);
             leaving.forEach(this::hide);
+        }
+
+        private void hideNew(Path path, DayPartition partition) {
+            grown.add(partition);
+            hide(path, partition);
         }
 
         private void hide(Path path, DayPartition partition) {
@@ -91,6 +109,15 @@ public final class FileVisibilityTracker {
         /// Whether a file of the view's partitions belongs to the view. Not valid after [#keepOnly].
         public boolean sees(Path file) {
             return !hidden.contains(file);
+        }
+
+        /// Takes the times of all files that this view sees in a partition.
+        void noteTimes(DayPartition partition, ParquetTimeRanges times) {
+            synchronized (FileVisibilityTracker.this) {
+                if (!grown.contains(partition)) {
+                    knownTimes.put(partition, times);
+                }
+            }
         }
 
         /// Releases all files except these.
@@ -258,7 +285,13 @@ public final class FileVisibilityTracker {
     /// Hides a file that is about to be written, also from the views that exist.
     synchronized void reserve(Path path, DayPartition partition) {
         unfinished.put(path, partition);
-        views.forEach(view -> view.hide(path, partition));
+        knownTimes.invalidate(partition);
+        views.forEach(view -> view.hideNew(path, partition));
+    }
+
+    /// Includes the times of all rows in the partition's Parquet files; empty if they have to be listed.
+    public Optional<ParquetTimeRanges> timesOf(DayPartition partition) {
+        return Optional.ofNullable(knownTimes.getIfPresent(partition));
     }
 
     /// Gives up a reserved file, unless it is finished. It is deleted if it exists.
@@ -286,6 +319,7 @@ public final class FileVisibilityTracker {
     /// Notes that a file of the partition has become a gap.
     synchronized void lost(DayPartition partition) {
         usage.removed(partition.tenant(), 1);
+        knownTimes.invalidate(partition);
     }
 
     private void finish(ParquetFileSummary file) {
@@ -298,6 +332,7 @@ public final class FileVisibilityTracker {
 
     private void leave(Path path, DayPartition partition) {
         leaving.put(path, partition);
+        knownTimes.invalidate(partition);
         metrics.storageLeavingFiles.set((double) leaving.size());
     }
 

@@ -7,6 +7,7 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.files.BatchIdRanges.Range;
 import io.openwit.storage.parquet.ParquetFooter;
+import io.openwit.storage.parquet.ParquetTimeRanges;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -141,6 +142,11 @@ public final class ParquetFileFinder {
         Optional<Set<Path>> found = cache.superseded(partition);
         Set<Path> superseded = found.isPresent() ? found.get() : findSuperseded(partition, files);
         files.removeIf(file -> superseded.contains(file.path()));
+        // An operator may put a damaged file back.
+        if (missingRows.alarmFor(partition::equals).isEmpty()) {
+            files.stream().map(ParquetFileSummary::times).reduce(ParquetTimeRanges::with)
+                    .ifPresent(times -> view.noteTimes(partition, times));
+        }
         return files;
     }
 

@@ -35,8 +35,11 @@ public final class ParquetHousekeeper implements Stepper {
     /// The subject of `storage-retention-failed` for the size limits.
     private static final String SIZE = "size";
 
-    /// Partitions that one step of the survey visits.
+    /// A step of the survey ends when it has visited so many partitions and files.
     private static final int MAX_VISITS = 256;
+
+    /// The times of a partition with fewer files are left to the first query that needs them.
+    private static final int MANY_FILES = 16;
 
     private final StorageOnDisk store;
     private final Disk disk;
@@ -51,8 +54,10 @@ public final class ParquetHousekeeper implements Stepper {
     private final Job looks;
     private final Job limits;
 
-    /// Visits each partition once after a start: marks its files, and finds those that are not merged.
+    /// Visits each partition once after a start: marks its files, finds those that are not merged, and reads their
+    /// times for queries.
     private @Nullable PartitionIterator survey;
+    private int surveyed;
 
     /// Whether the size limits have not been applied since the last look.
     private boolean isLimitDue;
@@ -177,6 +182,9 @@ public final class ParquetHousekeeper implements Stepper {
                     merges.changed(partition, startNanos);
                 }
                 store.parquet.markAll(files);
+                if (surveyed++ < FileVisibilityTracker.MAX_KNOWN_TIMES && files.size() >= MANY_FILES) {
+                    visits += store.parquet.list(partition, view).size();
+                }
             }
         }
     }

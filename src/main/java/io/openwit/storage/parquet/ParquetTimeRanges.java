@@ -2,6 +2,7 @@ package io.openwit.storage.parquet;
 
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.model.Signal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -43,9 +44,29 @@ public record ParquetTimeRanges(boolean zoned, Map<String, Range> ranges) {
             return first > last || first >= from && last <= to;
         }
 
+        public Range with(Range other) {
+            return new Range(Math.min(first, other.first), Math.max(last, other.last), complete && other.complete);
+        }
+
         private static long number(ByteBuffer bound) {
             return bound.duplicate().order(ByteOrder.LITTLE_ENDIAN).getLong();
         }
+    }
+
+    /// The times of two files together.
+    public ParquetTimeRanges with(ParquetTimeRanges other) {
+        Map<String, Range> both = new HashMap<>(ranges);
+        both.keySet().retainAll(other.ranges.keySet());
+        both.replaceAll((column, own) -> own.with(other.ranges.getOrDefault(column, own)));
+        return new ParquetTimeRanges(zoned, both);
+    }
+
+    /// When the rows have happened.
+    public Range ofRows(Signal signal) {
+        Range unknown = new Range(0, Long.MAX_VALUE, true);
+        RowTimeColumns columns = RowTimeColumns.of(signal);
+        Range own = ranges.getOrDefault(columns.own(), unknown);
+        return own.complete ? own : own.with(ranges.getOrDefault(columns.instead(), unknown));
     }
 
     /// @param file names the file in messages

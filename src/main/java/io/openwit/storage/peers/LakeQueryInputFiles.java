@@ -72,18 +72,22 @@ public final class LakeQueryInputFiles implements QueryInputFiles {
             collectPublished();
             isFilled = true;
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "a query cannot read the lake: {0}", e.getMessage());
-            // The reason can name hosts, and files of other tenants.
-            throw new QueryFailedException(FAILED,
-                    "the lake cannot be read: " + (scope.visible() instanceof VisibleTenants.All
-                            ? OneLineText.of(e)
-                            : "Postgres, the catalog or the warehouse fails; the log of the node says why"),
-                    e);
+            throw unreadable(e, scope);
         } finally {
             if (!isFilled) {
                 close();
             }
         }
+    }
+
+    static QueryFailedException unreadable(IOException e, QueryScope scope) {
+        LOG.log(Level.WARNING, "a query cannot read the lake: {0}", e.getMessage());
+        // The reason can name hosts, and files of other tenants.
+        return new QueryFailedException(FAILED,
+                "the lake cannot be read: " + (scope.visible() instanceof VisibleTenants.All
+                        ? OneLineText.of(e)
+                        : "Postgres, the catalog or the warehouse fails; the log of the node says why"),
+                e);
     }
 
     private void collectStaged() throws QueryFailedException, IOException {

@@ -8,6 +8,7 @@ import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.scan.LakeCache;
 import io.openwit.storage.lake.scan.LakeScanFile;
 import io.openwit.storage.lake.scan.LakeScanPlanner;
+import io.openwit.storage.search.TimeSlicer;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryInputFiles;
 import io.openwit.storage.sql.QueryScope;
@@ -65,6 +66,18 @@ public final class LakeQueryInputFinder implements QueryInputFiles.Finder {
             snapshot.fill();
         }
         return snapshot;
+    }
+
+    /// Its slices leave room in the cache for the other queries.
+    public TimeSlicer slicer() {
+        return new TimeSlicer(scope -> {
+            try {
+                return scan.plan(scope, List.of()).files().stream()
+                        .map(file -> new TimeSlicer.StoredFile(file.times(), file.bytes(), file.rows())).toList();
+            } catch (IOException e) {
+                throw LakeQueryInputFiles.unreadable(e, scope);
+            }
+        }, cache.maxBytes() / store.config.limits().queries(), store.config.queryTimeout(), store.clocks);
     }
 
     /// Begins to ask the other storage nodes for their staged batches.

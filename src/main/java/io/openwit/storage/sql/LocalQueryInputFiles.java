@@ -84,6 +84,18 @@ public final class LocalQueryInputFiles implements QueryInputFiles {
         return take(() -> new LocalQueryInputFiles(store, copies, scope, false));
     }
 
+    /// The Parquet files that a query would read. They are neither verified nor kept.
+    public static List<ParquetFileSummary> list(StorageOnDisk store, StagedRowCopies copies, QueryScope scope)
+            throws QueryFailedException {
+        try (FileVisibilityTracker.View view = store.catalogue.view(scope::needs);
+                LocalQueryInputFiles listed = new LocalQueryInputFiles(store, copies, scope, true)) {
+            listed.list(view);
+            return listed.files;
+        } catch (IOException e) {
+            throw cannotRead(e);
+        }
+    }
+
     private static LocalQueryInputFiles take(Supplier<LocalQueryInputFiles> empty) throws QueryFailedException {
         while (true) {
             LocalQueryInputFiles snapshot = empty.get();
@@ -136,7 +148,7 @@ public final class LocalQueryInputFiles implements QueryInputFiles {
             for (Map.Entry<Signal, QueryTimeRange> ofSignal : scope.needed().entrySet()) {
                 for (DayPartition partition : store.layout.partitions(tenant, ofSignal.getKey())) {
                     if (scope.needs(partition) && readsParquet) {
-                        add(store.parquet.list(partition, taken), ofSignal.getValue());
+                        add(partition, taken, ofSignal.getValue());
                     } else if (scope.needs(partition) && hasParquet(partition)) {
                         leavesOutParquet = true;
                         return;
@@ -155,8 +167,14 @@ public final class LocalQueryInputFiles implements QueryInputFiles {
         }
     }
 
-    private void add(List<ParquetFileSummary> found, QueryTimeRange times) throws QueryFailedException {
-        found.stream().filter(file -> ParquetViewSqlBuilder.isNeeded(file.times(), times)).forEach(files::add);
+    /// Any later day may have late rows, so only its known times spare a query of an old hour from listing it.
+    private void add(DayPartition partition, FileVisibilityTracker.View taken, QueryTimeRange times)
+            throws IOException, QueryFailedException {
+        Predicate<ParquetTimeRanges> isNeeded = own -> ParquetViewSqlBuilder.isNeeded(own, times);
+        if (store.catalogue.timesOf(partition).map(isNeeded::test).orElse(true)) {
+            store.parquet.list(partition, taken).stream().filter(file -> isNeeded.test(file.times()))
+                    .forEach(files::add);
+        }
         if (files.size() > MAX_FILES) {
             throw new QueryFailedException(
                     TOO_LARGE, "the query needs more than " + MAX_FILES + " files; limit its time");

@@ -3,6 +3,7 @@ package io.openwit.storage.sql;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.StagedBatchLocation;
+import io.openwit.storage.parquet.RowTimeColumns;
 import java.time.LocalDate;
 import java.util.HashMap;
 import java.util.List;
@@ -29,6 +30,12 @@ public record QueryTimeRange(Map<String, Period> periods) {
 
     public QueryTimeRange {
         periods = Map.copyOf(periods);
+    }
+
+    /// The rows that have happened in a period, which includes its ends.
+    public static QueryTimeRange ofRows(Signal signal, long fromNanos, long toNanos) {
+        String column = signal == Signal.LOGS ? ParquetViewSqlBuilder.EVENT_TIME : RowTimeColumns.of(signal).own();
+        return new QueryTimeRange(Map.of(column, new Period(fromNanos, toNanos)));
     }
 
     /// Whether the partition may have needed rows.

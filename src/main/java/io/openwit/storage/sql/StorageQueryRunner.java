@@ -12,6 +12,7 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.natives.NativeLoadFailureExplainer;
 import io.openwit.base.postgres.SqlWithParameters;
+import io.openwit.base.system.OperatingSystem;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.config.StorageConfig;
@@ -361,6 +362,9 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
         /// query touches take memory.
         private static final long STACK_BYTES = 64L << 20;
 
+        /// Clients get their answers first. The engine's threads inherit the value from the query that opens it.
+        private static final int NICENESS = 5;
+
         private final ThreadFactory threads;
 
         QueryThreads(Thread.Builder.OfPlatform threads) {
@@ -370,7 +374,10 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
         /// Returns when the query has ended, and throws what it has thrown. An interrupt is passed on to the query.
         <T> T run(Callable<T> query) throws QueryFailedException, IOException {
             FutureTask<T> task = new FutureTask<>(query);
-            Thread thread = threads.newThread(task);
+            Thread thread = threads.newThread(() -> {
+                OperatingSystem.CURRENT.lowerPriorityOfThread(NICENESS);
+                task.run();
+            });
             thread.start();
             awaitEnd(thread);
             return TaskWaiter.await(task, QueryFailedException.class);

@@ -2,6 +2,7 @@ package io.openwit.storage.files;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.BatchId;
@@ -97,6 +98,30 @@ class HistoryTest {
         assertThat(process.telemetry.metrics().storageCachedFiles.get()).isEqualTo(2);
     }
 
+    @Test
+    void aQueryOfAnOldHourListsOnlyTheLaterDaysThatHaveLateRows() throws Exception {
+        SimulatedDisk disk = history(30);
+        SteppedStore process = new SteppedStore(disk, config, clocks, 1);
+        long hour = ofDay(YEAR - 30).time();
+        QueryTimeRange old = QueryTimeRange.ofRows(Signal.LOGS, hour, hour + DAY / 24);
+        process.snapshot(old, VisibleTenants.ALL).close();
+        Arrival late = new Rows(YEAR, "acme", hour, 1).from("n1");
+        DayPartition later = new DayPartition(new TenantId("acme"), Signal.LOGS, LocalDate.parse("2026-12-31"));
+        try (FileVisibilityTracker.View earlier = process.store.catalogue.view(later::equals)) {
+            process.stage(new Arrival(late.metadata(), late.json(), late.sealed(), ofDay(YEAR - 1).time()));
+            SteppedStore.drain(process.converter);
+            assertThat(process.store.parquet.list(later, earlier)).as("a listing without the late row").hasSize(1);
+        }
+        // A query that lists this day fails.
+        disk.drop(SteppedStore.files(disk, process.store.layout.directory(
+                new DayPartition(later.tenant(), Signal.LOGS, later.day().minusDays(1)))).getFirst());
+
+        try (LocalQueryInputFiles snapshot = process.snapshot(old, VisibleTenants.ALL)) {
+            assertThat(process.bodies(snapshot)).containsExactly("335-0", "335-1", "365-0");
+        }
+        assertThatThrownBy(process::bodies).hasMessageContaining("would lack rows");
+    }
+
     /// Earlier releases did not keep their index.
     @Test
     void withoutItsIndexStorageStartsAtOnceAndStillKnowsEveryBatch() throws Exception {
@@ -137,7 +162,7 @@ class HistoryTest {
 
         for (int day = 0; day < 2 * ParquetMetadataCache.MAX_FILES; day++) {
             DayPartition partition = new DayPartition(new TenantId("acme"), Signal.LOGS, LocalDate.ofEpochDay(day));
-            cache.put(new ParquetFileSummary(Path.of("/" + day), partition, 1, 1, 0, List.of(), times, true, true));
+            cache.put(new ParquetFileSummary(Path.of("/" + day), partition, 1, 1, 1, 0, List.of(), times, true, true));
         }
 
         assertThat(telemetry.metrics().storageCachedFiles.get()).isEqualTo(ParquetMetadataCache.MAX_FILES);

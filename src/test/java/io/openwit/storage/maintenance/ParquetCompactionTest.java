@@ -338,7 +338,7 @@ class ParquetCompactionTest {
     private static ParquetFileSummary file(int number, long bytes, int ranges, int groups) {
         DayPartition partition = new DayPartition(new TenantId("acme"), Signal.LOGS, LocalDate.of(2026, 1, 1));
         Path path = Path.of("/parquet/" + partition, StagingFileSnapshot.stem(number) + ".parquet");
-        return new ParquetFileSummary(path, partition, bytes, ranges, groups, List.of(),
+        return new ParquetFileSummary(path, partition, bytes, 1, ranges, groups, List.of(),
                 new ParquetTimeRanges(true, Map.of()), true,
                 true);
     }

@@ -238,6 +238,25 @@ class LakeQueryTest {
     }
 
     @Test
+    void aQueryOfAnOldHourReadsTheManifestOfALaterDayOnlyOnce() throws Exception {
+        String hour = COUNT + " where event_time between '2026-01-01' and '2026-01-01 01:00'";
+        put(s1, new SteppedStore.Rows(1, "acme", SealedLogs.MIDNIGHT + DAY, ROWS).from("n1"));
+        s1.convertAll();
+        nodes.lake.commit();
+        List<Path> ofLaterDay = RunningStorage.files(dir, "-m0.avro");
+        assertThat(s1.number(hour)).isZero();
+        // The batch begins on the day of the query, and ends on the next.
+        put(s1, new SteppedStore.Rows(2, "acme", SealedLogs.MIDNIGHT - 1, ROWS).from("n1"));
+        s1.convertAll();
+        nodes.lake.commit();
+
+        Files.delete(ofLaterDay.getFirst());
+
+        assertThat(s1.number(COUNT + " where event_time between '2025-12-31' and '2025-12-31 23:59:59.999999999'"))
+                .isEqualTo(1);
+    }
+
+    @Test
     void onlyFilesOfTheNeededTimesAndTenantsAreDownloaded() throws Exception {
         List<Long> times = List.of(SealedLogs.MIDNIGHT - DAY, SealedLogs.MIDNIGHT, SealedLogs.MIDNIGHT + DAY / 2);
         for (int i = 0; i < times.size(); i++) {

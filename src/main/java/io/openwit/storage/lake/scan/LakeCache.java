@@ -182,6 +182,10 @@ public final class LakeCache implements Stepper {
         disk.createUnsyncedDirectories(directory);
     }
 
+    public long maxBytes() {
+        return maxBytes;
+    }
+
     /// Downloads the files that are not in the cache. The caller closes the result.
     ///
     /// @param deadlineNanos monotonic time at which the query has taken too long

@@ -41,6 +41,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -74,6 +75,7 @@ public final class LakeScanPlanner {
     private final Lake lake;
     private final Executor threads;
     private final Clocks clocks;
+    private final LakeDayTimes dayTimes = new LakeDayTimes();
 
     /// @param files have the needed rows of all batches that were published at one moment, and rows of other tenants
     /// @param claimed the names that were claimed at the same moment
@@ -167,13 +169,16 @@ public final class LakeScanPlanner {
     }
 
     /// The needed files of the table's snapshot.
-    private static List<LakeScanFile> committed(LakeTable table, QueryTimeRange needed, VisibleTenants visible)
+    private List<LakeScanFile> committed(LakeTable table, QueryTimeRange needed, VisibleTenants visible)
             throws IOException, QueryFailedException {
         List<NestedField> times = table.iceberg().schema().columns().stream()
                 .filter(column -> column.name().endsWith(LakeTableColumns.NANOS_SUFFIX))
                 .toList();
+        Function<DataFile, LakeScanFile> described = entry -> LakeScanFile.of(table.signal(),
+                ObjectUrl.parse(entry.location()), entry.fileSizeInBytes(), entry.recordCount(),
+                boundsOf(entry, times));
         Expression filter = Expressions.and(
-                Expressions.greaterThanOrEqual(LakeTableColumns.BATCH_DAY, needed.firstDay(table.signal()).toString()),
+                dayTimes.daysFor(table, needed, described.andThen(LakeScanFile::times)),
                 visible instanceof VisibleTenants.Only only
                         ? Expressions.in(LakeTableColumns.TENANT, only.tenants().stream().map(TenantId::value).toList())
                         : Expressions.alwaysTrue());
@@ -183,10 +188,7 @@ public final class LakeScanPlanner {
                 .includeColumnStats(times.stream().map(NestedField::name).toList())
                 .planFiles()) {
             for (FileScanTask task : tasks) {
-                DataFile entry = task.file();
-                LakeScanFile file =
-                        LakeScanFile.of(table.signal(), ObjectUrl.parse(entry.location()), entry.fileSizeInBytes(),
-                                entry.recordCount(), boundsOf(entry, times));
+                LakeScanFile file = described.apply(task.file());
                 if (ParquetViewSqlBuilder.isNeeded(file.times(), needed)) {
                     checkReadable(task, table.signal());
                     files.add(file);
