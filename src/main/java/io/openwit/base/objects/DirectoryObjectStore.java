@@ -7,6 +7,7 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -23,6 +25,9 @@ import java.util.UUID;
 
 /// Objects as files. Several nodes may share a directory, if its file system renames atomically.
 final class DirectoryObjectStore implements ObjectStore {
+    /// After this many tries to create a file in a directory that vanishes, the put fails.
+    private static final int MAX_CREATE_ATTEMPTS = 10;
+
     private final Disk disk = new FileSystemDisk();
 
     private static Path pathOf(ObjectUrl url) {
@@ -35,9 +40,8 @@ final class DirectoryObjectStore implements ObjectStore {
         Path directory = Objects.requireNonNull(file.getParent());
         Path draft = directory.resolve("." + UUID.randomUUID() + Disk.DRAFT_SUFFIX);
         try {
-            disk.createDirectories(directory);
-            try (InputStream in = content.source().open()) {
-                Files.copy(in, draft);
+            try (OutputStream out = create(directory, draft); InputStream in = content.source().open()) {
+                in.transferTo(out);
             }
             try (DiskFile written = disk.open(draft)) {
                 written.force();
@@ -49,6 +53,20 @@ final class DirectoryObjectStore implements ObjectStore {
         } finally {
             if (disk.exists(draft)) {
                 disk.delete(draft);
+            }
+        }
+    }
+
+    /// Tries again if a concurrent [#delete] removes the directory while it is empty.
+    private OutputStream create(Path directory, Path file) throws IOException {
+        for (int attempt = 1;; attempt++) {
+            try {
+                disk.createDirectories(directory);
+                return Files.newOutputStream(file, StandardOpenOption.CREATE_NEW);
+            } catch (NoSuchFileException | FileAlreadyExistsException e) {
+                if (attempt == MAX_CREATE_ATTEMPTS) {
+                    throw e;
+                }
             }
         }
     }
@@ -95,7 +113,23 @@ final class DirectoryObjectStore implements ObjectStore {
     public void delete(ObjectUrl url) throws IOException {
         Path file = pathOf(url);
         if (Files.deleteIfExists(file)) {
-            disk.syncDirectory(Objects.requireNonNull(file.getParent()));
+            syncAndRemoveEmptyPartitions(Objects.requireNonNull(file.getParent()));
+        }
+    }
+
+    /// Each day brings new directories named `KEY=VALUE`, which would stay for ever. Their removal is best effort.
+    private void syncAndRemoveEmptyPartitions(Path directory) throws IOException {
+        boolean isRemoved;
+        try {
+            disk.syncDirectory(directory);
+            isRemoved = String.valueOf(directory.getFileName()).contains("=") && !Files.isSymbolicLink(directory)
+                    && directory.toFile().delete();
+        } catch (NoSuchFileException _) {
+            // A concurrent delete has removed the directory.
+            isRemoved = true;
+        }
+        if (isRemoved) {
+            syncAndRemoveEmptyPartitions(Objects.requireNonNull(directory.getParent()));
         }
     }
 }
