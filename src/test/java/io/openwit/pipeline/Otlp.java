@@ -89,7 +89,7 @@ public final class Otlp {
         return request.toByteArray();
     }
 
-    private static Resource resource(String service) {
+    static Resource resource(String service) {
         return Resource.newBuilder()
                 .addAttributes(KeyValue.newBuilder()
                         .setKey("service.name")
