@@ -88,12 +88,13 @@ export function openFind(root, {id = '', span, at, whole, ...filter}, visit) {
   if (!visit.flow.has.storage) {
     show(data, empty('This node has no storage', 'Only a node with storage can find logs and traces.'));
     if (traceId) {
-      visit.attempt(() => showSent(sent, traceId, [], visit), failedIn(sent));
+      visit.attempt(() => showSent(sent, traceId, {batches: []}, visit), failedIn(sent));
     }
   } else if (traceId) {
     const showAll = async () => {
-      const ids = await showTrace(data, {...filter, traceId, id, span, at, whole}, visit);
-      await Promise.all([showBatches(batches, ids, visit), ids.length > 0 && showSent(sent, traceId, ids, visit)]);
+      const found = await showTrace(data, {...filter, traceId, id, span, at, whole}, visit);
+      const ids = found.batches;
+      await Promise.all([showBatches(batches, ids, visit), ids.length > 0 && showSent(sent, traceId, found, visit)]);
     };
     visit.attempt(showAll, failedIn(data));
   } else {

@@ -26,7 +26,8 @@ export const LOGS = {
   shown: 'service_name, severity_text, body, event_name',
   entries: 'map_entries(attributes)',
   text: 'body',
-  texts: ['body', `concat(service_name, severity_text, event_name, ${valuesOf('attributes')})`],
+  texts: ['body', valuesOf('attributes')],
+  names: ['service_name', 'severity_text', 'event_name'],
   columns: LOG_COLUMNS,
   columnsAsSql: 'service_name, severity_text, body, trace_id, attributes',
 };
@@ -42,10 +43,8 @@ export const SPANS = {
   shown: `service_name, ${SPAN_STATUS}, name, status_message`,
   entries: 'list_concat(map_entries(attributes), flatten(list_transform(events, lambda v: map_entries(v.attributes))))',
   text: 'name',
-  texts: [
-    `concat(service_name, ${SPAN_STATUS}, name, status_message, ${valuesOf('attributes')})`,
-    `array_to_string(list_transform(events, lambda v: ${valuesOf('v.attributes')}), ' ')`,
-  ],
+  texts: [valuesOf('attributes'), `array_to_string(list_transform(events, lambda v: ${valuesOf('v.attributes')}), '')`],
+  names: ['service_name', SPAN_STATUS, 'name', 'status_message'],
   columns: `start_time as time, 'traces' as signal, tenant, service_name as service, ${SPAN_SEVERITY} as severity,
     ${SPAN_STATUS} as severity_text, concat_ws(': ', name, nullif(status_message, '')) as text,
     trace_id, span_id, batch_id, attributes, events, resource`,

@@ -9,8 +9,11 @@ const MAX_BATCHES = 50;
 const HOUR_MILLIS = 3_600_000;
 const LEVELS = {sent: 'ok', partly_sent: 'warn', left_out: 'warn', rejected: 'bad', unknown: ''};
 
-/** @param batches the ids of the trace's batches; without them the node searches the last hour of its archive */
-export async function showSent(root, traceId, batches, visit) {
+/**
+ * @param batches the ids of the trace's batches; without them the node searches the last hour of its archive
+ * @param isCut whether the trace may have further batches
+ */
+export async function showSent(root, traceId, {batches, isCut}, visit) {
   if (!visit.flow.has.wal || (await api.get('caps', {}, visit.signal)).outputs.length === 0) {
     return;
   }
@@ -19,17 +22,17 @@ export async function showSent(root, traceId, batches, visit) {
   await visit.attempt(
     async () => {
       const found = await api.scan('sent', body, {trace: traceId}, visit.signal, onWait);
-      show(root, outputs(found, traceId, found.other_batches + Math.max(0, batches.length - MAX_BATCHES)));
+      show(root, outputs(found, traceId, found.other_batches + Math.max(0, batches.length - MAX_BATCHES), isCut));
     },
     error => show(root, panel('Outputs', failure(error))),
   );
 }
 
-function outputs({rows, from, to, outputs: all}, traceId, otherBatches) {
+function outputs({rows, from, to, outputs: all}, traceId, otherBatches, isCut) {
   const lacking = all.find(each => each.left_out > 0)?.output;
-  // A batch that is not counted here may have arrived at another time.
-  const margin = otherBatches > 0 ? HOUR_MILLIS : HOUR_MILLIS / 60;
-  const [first, last] = [Date.parse(from) - margin, Date.parse(to) + margin];
+  const hasTimes = rows > 0 && otherBatches === 0 && !isCut;
+  const moved = (time, hours) => new Date(Date.parse(time) + hours * HOUR_MILLIS).toISOString();
+  const times = hasTimes ? ` \\\n  --from ${moved(from, -1)} --to ${moved(to, 1)}` : '';
   const count = (title, name) => [title, each => format.count(each[name]), 'number'];
   const columns = [
     ['Output', each => each.output],
@@ -44,10 +47,9 @@ function outputs({rows, from, to, outputs: all}, traceId, otherBatches) {
     rows > 0 ? table(columns, all) : h('p.muted', "This node's archive has no recent row of this trace."),
     otherBatches > 0 &&
       h('p.note.warn', `${format.plural(otherBatches, 'batch', 'batches')} of the trace are not counted here.`),
-    lacking &&
-      code(
-        `openwit archive restore DATA_DIR --config FILE --output ${lacking} --left-out --trace ${traceId} \\\n` +
-          `  --from ${new Date(first).toISOString()} --to ${new Date(last).toISOString()}`,
-      ),
+    lacking && [
+      code(`openwit archive restore DATA_DIR --config FILE --output ${lacking} --left-out --trace ${traceId}${times}`),
+      hasTimes && h('p.muted', 'The command covers an hour before and after these rows.'),
+    ],
   );
 }

@@ -38,9 +38,9 @@ async function fetchRows(found, statementOf, limit, signal) {
   return all;
 }
 
-/** Returns the ids of the trace's batches. */
+/** Returns the ids of the trace's batches, and whether it may have further ones. */
 export async function showTrace(root, asked, {signal}) {
-  const {id, span, from, to, whole} = asked;
+  const {id, span, whole} = asked;
   const steps = await locate(root, asked, signal);
   const ofSpans = where => `select ${SPAN_COLUMNS} from traces where ${where} order by start_time`;
   const ofLogs = where => `select ${LOG_COLUMNS} from logs where ${where} order by event_time`;
@@ -48,12 +48,13 @@ export async function showTrace(root, asked, {signal}) {
   const logs = await fetchRows(steps.flatMap(step => step.logs), ofLogs, MAX_LOGS, signal);
   const {searched, is_partial: isPartial} = steps.at(-1);
   const all = [...spans.rows, ...logs.rows];
-  const further = !whole && h('a', {href: link('find', {id, span, from, to, whole: true})}, 'Search further');
+  const warnings = notes(...steps, spans, logs);
+  const further = !whole && h('a', {href: link('find', {id, span, whole: true})}, 'Search all time');
   const counted = ({rows}, limit, noun) =>
     `${rows.length === limit ? 'The first ' : ''}${format.plural(rows.length, noun)}`;
   show(
     root,
-    notes(...steps, spans, logs),
+    warnings,
     all.length === 0
       ? empty(
           `Storage has no row of this trace ${searched}`,
@@ -69,5 +70,6 @@ export async function showTrace(root, asked, {signal}) {
         logs.rows.map(row => rowLine(row)),
       ),
   );
-  return [...new Set(all.map(row => row.batch_id))];
+  const isCut = spans.rows.length === MAX_SPANS || logs.rows.length === MAX_LOGS || warnings.length > 0;
+  return {batches: [...new Set(all.map(row => row.batch_id))], isCut};
 }

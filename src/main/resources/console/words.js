@@ -12,6 +12,11 @@ const CHARS_BEFORE_MATCH = 40;
 const EXCERPT_CHARS = 200;
 const MAX_PIECE_CHARS = 32;
 
+/** More terms are not tested twice, because a statement has a limit for its brackets. */
+const MAX_QUICK_TERMS = 4;
+
+const lower = term => `lower(${literal(term.text)})`;
+
 const escaped = text => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 const patternOf = (texts, flags) => new RegExp(`(${texts.map(escaped).join('|')})`, flags);
 
@@ -40,17 +45,20 @@ const searchedText = columns => `lower(array_to_string(list_concat([${columns}],
  * `i`, because `lower` makes that of a dotted capital, and a regular expression does not. It does not begin with `s`
  * or `k`, which have a third form in Unicode, so that the engine could not search for its first letters.
  */
-function quickCondition(terms, texts) {
+function quickCondition(terms, texts, names) {
   const [{piece, key}] = terms
     .flatMap(term => (term.value ?? term.text).split(/[: iİ][sk]*|^[sk]+/i).map(each => ({piece: each, key: term.key})))
     .sort((a, b) => b.piece.length - a.piece.length);
-  const pattern = literal(`(?i)${escaped([...piece].slice(0, MAX_PIECE_CHARS).join(''))}`);
-  const all = key ? [...texts, valuesOf('resource')] : texts;
-  return `(${all.map(text => `regexp_matches(${text}, ${pattern})`).join('\n  or ')})`;
+  const text = [...piece].slice(0, MAX_PIECE_CHARS).join('');
+  const pattern = literal(`(?i)${escaped(text)}`);
+  return [
+    ...(key ? [...texts, valuesOf('resource')] : texts).map(each => `regexp_matches(${each}, ${pattern})`),
+    ...names.map(each => `contains(lower(${each}), ${lower({text})})`),
+  ].join('\n  or ');
 }
 
 /** SQL for the values of a map as one text. */
-export const valuesOf = map => `array_to_string(map_values(${map}), ' ')`;
+export const valuesOf = map => `array_to_string(map_values(${map}), '')`;
 
 /** SQL on `searched` and `entries`. A term with a key also matches as text, because a body may have `user=ann`. */
 function exactCondition({text, key, isWhole, value}) {
@@ -69,11 +77,12 @@ function exactCondition({text, key, isWhole, value}) {
  * its place.
  *
  * @param text the column in which most words are found
- * @param texts together they have everything in which a word is looked up, and may have more
+ * @param texts with the short `names`, they have everything in which a word is looked up, and may have more
  */
-export const conditionOf = (terms, {text, texts, shown, entries}) => `case
-  when ${quickCondition(terms, texts)} then case
-  when ${terms.map(term => `contains(lower(${text}), lower(${literal(term.text)}))`).join(' and ')} then true
+export const conditionOf = (terms, {text, texts, names, shown, entries}) => `case
+  when ${quickCondition(terms, texts, names)} then case
+  when ${terms.length <= MAX_QUICK_TERMS && terms.map(term => `contains(lower(${text}), ${lower(term)})`).join(' and ')}
+  then true
   else list_transform([${entries}], lambda entries: list_transform([${searchedText(shown)}], lambda searched:
   ${terms.map(exactCondition).join('\n  and ')})[1])[1] end end`;
 

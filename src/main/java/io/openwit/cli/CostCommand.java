@@ -43,7 +43,7 @@ import picocli.CommandLine.Option;
         })
 final class CostCommand extends Subcommand {
     /// A core reads so many rows in about 15 seconds.
-    private static final long QUICK_ROWS = 3_000_000;
+    private static final long LONG_SCAN_ROWS = 1_000_000;
 
     /// The heap that one thread may need for its traces and its part of the sent record.
     private static final long THREAD_BYTES = 384L << 20;
@@ -71,7 +71,8 @@ final class CostCommand extends Subcommand {
     private @Nullable String forward;
 
     @Option(names = "--sample",
-            description = "Estimates the figures within seconds, from up to " + CostScan.SAMPLE_ROWS + " rows.")
+            description = "Estimates the figures within seconds, if there are more than " + CostScan.QUICK_ROWS
+                    + " rows.")
     private boolean samples;
 
     @Option(names = "--format", paramLabel = "FORMAT", description = "text or json. Default: text.")
@@ -89,7 +90,7 @@ final class CostCommand extends Subcommand {
             ScannedArchive archive =
                     archiveOptions.scanned(new BadSectorTolerantDisk(new FileSystemDisk()), store, Optional.empty());
             CostScan.Request request = new CostScan.Request(
-                    part, tried, samples ? CostScan.SAMPLE_ROWS : Long.MAX_VALUE, OutputSampling.Context.MAX_IDS);
+                    part, tried, samples ? CostScan.QUICK_ROWS : Long.MAX_VALUE, OutputSampling.Context.MAX_IDS);
             report = run(new CostScan(archive, request, new SplittableRandom(), new SystemClocks()), bar)
                     .with(List.of(), notes);
         } catch (IOException e) {
@@ -107,7 +108,7 @@ final class CostCommand extends Subcommand {
     private CostReport run(CostScan scan, ProgressBar bar) throws IOException {
         Runtime runtime = Runtime.getRuntime();
         int threads = Math.clamp(runtime.maxMemory() / THREAD_BYTES, 1, runtime.availableProcessors());
-        if (scan.rowsToRead() > threads * QUICK_ROWS) {
+        if (scan.rowsToRead() > threads * LONG_SCAN_ROWS) {
             tell(String.format(Locale.ROOT, "reading %,d rows twice; --sample gives estimates within seconds",
                     scan.rowsToRead()));
         }

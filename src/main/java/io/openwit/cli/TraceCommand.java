@@ -76,7 +76,7 @@ final class TraceCommand extends AdminClientCommand {
     @Option(names = "--to", paramLabel = "TIME", description = "Searches up to this time.")
     private @Nullable String to;
 
-    @Option(names = "--whole", description = "Searches all of the time, for a trace with long pauses.")
+    @Option(names = "--whole", description = "Reads all time from --from to --to, for a trace with long pauses.")
     private boolean isWhole;
 
     @Parameters(paramLabel = "ID", description = "The id of the trace, or a traceparent header.")
@@ -97,7 +97,7 @@ final class TraceCommand extends AdminClientCommand {
             throw CommandException.failed("storage has no span and no log of the trace " + id.strip() + " " + searched);
         }
         if (steps.getLast().isPartial()) {
-            tell("note: these are the trace's rows " + searched + (isWhole ? "" : "; --whole searches further"));
+            tell("note: these are the trace's rows " + searched + (isWhole ? "" : "; --whole without times finds all"));
         }
         String text = new TraceWaterfall(spans, logs, showsStacks).text();
         System.out.writeBytes(TerminalEscaper.lines(text).getBytes(UTF_8));

@@ -166,6 +166,7 @@ class ConsoleTest {
                 saveInBothThemes("flow-with-output");
                 browser.run("open", capping.url("admin", "/") + "#/find?id=" + TRACE);
                 browser.sees(".badge", "partly confirmed");
+                assertThat(browser.sees("pre", "--left-out")).contains("--from ", "--to ");
 
                 for (int call = 0; call < 2; call++) {
                     assertThat(
@@ -342,6 +343,8 @@ class ConsoleTest {
             assertThat(browser.sees("h2", "log record")).as(search.getKey()).startsWith(search.getValue() + " log");
             assertThat(marks(".row:first-child summary")).as(search.getKey()).isNotEmpty();
         }
+        open("find?" + THAT_DAY + "&words=" + "order+".repeat(300), OPERATOR);
+        browser.sees("h2", "250 log records");
         open("find?" + THAT_DAY + "&words=f41c", OPERATOR);
         browser.sees(".empty", "*:");
     }

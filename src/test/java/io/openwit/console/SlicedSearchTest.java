@@ -68,9 +68,16 @@ class SlicedSearchTest {
         sendSpan(0xb, "start", 600);
         sendSpan(0xb, "start", 4_200);
         sendSpan(0xd, "end", 900);
+        // The root of e begins long before its child.
+        sendSpan(0xe, "start", 1_300);
+        sendSpan(0xe, "start", 2_000);
+        awaitLake();
+        browser = new ConsoleBrowser();
+    }
+
+    private static void awaitLake() {
         node.awaitDone("handoff", LIMIT);
         await().atMost(LIMIT).until(() -> node.metric("openwit_storage_pending_rows") == 0);
-        browser = new ConsoleBrowser();
     }
 
     private static void sendLogs(int minute, Random random) throws Exception {
@@ -92,8 +99,9 @@ class SlicedSearchTest {
     private static void sendSpan(int trace, String time, int second) throws Exception {
         post("traces", "application/json", """
                 {"resourceSpans": [{"scopeSpans": [{"spans": [
-                  {"traceId": "%032x", "spanId": "%016x", "name": "step", "%sTimeUnixNano": "%d000000000"}]}]}]}"""
-                .formatted(trace, second, time, FIRST.getEpochSecond() + second));
+                  {"traceId": "%032x", "spanId": "%016x", "parentSpanId": "%s", "name": "step",
+                   "%sTimeUnixNano": "%d000000000"}]}]}]}"""
+                .formatted(trace, second, trace == 0xe && second > 1_300 ? "%016x".formatted(1_300) : "", time, FIRST.getEpochSecond() + second));
     }
 
     private static void post(String signal, String type, String body) throws Exception {
@@ -157,6 +165,33 @@ class SlicedSearchTest {
     }
 
     @Test
+    void aRootThatHasBegunLongBeforeItsChildIsFound() throws Exception {
+        Ended found = ask(0, "trace", "e", "--from", at(1_990));
+
+        assertThat(found.out()).startsWith("2 spans");
+        assertThat(found.errors()).contains("has begun before the time that was read");
+    }
+
+    @Test
+    void logsThatExceedTheCacheLeaveTheSpansWithAWarning() throws Exception {
+        int dayBefore = -86_400;
+        byte[] noise = new byte[50_000];
+        Random random = new Random(Effort.SEED);
+        for (int file = 0; file < 30; file++) {
+            random.nextBytes(noise);
+            post("logs", "application/x-ndjson", "{\"time\": \"%s\", \"message\": \"%s\"}"
+                    .formatted(at(10 * dayBefore), HexFormat.of().formatHex(noise)));
+        }
+        sendSpan(0xf, "start", 10 * dayBefore);
+        awaitLake();
+
+        Ended found = ask(0, "trace", "f");
+
+        assertThat(found.out()).startsWith("1 span ");
+        assertThat(found.errors()).contains("some logs were not searched", "only a larger cache helps");
+    }
+
+    @Test
     void aTraceSaysWhichTimeWasSearched() throws Exception {
         Ended part = ask(0, "trace", "b", "--from", at(4_000));
 
@@ -174,7 +209,7 @@ class SlicedSearchTest {
 
         browser.sees("main", "These are the trace's rows from");
         assertThat(browser.run("url").asText()).contains("at=" + at(0).substring(0, 10));
-        browser.clicks("text=Search further");
+        browser.clicks("text=Search all time");
         browser.sees("h2", "2 spans");
     }
 

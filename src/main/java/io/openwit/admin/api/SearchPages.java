@@ -19,7 +19,7 @@ import java.util.Optional;
 /// Answers `/api/slices` and `/api/trace`. Thread-safe.
 public record SearchPages(SqlQueryPage sql, TimeSlicer slicer, Clocks clocks) {
     /// The first slice is small, so that a search shows its first rows at once.
-    private static final long FIRST_BYTES = TimeSlicer.MAX_BYTES / 16;
+    private static final long FIRST_BYTES = TimeSlicer.USUAL_BYTES / TimeSlicer.MAX_GROWTH;
 
     private record Slices(List<TimeSlice> slices) {}
 

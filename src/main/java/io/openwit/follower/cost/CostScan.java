@@ -43,8 +43,11 @@ import java.util.random.RandomGenerator;
 ///
 /// Owned by one thread, and used for one run.
 public final class CostScan {
-    /// Both passes over a sample of up to this size take a few seconds.
-    public static final long SAMPLE_ROWS = 200_000;
+    /// Both passes over so many rows take a few seconds.
+    public static final long QUICK_ROWS = 200_000;
+
+    /// A sample has fewer, because it opens a batch for each run.
+    private static final long SAMPLE_ROWS = 60_000;
 
     private static final int MAX_MISSING_LINES = 20;
 
@@ -217,8 +220,8 @@ public final class CostScan {
         lacked.notReached().ifPresent(notes::add);
         if (isSampled) {
             notes.add(String.format(Locale.ROOT, "All figures are estimates from %.3g %% of the rows. Such a sample"
-                    + " can miss rare errors and series, and its figures for `cap`, `keep_traces` and `drop_traces`"
-                    + " are rough. `openwit cost` without `--sample` reads all rows.", 100 / scale));
+                    + " can miss rare errors, series and very large rows. It overstates what `keep_traces` saves, and is"
+                    + " rough for `cap` and `drop_traces`. `openwit cost` without `--sample` reads all rows.", 100 / scale));
         }
         if (logsWithoutLevel > 0) {
             notes.add(String.format(Locale.ROOT, "Logs without a level: %,d. They may be errors, so the suggestions"

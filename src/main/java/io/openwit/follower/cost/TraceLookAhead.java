@@ -6,12 +6,16 @@ import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.ScannedArchive;
 import io.openwit.follower.traces.PredictedTraces;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.DecodedColumn;
+import io.openwit.wire.condition.Condition;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -69,16 +73,26 @@ final class TraceLookAhead implements Closeable {
         Set<String> columns = new HashSet<>();
         traces.forEach(each -> columns.addAll(each.columns(joined.tenant(), joined.signal())));
         DecodedBatchRows rows = columns.isEmpty() ? null : joined.open(columns::contains);
+        // The suggestions have the same costly conditions.
+        Map<Condition, BitSet> met = new HashMap<>();
         for (PredictedTraces each : traces) {
             if (rows != null && !each.columns(joined.tenant(), joined.signal()).isEmpty()) {
                 for (ArchiveScan.Part part : joined.parts()) {
                     // A sample has only some rows of a large batch.
                     BitSet own = part.among(joined.rows());
                     each.note(rows, Math.max(0, own.nextSetBit(0)), own.length(), part.batch().id().node(),
-                            joined.tenant(), part.batch().arrivalNanos());
+                            joined.tenant(), part.batch().arrivalNanos(),
+                            condition -> met.computeIfAbsent(condition, _ -> meeting(condition, joined, rows))::get);
                 }
             }
         }
+    }
+
+    private static BitSet meeting(Condition condition, ArchiveScan.Joined joined, DecodedBatchRows rows) {
+        BitSet met = new BitSet();
+        DecodedColumn ids = rows.column("trace_id");
+        joined.rows().stream().filter(row -> !ids.isNull(row)).filter(condition.on(rows)).forEach(met::set);
+        return met;
     }
 
     @Override

@@ -6,11 +6,14 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.condition.Condition;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
@@ -58,8 +61,11 @@ public final class PredictedTraces {
     }
 
     /// Takes one batch: the rows from `from` to before `end`.
-    public void note(DecodedBatchRows rows, int from, int end, NodeId node, TenantId tenant, long arrivalNanos) {
-        finders.computeIfAbsent(node, _ -> newFinder.get()).find(rows, from, end, tenant, arrivalNanos,
+    ///
+    /// @param tests says which of the rows with a trace id meet a condition
+    public void note(DecodedBatchRows rows, int from, int end, NodeId node, TenantId tenant, long arrivalNanos,
+            Function<Condition, IntPredicate> tests) {
+        finders.computeIfAbsent(node, _ -> newFinder.get()).find(rows, from, end, tenant, arrivalNanos, tests,
                 (id, _) -> isFull |= !kept.add(id, arrivalNanos + KeptTraceGate.KEPT_NANOS));
     }
 

@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongUnaryOperator;
 import java.util.random.RandomGenerator;
@@ -71,20 +72,25 @@ final class TraceIdFinder {
 
     /// Looks at the rows from `from` to before `end`.
     void find(DecodedBatchRows rows, int from, int end, TenantId tenant, long arrivalNanos, Found found) {
+        find(rows, from, end, tenant, arrivalNanos, condition -> condition.on(rows), found);
+    }
+
+    /// @param tests says which of the rows meet a condition
+    void find(DecodedBatchRows rows, int from, int end, TenantId tenant, long arrivalNanos,
+            Function<Condition, IntPredicate> tests, Found found) {
         Condition keeps = sampler.keeping().get(rows.signal());
         if (keeps != null) {
-            find(rows, from, end, keeps, sampler.perMinute().isEmpty() ? found
+            find(rows, from, end, tests.apply(keeps), sampler.perMinute().isEmpty() ? found
                     : limited(rows.column(SERVICE), tenant, arrivalNanos, found));
         }
         Condition drops = dropping.get(rows.signal());
         if (drops != null) {
             LongUnaryOperator dropped = DroppedTraceFilter.idsOf(rows);
-            find(rows, from, end, drops, (id, row) -> found.take(dropped.applyAsLong(id), row));
+            find(rows, from, end, tests.apply(drops), (id, row) -> found.take(dropped.applyAsLong(id), row));
         }
     }
 
-    private static void find(DecodedBatchRows rows, int from, int end, Condition condition, Found found) {
-        IntPredicate isMet = condition.on(rows);
+    private static void find(DecodedBatchRows rows, int from, int end, IntPredicate isMet, Found found) {
         DecodedColumn traces = rows.column(TRACE);
         long last = 0;
         for (int row = from; row < end; row++) {

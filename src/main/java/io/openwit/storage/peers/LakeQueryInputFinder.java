@@ -68,7 +68,7 @@ public final class LakeQueryInputFinder implements QueryInputFiles.Finder {
         return snapshot;
     }
 
-    /// Its slices leave room in the cache for the other queries.
+    /// Its slices are quick to download, and leave room in the cache for the other queries.
     public TimeSlicer slicer() {
         return new TimeSlicer(scope -> {
             try {
@@ -77,7 +77,8 @@ public final class LakeQueryInputFinder implements QueryInputFiles.Finder {
             } catch (IOException e) {
                 throw LakeQueryInputFiles.unreadable(e, scope);
             }
-        }, cache.maxBytes() / store.config.limits().queries(), store.config.queryTimeout(), store.clocks);
+        }, Math.min(TimeSlicer.USUAL_BYTES, cache.maxBytes() / store.config.limits().queries()),
+                store.config.queryTimeout(), store.clocks);
     }
 
     /// Begins to ask the other storage nodes for their staged batches.

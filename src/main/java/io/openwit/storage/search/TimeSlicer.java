@@ -21,7 +21,10 @@ import java.util.Map;
 /// slice slower. Thread-safe.
 public final class TimeSlicer {
     /// About two million logs.
-    public static final long MAX_BYTES = 256L << 20;
+    public static final long USUAL_BYTES = 256L << 20;
+
+    /// The slices grow up to so many times the first one.
+    public static final int MAX_GROWTH = 16;
 
     /// A row counts at least so much, however well it compresses, and a file counts this much more for being opened.
     private static final long ROW_BYTES = 128;
@@ -47,10 +50,10 @@ public final class TimeSlicer {
 
     private record Weight(TimeSlice time, long bytes) {}
 
-    /// @param maxBytes of a slice, if less than [#MAX_BYTES]
+    /// @param maxBytes of any slice
     public TimeSlicer(Lister lister, long maxBytes, Duration timeout, Clocks clocks) {
         this.lister = lister;
-        this.maxBytes = Math.min(maxBytes, MAX_BYTES);
+        this.maxBytes = maxBytes;
         this.timeout = timeout;
         this.clocks = clocks;
     }
@@ -58,20 +61,21 @@ public final class TimeSlicer {
     public static TimeSlicer onDisk(StorageOnDisk store, StagedRowCopies copies) {
         return new TimeSlicer(scope -> LocalQueryInputFiles.list(store, copies, scope).stream()
                 .map(file -> new StoredFile(file.times(), file.bytes(), file.rows())).toList(),
-                MAX_BYTES, store.config.queryTimeout(), store.clocks);
+                Long.MAX_VALUE, store.config.queryTimeout(), store.clocks);
     }
 
     /// The newest slices of a time, the newest first. The caller asks again for the time before the last one.
     ///
-    /// @param firstBytes the size of the first slice; the next ones grow up to the limit
+    /// @param firstBytes the size of the first slice; the next ones grow
     /// @return none only if the time is empty
     public List<TimeSlice> slices(Signal signal, TimeSlice time, VisibleTenants visible, long firstBytes)
             throws QueryFailedException {
         long newest = Math.min(time.to(), clocks.wallNanos() / TimeSlice.SECOND_NANOS);
+        long largest = Math.min(MAX_GROWTH * firstBytes, maxBytes);
         long seconds = FIRST_SECONDS;
         TimeSlice listed = time.since(newest - seconds);
         List<Weight> files = weigh(signal, listed, visible);
-        while (!listed.equals(time) && files.stream().mapToLong(Weight::bytes).sum() < maxBytes) {
+        while (!listed.equals(time) && files.stream().mapToLong(Weight::bytes).sum() < Math.min(USUAL_BYTES, largest)) {
             seconds *= GROWTH;
             TimeSlice longer = seconds > YEAR_SECONDS ? time : time.since(newest - seconds);
             try {
@@ -84,7 +88,7 @@ public final class TimeSlicer {
             }
             listed = longer;
         }
-        return divide(listed, files, Math.min(firstBytes, maxBytes));
+        return divide(listed, files, Math.min(firstBytes, largest), largest);
     }
 
     private List<Weight> weigh(Signal signal, TimeSlice time, VisibleTenants visible) throws QueryFailedException {
@@ -98,13 +102,13 @@ public final class TimeSlicer {
         }).toList();
     }
 
-    private List<TimeSlice> divide(TimeSlice time, List<Weight> files, long firstBytes) {
+    private List<TimeSlice> divide(TimeSlice time, List<Weight> files, long firstBytes, long largest) {
         List<TimeSlice> slices = new ArrayList<>();
         long bytes = firstBytes;
         for (TimeSlice rest = time; rest.seconds() > 0 && slices.size() < MAX_SLICES;) {
             slices.add(longestEndOf(rest, files, bytes));
             rest = rest.before(slices.getLast().from());
-            bytes = Math.min(bytes * GROWTH, maxBytes);
+            bytes = Math.min(bytes * GROWTH, largest);
         }
         return slices;
     }
@@ -134,6 +138,6 @@ public final class TimeSlicer {
             spread += (double) file.bytes * shared / Math.max(1, file.time.seconds());
             ending += shared > 0 && file.time.to() < slice.to() ? file.bytes : 0;
         }
-        return spread <= bytes && ending <= maxBytes;
+        return spread <= bytes && ending <= Math.max(bytes, Math.min(USUAL_BYTES, maxBytes));
     }
 }

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -33,12 +34,16 @@ public final class TraceLocator {
     /// A program may use one trace id for ever, so the time around a trace grows only so often.
     private static final int MAX_WIDENINGS = 16;
 
+    /// A root span may have begun long before its children, and is looked for in so many earlier slices.
+    private static final int MAX_ROOT_SLICES = 3;
+
     private final SqlQueryRunner store;
     private final TimeSlicer slicer;
     private final Clocks clocks;
     private final Question question;
     private final List<Hit> hits = new ArrayList<>();
     private final Set<String> warnings = new LinkedHashSet<>();
+    private boolean hasRoot;
 
     /// @param id 32 hex digits
     /// @param near the second of a row that may belong to the trace, where the search begins
@@ -105,7 +110,7 @@ public final class TraceLocator {
                 if (!hits.isEmpty() && !question.isWhole) {
                     return searchAround(hits.removeFirst().time);
                 }
-                if (clocks.monotonicNanos() - began > STEP_NANOS) {
+                if (slices.rest.seconds() > 0 && clocks.monotonicNanos() - began > STEP_NANOS) {
                     return stepOf(question.time.since(slices.rest.to()),
                             Optional.of(numbers.getFirst() + "-" + index + "-" + slices.rest.to()));
                 }
@@ -141,14 +146,29 @@ public final class TraceLocator {
             wanted = hits.stream().map(hit -> hit.reach.widened(margin)).reduce(searched, TimeSlice::with)
                     .before(searched.to() + 4 * margin);
         }
+        if (!wanted.equals(searched)) {
+            warnings.add("the trace goes on beyond the time that was read");
+        }
+        if (!hasRoot && searched.from() > 0 && hits.stream().anyMatch(hit -> hit.rows == Rows.SPANS)) {
+            searchRootBefore(searched.from());
+        }
         return stepOf(searched, Optional.empty());
+    }
+
+    private void searchRootBefore(long second) throws QueryFailedException, IOException {
+        Slices earlier = new Slices(Rows.SPANS, TimeSlice.ALL.before(second));
+        for (int slice = 0; slice < MAX_ROOT_SLICES && !hasRoot; slice++) {
+            earlier.searchNext();
+        }
+        warnings.add(hasRoot ? "the trace has begun before the time that was read, so it may lack logs"
+                : "the root span was not found; it may have begun earlier");
     }
 
     private long marginOf(TimeSlice first) throws QueryFailedException {
         for (int longer = 1; longer < MARGINS.size(); longer++) {
             TimeSlice time = first.widened(MARGINS.get(longer));
             for (Signal signal : List.of(Signal.LOGS, Signal.TRACES)) {
-                if (!slicer.slices(signal, time, question.visible, TimeSlicer.MAX_BYTES).contains(time)) {
+                if (!slicer.slices(signal, time, question.visible, TimeSlicer.USUAL_BYTES).contains(time)) {
                     return MARGINS.get(longer - 1);
                 }
             }
@@ -193,13 +213,22 @@ public final class TraceLocator {
                 return false;
             }
             if (planned.isEmpty()) {
-                planned.addAll(slicer.slices(rows.signal, rest, question.visible, TimeSlicer.MAX_BYTES));
+                planned.addAll(slicer.slices(rows.signal, rest, question.visible, TimeSlicer.USUAL_BYTES));
             }
             TimeSlice slice = planned.removeFirst();
             rest = rest.before(slice.from());
             String end = rows == Rows.SPANS ? "greatest(start_time, end_time)" : rows.time;
-            store.query("select min(%1$s), max(%1$s), max(%2$s) from %3$s where %4$s"
-                    .formatted(rows.time, end, rows.signal.label(), where(rows, slice)), question.visible, this);
+            String isRoot = rows == Rows.LOGS ? "false" : "parent_span_id is null";
+            try {
+                store.query("select min(%1$s), max(%1$s), max(%2$s), bool_or(%3$s) from %4$s where %5$s".formatted(
+                        rows.time, end, isRoot, rows.signal.label(), where(rows, slice)), question.visible, this);
+            } catch (QueryFailedException e) {
+                if (e.reason() != QueryFailedException.Reason.TOO_LARGE || rows != Rows.LOGS) {
+                    throw e;
+                }
+                warnings.add("some logs were not searched, because " + e.getMessage());
+                rest = rest.before(0);
+            }
             return true;
         }
 
@@ -217,6 +246,7 @@ public final class TraceLocator {
                     && values.get(1) instanceof QueryResultSink.Timestamp(long last)
                     && values.get(2) instanceof QueryResultSink.Timestamp(long end)) {
                 hits.add(new Hit(rows, TimeSlice.around(first, last), TimeSlice.around(first, end)));
+                hasRoot |= Objects.equals(values.get(3), true);
             }
         }
     }

@@ -106,7 +106,7 @@ public final class CostPages {
         Optional<CostScan.Output> output = name.isEmpty() && request.body().isBlank()
                 ? Optional.empty()
                 : Optional.of(tried(request, name));
-        CostScan.Request asked = new CostScan.Request(last(period, tenant), output, CostScan.SAMPLE_ROWS, MAX_TRACES);
+        CostScan.Request asked = new CostScan.Request(last(period, tenant), output, CostScan.QUICK_ROWS, MAX_TRACES);
         return costs.answer(List.of(tenant, period, output), (archive, progress) -> new CostScan(
                 archive, asked, wiring.randomOfOneThread(), wiring.clocks()).run(progress));
     }

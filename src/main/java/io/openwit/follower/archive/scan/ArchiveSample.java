@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe once it is drawn.
 public final class ArchiveSample {
     /// A run costs the opening of its batch. With half as many, a share of a tenth is usually right within two points.
-    private static final int MAX_RUNS = 500;
+    private static final int MAX_RUNS = 400;
 
     /// Limits the heap to about 16 MiB, if batches have few rows.
     private static final int MAX_BATCHES = 65_536;

@@ -205,7 +205,8 @@ public final class LakeCache implements Stepper {
             throws IOException, QueryFailedException {
         if (files.stream().mapToLong(LakeScanFile::bytes).sum() > maxBytes) {
             throw new QueryFailedException(Reason.TOO_LARGE, "the query needs more files of the lake than fit into"
-                    + " lake.query_cache_bytes (" + maxBytes + " bytes); " + LakeScanPlanner.ADVICE);
+                    + " lake.query_cache_bytes (" + maxBytes + " bytes); " + LakeScanPlanner.ADVICE
+                    + "; if the time is short, late rows make many files span it, and only a larger cache helps");
         }
         while (!makeRoom(files)) {
             awaitRelease(deadlineNanos);
