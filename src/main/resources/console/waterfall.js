@@ -41,7 +41,9 @@ function detailsOf(span) {
     ...eventPairs(span.events),
     ...pairs(span.attributes),
     ...pairs(span.resource, 'resource: '),
-    ...(span.links ?? []).filter(to => to.trace_id).map(to => ['link', idLink(to.trace_id, to.span_id, span.start_time)]),
+    ...(span.links ?? [])
+      .filter(to => to.trace_id)
+      .map(to => ['link', idLink(to.trace_id, to.span_id, span.start_time)]),
     ['span', `${span.span_id}, ${KINDS[span.kind] ?? span.kind}, began ${format.time(span.start_time)}`],
   ]);
 }

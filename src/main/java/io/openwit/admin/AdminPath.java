@@ -104,7 +104,8 @@ public enum AdminPath {
                     + " 503 if too many viewers wait."),
     COST(
             "POST", "/api/cost",
-            "What is large in this node's archive, as `openwit cost --sample` shows it. Repeat the request until it is done.",
+            "What is large in this node's archive, as `openwit cost --sample` shows it. Repeat the request until"
+                    + " it is done.",
             AdminAccessLevel.OWNER,
             "All optional: `from`, an age such as `1h` (the default), at most `168h`; `output`, whose selection is"
                     + " tried. An operator's body is a draft of `select`.",

@@ -8,6 +8,7 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStoreRejectedException;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
+import io.openwit.cli.terminal.TimeOption;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;

@@ -6,6 +6,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.client.AdminClient;
+import io.openwit.cli.terminal.TimeOption;
 import io.openwit.cli.terminal.TraceNote;
 import io.openwit.cli.terminal.TraceWaterfall;
 import io.openwit.follower.archive.scan.ArchivedRowFilter;

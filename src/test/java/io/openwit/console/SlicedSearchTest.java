@@ -101,7 +101,8 @@ class SlicedSearchTest {
                 {"resourceSpans": [{"scopeSpans": [{"spans": [
                   {"traceId": "%032x", "spanId": "%016x", "parentSpanId": "%s", "name": "step",
                    "%sTimeUnixNano": "%d000000000"}]}]}]}"""
-                .formatted(trace, second, trace == 0xe && second > 1_300 ? "%016x".formatted(1_300) : "", time, FIRST.getEpochSecond() + second));
+                .formatted(trace, second, trace == 0xe && second > 1_300 ? "%016x".formatted(1_300) : "", time,
+                        FIRST.getEpochSecond() + second));
     }
 
     private static void post(String signal, String type, String body) throws Exception {

@@ -1,4 +1,5 @@
-/// What commands show on a terminal: progress bars, and the lines of `tail`.
+/// What commands show on a terminal: progress bars, and the lines of `tail`. [TimeOption] reads the times
+/// that users type.
 @NullMarked
 package io.openwit.cli.terminal;
 

@@ -220,8 +220,9 @@ public final class CostScan {
         lacked.notReached().ifPresent(notes::add);
         if (isSampled) {
             notes.add(String.format(Locale.ROOT, "All figures are estimates from %.3g %% of the rows. Such a sample"
-                    + " can miss rare errors, series and very large rows. It overstates what `keep_traces` saves, and is"
-                    + " rough for `cap` and `drop_traces`. `openwit cost` without `--sample` reads all rows.", 100 / scale));
+                    + " can miss rare errors, series and very large rows. It overstates what `keep_traces` saves, and"
+                    + " is rough for `cap` and `drop_traces`. `openwit cost` without `--sample` reads all rows.",
+                    100 / scale));
         }
         if (logsWithoutLevel > 0) {
             notes.add(String.format(Locale.ROOT, "Logs without a level: %,d. They may be errors, so the suggestions"

@@ -56,7 +56,8 @@ class SkimmedCatalogueTest {
 
     private MessageLite logs() {
         return OtlpRequests
-                .logs(Stream.generate(() -> LogRecord.newBuilder().setTimeUnixNano(OtlpRequests.TIME + random.nextInt()).build())
+                .logs(Stream.generate(
+                        () -> LogRecord.newBuilder().setTimeUnixNano(OtlpRequests.TIME + random.nextInt()).build())
                         .limit(random.nextInt(1, 9)).toArray(LogRecord[]::new));
     }
 

@@ -33,7 +33,8 @@ class TimeSlicerTest {
 
         int slices = 0;
         for (TimeSlice rest = TimeSlice.ALL; rest.seconds() > 0;) {
-            for (TimeSlice slice : slicer.slices(Signal.LOGS, rest, VisibleTenants.ALL, TimeSlicer.USUAL_BYTES / TimeSlicer.MAX_GROWTH)) {
+            for (TimeSlice slice : slicer.slices(Signal.LOGS, rest, VisibleTenants.ALL,
+                    TimeSlicer.USUAL_BYTES / TimeSlicer.MAX_GROWTH)) {
                 assertThat(slice.to()).isEqualTo(rest.to());
                 assertThat(slice.since(FIRST).before(END).seconds()).isLessThanOrEqualTo(3 * FILE_SECONDS);
                 rest = rest.before(slice.from());

@@ -1,4 +1,4 @@
-package io.openwit.cli;
+package io.openwit.cli.terminal;
 
 import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.process.CommandException;
@@ -10,17 +10,18 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the value of `--from` or `--to`: a time, or an age.
-final class TimeOption {
-    static final String EXAMPLES = "such as '2026-11-24 10:00' in UTC, 2026-11-24T10:00:00Z, or 2h for two hours ago.";
+public final class TimeOption {
+    public static final String EXAMPLES =
+            "such as '2026-11-24 10:00' in UTC, 2026-11-24T10:00:00Z, or 2h for two hours ago.";
 
     private TimeOption() {}
 
-    static boolean isRelative(@Nullable String text) {
+    public static boolean isRelative(@Nullable String text) {
         return text != null && !text.contains(":");
     }
 
     /// @return nanoseconds since 1970
-    static long nanos(String option, @Nullable String text, Instant now, long absent) throws CommandException {
+    public static long nanos(String option, @Nullable String text, Instant now, long absent) throws CommandException {
         if (text == null) {
             return absent;
         }
