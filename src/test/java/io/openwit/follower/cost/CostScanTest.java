@@ -142,11 +142,11 @@ class CostScanTest {
 
     @Test
     void theReportIsTheSameWithAnyNumberOfThreads() throws Exception {
-        ByteString failed = ByteString.copyFromUtf8("0000000000000001");
-        appendLogs(1, _ -> log("failed", 17).setTraceId(failed));
+        IntFunction<ByteString> failed = n -> ByteString.copyFromUtf8("%016d".formatted(n));
+        appendLogs(10, n -> log("declined", 17).setTraceId(failed.apply(n)));
         for (int part = 0; part < 3; part++) {
             archive.clocks.advanceMillis(150_000);
-            appendLogs(10, _ -> log("in the failed trace", 9).setTraceId(failed));
+            appendLogs(10, n -> log("later", 9).setTraceId(failed.apply(n)));
             plant();
         }
 
