@@ -15,6 +15,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.sql.QueryFailedException.Reason;
+import io.openwit.storage.sql.format.JsonResultWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

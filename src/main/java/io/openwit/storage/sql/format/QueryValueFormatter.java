@@ -1,4 +1,4 @@
-package io.openwit.storage.sql;
+package io.openwit.storage.sql.format;
 
 import io.openwit.base.model.DurationText;
 import io.openwit.storage.sql.QueryResultSink.Timestamp;

@@ -1,4 +1,4 @@
-package io.openwit.storage.sql;
+package io.openwit.storage.sql.format;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.openwit.storage.RunningStorage;
+import io.openwit.storage.sql.QueryResultSink;
+import io.openwit.storage.sql.VisibleTenants;
+import io.openwit.wire.columnar.Column;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
