@@ -560,6 +560,10 @@ public final class Metrics {
     public final Gauge storageCachedFiles = gauge(
             "openwit_storage_cached_files", "files",
             "Parquet files whose metadata is in memory");
+    public final Gauge storageCachedDays = gauge(
+            "openwit_storage_cached_days", "days",
+            "Days whose first and last times are in memory",
+            new Label("place", "`disk` counts a day for each tenant and signal, and `lake` for each manifest"));
     public final Gauge storageGaps = gauge(
             "openwit_storage_gaps", "files",
             "Damaged files of storage whose rows are neither restored nor given up");

@@ -116,6 +116,7 @@ public final class FileVisibilityTracker {
             synchronized (FileVisibilityTracker.this) {
                 if (!grown.contains(partition)) {
                     knownTimes.put(partition, times);
+                    metrics.storageCachedDays.labelValues("disk").set((double) knownTimes.size());
                 }
             }
         }

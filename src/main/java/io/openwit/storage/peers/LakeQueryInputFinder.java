@@ -48,7 +48,7 @@ public final class LakeQueryInputFinder implements QueryInputFiles.Finder {
         this.threads = threads;
         this.store = store;
         this.copies = copies;
-        scan = new LakeScanPlanner(lake, threads, store.clocks);
+        scan = new LakeScanPlanner(lake, threads, store.clocks, store.telemetry.metrics());
         cache = new LakeCache(
                 lake.objects(), store.layout.disk(), store.layout.temporary().resolve("lake"),
                 lake.config().get(LakeSettings.LAKE_QUERY_CACHE), store.config.retention().reserveBytes(), threads,

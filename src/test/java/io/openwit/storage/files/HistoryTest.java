@@ -105,6 +105,7 @@ class HistoryTest {
         long hour = ofDay(YEAR - 30).time();
         QueryTimeRange old = QueryTimeRange.ofRows(Signal.LOGS, hour, hour + DAY / 24);
         process.snapshot(old, VisibleTenants.ALL).close();
+        assertThat(process.telemetry.metrics().storageCachedDays.labelValues("disk").get()).isEqualTo(30);
         Arrival late = new Rows(YEAR, "acme", hour, 1).from("n1");
         DayPartition later = new DayPartition(new TenantId("acme"), Signal.LOGS, LocalDate.parse("2026-12-31"));
         try (FileVisibilityTracker.View earlier = process.store.catalogue.view(later::equals)) {

@@ -3,6 +3,7 @@ package io.openwit.storage.lake.scan;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Maps;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.parquet.LakeTableColumns;
 import io.openwit.storage.parquet.ParquetTimeRanges;
@@ -36,6 +37,12 @@ final class LakeDayTimes {
             .concurrencyLevel(1).maximumWeight(MAX_DAYS).expireAfterAccess(Duration.ofDays(1))
             .<String, Map<Integer, ParquetTimeRanges>>weigher((_, days) -> 1 + days.size()).build();
 
+    private final Metrics metrics;
+
+    LakeDayTimes(Metrics metrics) {
+        this.metrics = metrics;
+    }
+
     /// A filter for the days that may have needed rows.
     Expression daysFor(LakeTable table, QueryTimeRange needed, Function<DataFile, ParquetTimeRanges> times)
             throws IOException {
@@ -56,6 +63,8 @@ final class LakeDayTimes {
                         own -> ParquetViewSqlBuilder.isNeeded(own, needed)).keySet());
             }
         }
+        metrics.storageCachedDays.labelValues("lake")
+                .set(manifests.asMap().values().stream().mapToInt(Map::size).sum());
         return Expressions.and(later, Expressions.in(LakeTableColumns.BATCH_DAY, days));
     }
 

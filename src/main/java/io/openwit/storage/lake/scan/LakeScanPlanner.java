@@ -6,6 +6,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.files.TaskWaiter;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
@@ -75,7 +76,7 @@ public final class LakeScanPlanner {
     private final Lake lake;
     private final Executor threads;
     private final Clocks clocks;
-    private final LakeDayTimes dayTimes = new LakeDayTimes();
+    private final LakeDayTimes dayTimes;
 
     /// @param files have the needed rows of all batches that were published at one moment, and rows of other tenants
     /// @param claimed the names that were claimed at the same moment
@@ -83,10 +84,11 @@ public final class LakeScanPlanner {
     public record Plan(List<LakeScanFile> files, Set<BatchId> claimed, boolean isOutdated) {}
 
     /// @param threads run the calls to the catalog and the ledger, so that a query can stop waiting for them
-    public LakeScanPlanner(Lake lake, Executor threads, Clocks clocks) {
+    public LakeScanPlanner(Lake lake, Executor threads, Clocks clocks, Metrics metrics) {
         this.lake = lake;
         this.threads = threads;
         this.clocks = clocks;
+        dayTimes = new LakeDayTimes(metrics);
     }
 
     /// The other storage nodes that may have staged rows.
