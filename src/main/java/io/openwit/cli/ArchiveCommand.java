@@ -3,6 +3,7 @@ package io.openwit.cli;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.process.BacklogThreads;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.terminal.ProgressBar;
@@ -108,7 +109,8 @@ final class ArchiveCommand extends CommandGroup {
                 if (archiveOptions.isBucket()) {
                     try (ObjectStore store = configuration.objects()) {
                         new ArchiveBucketReport(out, damage -> noteDamage(damage.line()))
-                                .print(archiveOptions.open(store), selection, verifies, bar::add);
+                                .print(archiveOptions.open(store), selection, verifies, BacklogThreads.ofCommand(),
+                                        bar::add);
                     }
                 } else {
                     print(selection, out, bar, damage -> noteDamage(damage.line()));
@@ -161,7 +163,7 @@ final class ArchiveCommand extends CommandGroup {
                     archiveOptions.open(new BadSectorTolerantDisk(bar.countingReads(new FileSystemDisk())));
             bar.expect(() -> reader.sum(part, CataloguedArchiveFile::length));
             Table table = new Table(out);
-            new ArchiveVerifier(reader, part, damages).verify(table::print);
+            new ArchiveVerifier(reader, part, damages).verify(BacklogThreads.ofCommand(), table::print);
             table.printSum();
         }
     }

@@ -6,6 +6,7 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.process.BacklogThreads;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
@@ -198,7 +199,7 @@ final class ArchiveRestoreCommand extends Subcommand {
         boolean isFound = true;
         try {
             result = new ArchiveToOutputRestorer(disk, archive, request, clocks, new SecureRandom())
-                    .run(target, Optional.ofNullable(state), listenerOf(request, report));
+                    .run(target, Optional.ofNullable(state), BacklogThreads.ofCommand(), listenerOf(request, report));
             if (request.isOfSingleRows() || isDryRun) {
                 isFound = rowOptions.print(this, request, result.found(), archive);
             } else {

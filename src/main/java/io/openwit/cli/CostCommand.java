@@ -5,9 +5,11 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.process.BacklogThreads;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.cli.terminal.CostText;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
@@ -26,8 +28,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -44,9 +44,6 @@ import picocli.CommandLine.Option;
 final class CostCommand extends Subcommand {
     /// A core reads so many rows in about 15 seconds.
     private static final long LONG_SCAN_ROWS = 1_000_000;
-
-    /// The heap that one thread may need for its traces and its part of the sent record.
-    private static final long THREAD_BYTES = 384L << 20;
 
     enum Format {
         TEXT,
@@ -106,16 +103,13 @@ final class CostCommand extends Subcommand {
     }
 
     private CostReport run(CostScan scan, ProgressBar bar) throws IOException {
-        Runtime runtime = Runtime.getRuntime();
-        int threads = Math.clamp(runtime.maxMemory() / THREAD_BYTES, 1, runtime.availableProcessors());
-        if (scan.rowsToRead() > threads * LONG_SCAN_ROWS) {
+        BacklogPool pool = BacklogThreads.ofCommand();
+        if (scan.rowsToRead() > pool.threads() * LONG_SCAN_ROWS) {
             tell(String.format(Locale.ROOT, "reading %,d rows twice; --sample gives estimates within seconds",
                     scan.rowsToRead()));
         }
         bar.expect(() -> 2 * scan.rowsToRead());
-        try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
-            return scan.run(threads, pool, bar::add);
-        }
+        return scan.run(pool.threads(), pool.executor(), bar::add);
     }
 
     /// The output of `--output`, or else the only one of the given configuration.

@@ -7,6 +7,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.system.FileSystemVolume;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.ArchiveConfig;
@@ -71,7 +72,7 @@ class VolumeTest {
             List<ArchiveDamage> damages = new ArrayList<>();
             List<CataloguedArchiveFile> files = new ArrayList<>();
             new ArchiveVerifier(new ArchiveReader(disk, config.dir()), ArchiveSelection.ALL, damages::add)
-                    .verify(files::add);
+                    .verify(new BacklogPool(2, Runnable::run), files::add);
             assertThat(damages).isEmpty();
             assertThat(files).hasSize(tenants);
         }

@@ -7,6 +7,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveDamage;
@@ -152,7 +153,8 @@ class ArchivePowerCutTest {
             List<ArchiveDamage> damages = new ArrayList<>();
             ArchiveReader reader = new ArchiveReader(image, ARCHIVE);
             ArchivedBatches.of(reader, damages::add).forEach(batch -> archived.add(batch.id()));
-            new ArchiveVerifier(reader, ArchiveSelection.ALL, damages::add).verify(_ -> {});
+            new ArchiveVerifier(reader, ArchiveSelection.ALL, damages::add).verify(new BacklogPool(2, Runnable::run),
+                    _ -> {});
             long deletedBefore = reader.deletedBefore().orElse(0);
             accepted.entrySet().removeIf(at -> at.getValue() < deletedBefore && !archived.contains(at.getKey()));
             assertThat(archived).as("image %d", images).containsExactlyInAnyOrderElementsOf(accepted.keySet());

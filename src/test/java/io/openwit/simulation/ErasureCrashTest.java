@@ -19,6 +19,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.base.telemetry.Telemetry;
@@ -193,7 +194,8 @@ class ErasureCrashTest {
         List<ArchiveDamage> damages = new ArrayList<>();
         ArchiveReader reader = new ArchiveReader(image.disk, ARCHIVE);
         ArchivedBatches.of(reader, damages::add).forEach(each -> archived.add(each.id()));
-        new ArchiveVerifier(reader, ArchiveSelection.ALL, damages::add).verify(_ -> {});
+        new ArchiveVerifier(reader, ArchiveSelection.ALL, damages::add).verify(new BacklogPool(2, Runnable::run),
+                _ -> {});
         assertThat(damages).as(name).isEmpty();
         assertThat(archived).as(name).doesNotHaveDuplicates().containsAll(ofOther).containsAll(image.later)
                 .isSubsetOf(Stream.concat(ofOther.stream(), later.stream()).toList());

@@ -4,12 +4,13 @@ import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.system.OperatingSystem;
 import io.openwit.base.telemetry.Metrics;
 import java.time.Duration;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// Makes the [BacklogPool] of a node. Its threads begin with the first tasks, and end when they are idle.
+/// Makes the [BacklogPool] of a node or a command. Its threads begin with the first tasks, and end when they are idle.
 public final class BacklogThreads {
     /// On a full processor, Linux gives such a thread a third of the time of a thread that answers clients. With a much
     /// smaller share, a long burst of requests would make the outputs leave gaps.
@@ -17,13 +18,31 @@ public final class BacklogThreads {
 
     private static final Duration KEEP_IDLE = Duration.ofSeconds(30);
 
+    /// The heap that a thread of a command may need for a batch, its traces and its part of the sent record.
+    private static final long COMMAND_THREAD_BYTES = 384L << 20;
+
     private BacklogThreads() {}
+
+    /// A thread for each processor, as far as the heap allows.
+    public static BacklogPool ofCommand() {
+        Runtime runtime = Runtime.getRuntime();
+        int threads = Math.clamp(runtime.maxMemory() / COMMAND_THREAD_BYTES, 1, runtime.availableProcessors());
+        return new BacklogPool(threads, newPool(threads));
+    }
 
     public static BacklogPool open(int threads, Metrics metrics) {
         metrics.backlogPoolThreads.set(threads);
         if (threads == 0) {
             return BacklogPool.NONE;
         }
+        Executor pool = newPool(threads);
+        return new BacklogPool(threads, task -> {
+            metrics.backlogPoolTasks.inc();
+            pool.execute(() -> run(task, metrics));
+        });
+    }
+
+    private static Executor newPool(int threads) {
         ThreadFactory named = Thread.ofPlatform().name("backlog-", 1).daemon(true).factory();
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 threads, threads, KEEP_IDLE.toSeconds(), TimeUnit.SECONDS, new LinkedBlockingQueue<>(),
@@ -32,10 +51,7 @@ public final class BacklogThreads {
                     work.run();
                 }));
         pool.allowCoreThreadTimeOut(true);
-        return new BacklogPool(threads, task -> {
-            metrics.backlogPoolTasks.inc();
-            pool.execute(() -> run(task, metrics));
-        });
+        return pool;
     }
 
     private static void run(Runnable task, Metrics metrics) {

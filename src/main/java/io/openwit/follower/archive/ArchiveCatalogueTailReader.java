@@ -299,13 +299,13 @@ public final class ArchiveCatalogueTailReader {
 
     /// The bytes of batches from several streams, one batch after the other. Owned by one thread.
     private static final class ArchivedBatchBytes extends BulkReadInputStream {
-        private final ArchiveReadFileCache fileCache;
+        private final ArchiveStreamReader.Cache fileCache;
         private final List<Located> batches;
         private int index;
         private long at;
 
         ArchivedBatchBytes(Disk disk, List<Located> batches) {
-            fileCache = new ArchiveReadFileCache(disk);
+            fileCache = new ArchiveStreamReader.Cache(disk);
             this.batches = batches;
         }
 

@@ -40,7 +40,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
     private final ArchiveSelection selection;
     private final Observer observer;
     private final Optional<ArchiveSelection> skimmed;
-    private final ArchiveReadFileCache streams;
+    private final ArchiveStreamReader.Cache streams;
 
     /// The entries that were read and not given yet: a piece of the catalogue at most.
     private final Deque<Archived> pending = new ArrayDeque<>();
@@ -86,7 +86,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
         this.observer = observer;
         disk = archive.disk();
         day = archive.dayState(date);
-        streams = new ArchiveReadFileCache(disk);
+        streams = new ArchiveStreamReader.Cache(disk);
         try {
             open(damages);
             for (Path stream : catalogue == null ? List.<Path>of() : archive.unlisted(day)) {
@@ -215,7 +215,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
         long offset = last.offset();
         Disk itsDisk = disk;
         return () -> {
-            try (ArchiveReadFileCache own = new ArchiveReadFileCache(itsDisk)) {
+            try (ArchiveStreamReader.Cache own = new ArchiveStreamReader.Cache(itsDisk)) {
                 return read(own, file, entry, offset);
             }
         };
@@ -301,7 +301,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
         }
     }
 
-    private static ByteBuffer read(ArchiveReadFileCache from, Path file, Archived entry, long offset)
+    private static ByteBuffer read(ArchiveStreamReader.Cache from, Path file, Archived entry, long offset)
             throws IOException, MalformedBatchException {
         try {
             ArchiveStreamReader stream = from.of(file);

@@ -2,6 +2,7 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.handoff.FrameDuplicateRemover;
 import io.openwit.wire.columnar.ArrowSchemas;
@@ -43,12 +44,12 @@ public final class ArchiveVerifier {
     }
 
     /// @param files receives each file after its day has been read
-    public void verify(Consumer<CataloguedArchiveFile> files) throws IOException {
+    public void verify(BacklogPool pool, Consumer<CataloguedArchiveFile> files) throws IOException {
         for (LocalDate date : reader.days().stream().filter(selection::holds).toList()) {
             try (ArchiveDayReader day = new ArchiveDayReader(
                     reader, date, selection.between(Long.MIN_VALUE, Long.MAX_VALUE), ArchivedRows.Observer.NONE,
                     damages)) {
-                verifyBatches(day);
+                verifyBatches(new ArchiveReadAhead<>(day, _ -> true, ArchiveVerifier::verify, pool));
                 Set<Path> done = new HashSet<>();
                 for (int attempt = 1; !verifyEnds(day, done, attempt == ArchiveReader.MAX_ATTEMPTS, files); attempt++) {
                     // A listed file has disappeared: the node has merged or deleted it.
@@ -61,7 +62,7 @@ public final class ArchiveVerifier {
         }
     }
 
-    private void verifyBatches(ArchiveDayReader day) throws IOException {
+    private void verifyBatches(ArchiveReadAhead<?> day) throws IOException {
         lostRows.clear();
         Map<Integer, Long> ends = new HashMap<>();
         for (ArchivedRows rows = day.next(); rows != null; rows = day.next()) {
@@ -72,7 +73,9 @@ public final class ArchiveVerifier {
                     throw new MalformedBatchException("batch " + first.id() + " begins at " + first.offset()
                             + ", but the previous one ends at " + expected);
                 }
-                verify(rows);
+                if (day.result().isEmpty()) {
+                    verify(rows);
+                }
             } catch (ArchivedRows.LostFileException _) {
                 lostRows.merge(rows.place(), rows.batches().stream().mapToLong(Archived::rows).sum(), Long::sum);
             } catch (MalformedBatchException e) {
@@ -127,7 +130,9 @@ public final class ArchiveVerifier {
     }
 
     /// Checks every byte of one Arrow batch, and opens it.
-    public static void verify(ArchivedRows archived) throws IOException, MalformedBatchException {
+    ///
+    /// @return the number of its rows
+    public static int verify(ArchivedRows archived) throws IOException, MalformedBatchException {
         ByteBuffer noted = archived.reader().read();
         ArchivedRows.Content content = archived.contentOf(noted);
         ArchivedBatchHeader.at(noted).checkNote(archived.signal(), noted);
@@ -136,6 +141,7 @@ public final class ArchiveVerifier {
             throw new MalformedBatchException("batch " + archived.batches().getFirst().id() + " holds " + rows
                     + " rows, but the catalogue says " + content.rows());
         }
+        return rows;
     }
 
     /// Opens the batch and reads every column.

@@ -66,6 +66,10 @@ public record ArchivedRows(
     /// @param rows of `sealed`, which are more than those of the batches while the node writes their entries
     public record Content(List<Optional<GatewayBatchName>> origins, ByteBuffer sealed, int rows) {}
 
+    public ArchivedRows readBy(Reader other) {
+        return new ArchivedRows(tenant, signal, batches, place, offset, other);
+    }
+
     /// Reads the rows, and checks them against their checksum and their entries.
     ///
     /// @throws MalformedBatchException the data differs from what was written

@@ -5,6 +5,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.ArchivedRows;
 import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.ArchiveScan.Joined;
 import io.openwit.follower.archive.scan.ArchiveScan.Part;
@@ -53,6 +54,11 @@ public final class ArchiveRestore {
     public interface Scope {
         /// Called once for each batch. A file is read only for batches that it takes.
         boolean takes(Joined joined, Archived batch) throws IOException;
+
+        /// The source to scan in place of this one, so that [#rowsOf] can be prepared.
+        default ArchivedRows.Source prepare(ArchivedRows.Source source) {
+            return source;
+        }
 
         /// The rows that are asked for, as a new set.
         default BitSet rowsOf(Joined joined) throws IOException {
@@ -147,7 +153,8 @@ public final class ArchiveRestore {
     }
 
     private void read(MissingTimes times, Resend resend) throws IOException, InterruptedException {
-        try (ArchiveScan scan = new ArchiveScan(archive, part, times, resend::damaged)) {
+        try (ArchiveScan scan =
+                new ArchiveScan(scope.prepare(archive.rows(part, times, resend::damaged)), part, resend::damaged)) {
             for (Joined joined = scan.next(); joined != null; joined = scan.next()) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException("interrupted while the archive was read");

@@ -2,6 +2,7 @@ package io.openwit.follower.restore;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.scan.ArchivedRowFilter;
 import io.openwit.follower.archive.scan.ScannedArchive;
@@ -107,7 +108,7 @@ public final class ArchiveToOutputRestorer {
     /// @param to has [Request#selection]; in a dry run, it ends in a [DryRunResender]
     /// @param state empty for the usual file. Requests that send other rows have other files
     /// @throws IOException the backend or the disk failed; the same request continues
-    public Result run(ResendTarget to, Optional<Path> state, Listener listener)
+    public Result run(ResendTarget to, Optional<Path> state, BacklogPool pool, Listener listener)
             throws IOException, InterruptedException {
         boolean gapsOnly = request.kind == Request.Kind.GAPS;
         boolean fillsGaps = !request.isDryRun && !request.isOfSingleRows();
@@ -124,7 +125,7 @@ public final class ArchiveToOutputRestorer {
                         : null) {
             Optional<ResendCheckpoint> opened = Optional.ofNullable(answered);
             OutputRestoreScope scope =
-                    new OutputRestoreScope(request, notes, opened.filter(_ -> request.isDryRun), random);
+                    new OutputRestoreScope(request, notes, opened.filter(_ -> request.isDryRun), random, pool);
             RestoreResult restored = new ArchiveRestore(archive, request.part, scope, to, clocks)
                     .run(listener.begin(opened.filter(_ -> fillsGaps), notes.gaps().gaps().size()), endsNow());
             if (gapsOnly) {

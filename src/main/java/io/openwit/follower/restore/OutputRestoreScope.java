@@ -2,7 +2,10 @@ package io.openwit.follower.restore;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.follower.archive.ArchiveReadAhead;
+import io.openwit.follower.archive.ArchivedRows;
 import io.openwit.follower.archive.scan.ArchiveScan.Joined;
 import io.openwit.follower.archive.scan.OtlpSizeMeter;
 import io.openwit.follower.handoff.BatchToResend;
@@ -28,12 +31,14 @@ public final class OutputRestoreScope implements ArchiveRestore.Scope {
     private final Request request;
     private final RestoreNotes notes;
     private final Optional<ResendCheckpoint> earlier;
+    private final BacklogPool pool;
     private final int incarnationMask;
     private final OtlpSizeMeter meter = new OtlpSizeMeter();
     private final SealedBatchDecoder decoder = new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES);
     private final ArrivalTimes rejected = new ArrivalTimes();
     private final ArrivalTimes unknown = new ArrivalTimes();
     private final ArrivalTimes ahead = new ArrivalTimes();
+    private Optional<ArchiveReadAhead<BitSet>> matches = Optional.empty();
     private boolean hasMatches;
     private boolean hasProbed;
     private long rows;
@@ -53,10 +58,12 @@ public final class OutputRestoreScope implements ArchiveRestore.Scope {
 
     /// @param earlier the state of earlier runs, if the loop has none because it must not write to it
     OutputRestoreScope(
-            Request request, RestoreNotes notes, Optional<ResendCheckpoint> earlier, RandomGenerator random) {
+            Request request, RestoreNotes notes, Optional<ResendCheckpoint> earlier, RandomGenerator random,
+            BacklogPool pool) {
         this.request = request;
         this.notes = notes;
         this.earlier = earlier;
+        this.pool = pool;
         incarnationMask = random.nextInt() | 1;
     }
 
@@ -71,8 +78,24 @@ public final class OutputRestoreScope implements ArchiveRestore.Scope {
     }
 
     @Override
+    public ArchivedRows.Source prepare(ArchivedRows.Source source) {
+        if (request.filter().isEmpty()) {
+            return source;
+        }
+        matches = Optional.of(request.filter().ahead(source, this::isSelected, pool));
+        return matches.orElseThrow();
+    }
+
+    private boolean isSelected(ArchivedRows archived) {
+        return request.part().holds(archived.tenant(), archived.signal())
+                && request.selection().takes(archived.tenant(), archived.signal())
+                && archived.batches().stream().anyMatch(request.part()::holds);
+    }
+
+    @Override
     public BitSet rowsOf(Joined joined) throws IOException {
-        return request.filter().rowsOf(joined);
+        Optional<BitSet> known = matches.flatMap(ArchiveReadAhead::result);
+        return known.isPresent() ? known.get() : request.filter().rowsOf(joined);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.DataDirectory;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
@@ -141,7 +142,7 @@ final class TinyNode implements AutoCloseable {
         List<BatchId> archived = new ArrayList<>();
         List<ArchiveDamage> damages = new ArrayList<>();
         new ArchiveVerifier(new ArchiveReader(disk, data), ArchiveSelection.ALL, damages::add)
-                .verify(_ -> {});
+                .verify(new BacklogPool(2, Runnable::run), _ -> {});
         ArchivedBatches.of(new ArchiveReader(disk, data), _ -> {}).forEach(batch -> archived.add(batch.id()));
         assertThat(archived).doesNotHaveDuplicates().containsAll(batches);
         assertThat(damages).isEmpty();

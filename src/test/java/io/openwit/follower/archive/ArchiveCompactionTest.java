@@ -10,6 +10,7 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.handoff.FollowedWal;
@@ -326,7 +327,8 @@ class ArchiveCompactionTest {
 
         assertThat(batches(dir)).hasSize(3);
         damages.clear();
-        new ArchiveVerifier(reader(dir), ArchiveSelection.ALL, damages::add).verify(file -> {});
+        new ArchiveVerifier(reader(dir), ArchiveSelection.ALL, damages::add).verify(new BacklogPool(2, Runnable::run),
+                file -> {});
         assertThat(damages).hasSize(1);
         assertThat(damages.getFirst().offset()).isEqualTo(second.offset());
         assertThat(damages.getFirst().rows()).isEqualTo(1);
@@ -411,7 +413,8 @@ class ArchiveCompactionTest {
 
     private void assertWhole(Path where) throws IOException {
         damages.clear();
-        new ArchiveVerifier(reader(where), ArchiveSelection.ALL, damages::add).verify(file -> {});
+        new ArchiveVerifier(reader(where), ArchiveSelection.ALL, damages::add).verify(new BacklogPool(2, Runnable::run),
+                file -> {});
         assertThat(damages).isEmpty();
     }
 
@@ -419,7 +422,8 @@ class ArchiveCompactionTest {
     /// must be intact.
     private void verify(Path where, int change) throws IOException {
         damages.clear();
-        new ArchiveVerifier(reader(where), ArchiveSelection.ALL, damages::add).verify(file -> {});
+        new ArchiveVerifier(reader(where), ArchiveSelection.ALL, damages::add).verify(new BacklogPool(2, Runnable::run),
+                file -> {});
         assertThat(damages).as("change %d", change).allSatisfy(
                 damage -> assertThat(damage.what()).contains("missing from the catalogue"));
     }

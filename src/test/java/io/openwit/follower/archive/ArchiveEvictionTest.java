@@ -10,6 +10,7 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.ArchiveCatalogueTailReader.Located;
 import io.openwit.follower.archive.ArchiveCatalogueTailReader.Mark;
@@ -340,7 +341,8 @@ class ArchiveEvictionTest {
 
     private List<ArchiveDamage> damages() throws IOException {
         List<ArchiveDamage> damages = new ArrayList<>();
-        new ArchiveVerifier(reader, ArchiveSelection.ALL, damages::add).verify(_ -> {});
+        new ArchiveVerifier(reader, ArchiveSelection.ALL, damages::add).verify(new BacklogPool(2, Runnable::run),
+                _ -> {});
         return damages;
     }
 }

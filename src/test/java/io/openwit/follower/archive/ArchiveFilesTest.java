@@ -12,6 +12,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.MissingTimes;
@@ -537,7 +538,8 @@ class ArchiveFilesTest {
     private List<CataloguedArchiveFile> verify() throws IOException {
         damages.clear();
         List<CataloguedArchiveFile> files = new ArrayList<>();
-        new ArchiveVerifier(reader(), ArchiveSelection.ALL, damages::add).verify(files::add);
+        new ArchiveVerifier(reader(), ArchiveSelection.ALL, damages::add).verify(new BacklogPool(2, Runnable::run),
+                files::add);
         return files;
     }
 

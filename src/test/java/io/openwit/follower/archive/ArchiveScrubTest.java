@@ -8,6 +8,7 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.scan.ArchiveScan;
 import io.openwit.follower.archive.scan.ScannedArchive;
@@ -157,7 +158,7 @@ class ArchiveScrubTest {
             List<BatchId> archived = new ArrayList<>();
             List<ArchiveDamage> damages = new ArrayList<>();
             new ArchiveVerifier(new ArchiveReader(new FileSystemDisk(), data), ArchiveSelection.ALL, damages::add)
-                    .verify(_ -> {});
+                    .verify(new BacklogPool(2, Runnable::run), _ -> {});
             ArchivedBatches.of(new ArchiveReader(new FileSystemDisk(), data), _ -> {})
                     .forEach(batch -> archived.add(batch.id()));
             assertThat(archived).as("seed " + seed).isEqualTo(wal.ids());

@@ -14,6 +14,7 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.system.FileSystemVolume;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.FollowedWal;
@@ -316,7 +317,7 @@ class ArchiveWriterTest {
         List<ArchiveDamage> damages = new ArrayList<>();
         List<CataloguedArchiveFile> files = new ArrayList<>();
         new ArchiveVerifier(new ArchiveReader(new FileSystemDisk(), dir), ArchiveSelection.ALL, damages::add)
-                .verify(files::add);
+                .verify(new BacklogPool(2, Runnable::run), files::add);
 
         assertThat(damages).isEmpty();
         assertThat(files).singleElement().satisfies(file -> assertThat(file.batches()).isEqualTo(3));

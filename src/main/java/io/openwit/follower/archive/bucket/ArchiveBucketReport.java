@@ -3,8 +3,10 @@ package io.openwit.follower.archive.bucket;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveDamage;
+import io.openwit.follower.archive.ArchiveReadAhead;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.ArchivedRows;
@@ -64,19 +66,23 @@ public final class ArchiveBucketReport {
     ///
     /// @param verifies whether each batch is read, checked and opened; otherwise only the indexes are read
     /// @param progress takes the size of each batch
-    public void print(ArchiveBucketReader reader, ArchiveSelection selection, boolean verifies, LongConsumer progress)
+    public void print(ArchiveBucketReader reader, ArchiveSelection selection, boolean verifies, BacklogPool pool,
+            LongConsumer progress)
             throws IOException {
         out.printf(
                 Locale.ROOT, FORM, "day", "node", "tenant", "signal", "batches", "rows", "bytes", "first_arrival",
                 "last_arrival");
         BatchIdSet seen = new BatchIdSet();
-        try (BucketArchiveRows source = new BucketArchiveRows(reader, selection, ArchivedRows.Observer.NONE, damages)) {
+        try (ArchiveReadAhead<?> source = new ArchiveReadAhead<>(
+                new BucketArchiveRows(reader, selection, ArchivedRows.Observer.NONE, damages),
+                rows -> verifies && selection.holds(rows.tenant(), rows.signal()), ArchiveVerifier::verify, pool)) {
             for (ArchivedRows rows = source.next(); rows != null; rows = source.next()) {
                 if (selection.holds(rows.tenant(), rows.signal())) {
-                    if (verifies) {
-                        verify(source.url(), rows);
+                    ObjectUrl pack = ObjectUrl.parse(rows.place());
+                    if (verifies && source.result().isEmpty()) {
+                        verify(pack, rows);
                     }
-                    add(ArchiveObjectName.parse(source.url()).orElseThrow(), rows, seen);
+                    add(ArchiveObjectName.parse(pack).orElseThrow(), rows, seen);
                     progress.accept(rows.batches().getFirst().length());
                 }
             }

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.objects.ObjectStore.Listed;
-import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchivedRows;
@@ -68,7 +67,8 @@ public final class BucketArchiveRows implements ArchivedRows.Source {
         } while (next < entries.size() && entries.get(next).batch().isJoined());
         joined.forEach(observer::listed);
         ArchivePackReader own = requireNonNull(pack);
-        return new ArchivedRows(first.tenant(), first.signal(), joined, url().toString(), first.batch().offset(),
+        return new ArchivedRows(first.tenant(), first.signal(), joined, requireNonNull(opened).url().toString(),
+                first.batch().offset(),
                 () -> own.bytesOf(first.batch()));
     }
 
@@ -81,11 +81,6 @@ public final class BucketArchiveRows implements ArchivedRows.Source {
                 return own.bytesOf(first);
             }
         };
-    }
-
-    /// The pack of the rows that [#next] has given last.
-    ObjectUrl url() {
-        return requireNonNull(opened).url();
     }
 
     private void open(Listed object) throws IOException {

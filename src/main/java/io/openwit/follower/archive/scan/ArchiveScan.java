@@ -108,8 +108,7 @@ public final class ArchiveScan implements Closeable {
 
         /// These rows for a later scan. Call this before the next [#next].
         ArchivedRows lasting() {
-            return new ArchivedRows(
-                    tenant(), signal(), archived.batches(), place(), archived.offset(), source.lastingReader(archived));
+            return archived.readBy(source.lastingReader(archived));
         }
 
         /// @return valid until the next call; null if the rows are damaged, which is reported
@@ -180,7 +179,11 @@ public final class ArchiveScan implements Closeable {
     public ArchiveScan(
             ScannedArchive archive, ArchiveSelection selection, ArchivedRows.Observer observer,
             Consumer<String> damages) throws IOException {
-        this(archive.rows(selection, observer, damages), selection, _ -> {}, damages);
+        this(archive.rows(selection, observer, damages), selection, damages);
+    }
+
+    public ArchiveScan(ArchivedRows.Source source, ArchiveSelection selection, Consumer<String> damages) {
+        this(source, selection, _ -> {}, damages);
     }
 
     /// @param thinner clears some of the selected rows that the source has given last

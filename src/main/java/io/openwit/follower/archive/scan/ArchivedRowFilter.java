@@ -2,8 +2,13 @@ package io.openwit.follower.archive.scan;
 
 import com.google.common.base.Strings;
 import io.openwit.base.model.Signal;
+import io.openwit.base.stepper.BacklogPool;
+import io.openwit.follower.archive.ArchiveReadAhead;
+import io.openwit.follower.archive.ArchivedRows;
+import io.openwit.follower.handoff.FrameDuplicateRemover;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
+import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import io.openwit.wire.condition.Condition;
 import java.io.IOException;
 import java.util.BitSet;
@@ -13,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -49,15 +55,35 @@ public record ArchivedRowFilter(Map<Signal, Condition> where, Optional<String> t
         if (isEmpty()) {
             return wanted;
         }
-        Condition condition = where.get(joined.signal());
-        if (condition == null && !where.isEmpty() || trace.isPresent() && joined.signal() == Signal.METRICS) {
-            return new BitSet();
-        }
-        Set<String> columns = condition == null ? Set.of() : condition.columns();
-        DecodedBatchRows rows = joined.open(name -> columns.contains(name) || name.equals(TRACE));
-        if (rows == null) {
-            return new BitSet();
-        }
+        DecodedBatchRows rows = mayMatch(joined.signal()) ? joined.open(columnsOf(joined.signal())) : null;
+        return rows == null ? new BitSet() : keepMatches(joined.signal(), rows, wanted);
+    }
+
+    /// Finds the matches of the selected batches on a pool.
+    public ArchiveReadAhead<BitSet> ahead(ArchivedRows.Source source, Predicate<ArchivedRows> isSelected,
+            BacklogPool pool) {
+        ThreadLocal<SealedBatchDecoder> decoders =
+                ThreadLocal.withInitial(() -> new SealedBatchDecoder(FrameDuplicateRemover.MAX_BYTES));
+        return new ArchiveReadAhead<>(source, rows -> mayMatch(rows.signal()) && isSelected.test(rows), rows -> {
+            ArchivedRows.Content content = rows.read();
+            BitSet all = new BitSet();
+            all.set(0, content.rows());
+            return keepMatches(rows.signal(),
+                    decoders.get().open(rows.signal(), content.sealed(), columnsOf(rows.signal())), all);
+        }, pool);
+    }
+
+    private boolean mayMatch(Signal signal) {
+        return (where.isEmpty() || where.containsKey(signal)) && (trace.isEmpty() || signal != Signal.METRICS);
+    }
+
+    private Predicate<String> columnsOf(Signal signal) {
+        Set<String> columns = Optional.ofNullable(where.get(signal)).map(Condition::columns).orElse(Set.of());
+        return name -> columns.contains(name) || name.equals(TRACE);
+    }
+
+    private BitSet keepMatches(Signal signal, DecodedBatchRows rows, BitSet wanted) {
+        Condition condition = where.get(signal);
         IntPredicate matches = trace.map(id -> isOfTrace(rows.column(TRACE), id)).orElse(_ -> true)
                 .and(condition == null ? _ -> true : condition.on(rows));
         for (int row = wanted.nextSetBit(0); row >= 0; row = wanted.nextSetBit(row + 1)) {

@@ -15,6 +15,7 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUploadBody;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.RoutingObjectStore;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
@@ -559,7 +560,8 @@ class ArchiveUploaderTest {
     private List<Damage> verified() throws Exception {
         List<Damage> found = new ArrayList<>();
         new ArchiveBucketReport(new PrintWriter(new StringWriter()), found::add)
-                .print(new ArchiveBucketReader(store.real, ObjectUrl.of(bucket)), ArchiveSelection.ALL, true, _ -> {});
+                .print(new ArchiveBucketReader(store.real, ObjectUrl.of(bucket)), ArchiveSelection.ALL, true,
+                        new BacklogPool(2, Runnable::run), _ -> {});
         return found;
     }
 

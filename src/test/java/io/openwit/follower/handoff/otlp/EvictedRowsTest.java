@@ -7,6 +7,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
@@ -175,7 +176,7 @@ class EvictedRowsTest {
                 UsualWays.plainOtlp(), new TakingClient(), OtlpResender.PATIENCE,
                 output.clocks, random));
         return new ArchiveToOutputRestorer(disk, new ScannedArchive.OnDisk(disk, data), request, output.clocks, random)
-                .run(backend, Optional.empty(), new StrictListener()).restored();
+                .run(backend, Optional.empty(), new BacklogPool(2, Runnable::run), new StrictListener()).restored();
     }
 
     private static final class StrictListener implements ArchiveToOutputRestorer.Listener, Resend.Listener {

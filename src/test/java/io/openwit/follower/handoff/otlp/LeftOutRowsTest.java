@@ -8,6 +8,7 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
@@ -351,17 +352,18 @@ class LeftOutRowsTest {
         });
         ArchiveToOutputRestorer.Result result =
                 new ArchiveToOutputRestorer(disk, scanned, request, output.clocks, random)
-                        .run(backend, Optional.empty(), new ArchiveToOutputRestorer.Listener() {
-                            @Override
-                            public Resend begin(Optional<ResendCheckpoint> state, int recordedGaps) {
-                                return resend;
-                            }
+                        .run(backend, Optional.empty(), new BacklogPool(2, Runnable::run),
+                                new ArchiveToOutputRestorer.Listener() {
+                                    @Override
+                                    public Resend begin(Optional<ResendCheckpoint> state, int recordedGaps) {
+                                        return resend;
+                                    }
 
-                            @Override
-                            public void warn(String line) {
-                                throw new AssertionError(line);
-                            }
-                        });
+                                    @Override
+                                    public void warn(String line) {
+                                        throw new AssertionError(line);
+                                    }
+                                });
         assertThat(result.restored().isComplete()).isTrue();
         return result.found();
     }
