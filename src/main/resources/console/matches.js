@@ -3,7 +3,7 @@
 import * as api from './api.js';
 import {LOG_COLUMNS} from './parts.js';
 import {timeText} from './period.js';
-import {conditionOf, valuesOf} from './words.js';
+import {conditionOf, hintOf, valuesOf} from './words.js';
 
 export const PAGE_ROWS = 100;
 
@@ -28,6 +28,7 @@ export const LOGS = {
   text: 'body',
   texts: ['body', valuesOf('attributes')],
   names: ['service_name', 'severity_text', 'event_name'],
+  computed: '',
   columns: LOG_COLUMNS,
   columnsAsSql: 'service_name, severity_text, body, trace_id, attributes',
 };
@@ -45,6 +46,7 @@ export const SPANS = {
   text: 'name',
   texts: [valuesOf('attributes'), `array_to_string(list_transform(events, lambda v: ${valuesOf('v.attributes')}), '')`],
   names: ['service_name', SPAN_STATUS, 'name', 'status_message'],
+  computed: 'ok error',
   columns: `start_time as time, 'traces' as signal, tenant, service_name as service, ${SPAN_SEVERITY} as severity,
     ${SPAN_STATUS} as severity_text, concat_ws(': ', name, nullif(status_message, '')) as text,
     trace_id, span_id, batch_id, attributes, events, resource`,
@@ -148,7 +150,7 @@ export class Matches {
   }
 
   async #query(sql, signal) {
-    const answer = await api.query(sql, signal);
+    const answer = await api.query(hintOf(this.#search.terms, this.source.computed) + sql, signal);
     this.warnings = [...new Set([...this.warnings, ...answer.warnings])];
     return answer;
   }

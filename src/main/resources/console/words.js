@@ -57,6 +57,21 @@ function quickCondition(terms, texts, names) {
   ].join('\n  or ');
 }
 
+/**
+ * The first line of a statement, by which storage leaves out the files that lack a piece of the terms.
+ *
+ * @param computed the words that a row can show without having them in a file
+ */
+export function hintOf(terms, computed) {
+  const pieces = terms
+    .flatMap(term => (term.value ?? term.text).split(/[:\s]/))
+    .filter(piece => !computed.includes(piece.toLowerCase()))
+    .sort((a, b) => b.length - a.length)
+    .slice(0, MAX_QUICK_TERMS)
+    .map(piece => [...piece].slice(-MAX_PIECE_CHARS).join(''));
+  return pieces.length > 0 ? `-- openwit:words ${pieces.join(' ')}\n` : '';
+}
+
 /** SQL for the values of a map as one text. */
 export const valuesOf = map => `array_to_string(map_values(${map}), '')`;
 

@@ -99,7 +99,7 @@ class SlicedSearchTest {
     private static void sendSpan(int trace, String time, int second) throws Exception {
         post("traces", "application/json", """
                 {"resourceSpans": [{"scopeSpans": [{"spans": [
-                  {"traceId": "%032x", "spanId": "%016x", "parentSpanId": "%s", "name": "step",
+                  {"traceId": "%032x", "spanId": "%016x", "parentSpanId": "%s", "name": "step", "status": {"code": 2},
                    "%sTimeUnixNano": "%d000000000"}]}]}]}"""
                 .formatted(trace, second, trace == 0xe && second > 1_300 ? "%016x".formatted(1_300) : "", time,
                         FIRST.getEpochSecond() + second));
@@ -204,7 +204,8 @@ class SlicedSearchTest {
 
     @Test
     void aRowLinksToItsTraceWithItsTime() throws Exception {
-        open("find?words=step&from=" + at(4_190) + "&to=" + at(4_210));
+        // No file has the word for the status.
+        open("find?words=step+ERROR&from=" + at(4_190) + "&to=" + at(4_210));
         browser.clicks(".row summary");
         browser.clicks(".row[open] .facts div:has-text('trace') a");
 

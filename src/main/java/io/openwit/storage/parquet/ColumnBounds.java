@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.parquet.format.ColumnChunk;
 import org.apache.parquet.format.ColumnMetaData;
+import org.apache.parquet.format.RowGroup;
 import org.apache.parquet.format.Statistics;
 import org.apache.parquet.format.Type;
 
@@ -18,7 +19,11 @@ public record ColumnBounds(Optional<ByteBuffer> least, Optional<ByteBuffer> most
     /// @param column of the top level, and signed if it has numbers
     /// @return empty if a row group lacks bounds
     public static Optional<ColumnBounds> of(ParquetFooter footer, String column) {
-        List<ColumnMetaData> chunks = footer.content().getRow_groups().stream()
+        return of(footer.content().getRow_groups(), column);
+    }
+
+    static Optional<ColumnBounds> of(List<RowGroup> groups, String column) {
+        List<ColumnMetaData> chunks = groups.stream()
                 .flatMap(group -> group.getColumns().stream())
                 .map(ColumnChunk::getMeta_data)
                 .filter(chunk -> chunk.getPath_in_schema().equals(List.of(column)))

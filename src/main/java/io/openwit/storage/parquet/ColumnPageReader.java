@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.zip.CRC32;
 import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.CompressionCodec;
+import org.apache.parquet.format.Encoding;
 import org.apache.parquet.format.PageHeader;
 
 /// Reads the pages of a column chunk one after another, checks and decompresses them. It reuses its memory for the next
@@ -78,7 +79,30 @@ final class ColumnPageReader implements AutoCloseable {
     ///
     /// @throws IOException the chunk has no more pages, or the page is damaged
     PageHeader next() throws IOException {
-        PageHeader header = check();
+        return openPage(check());
+    }
+
+    /// Opens the next page that has plain values, and passes over those with the ids of a dictionary.
+    ///
+    /// @return false at the end of the chunk
+    boolean nextWithValues(int maxBytes) throws IOException {
+        while (next < chunkBytes) {
+            PageHeader header = check();
+            Encoding encoding = header.isSetData_page_header() ? header.getData_page_header().getEncoding() : null;
+            boolean isPlain = encoding == Encoding.PLAIN || header.isSetDictionary_page_header();
+            if (isPlain && header.getUncompressed_page_size() <= maxBytes) {
+                openPage(header);
+                return true;
+            }
+            if (encoding != Encoding.RLE_DICTIONARY) {
+                throw new IOException("a page is too large, or not plain: " + header);
+            }
+            next += header.getCompressed_page_size();
+        }
+        return false;
+    }
+
+    private PageHeader openPage(PageHeader header) throws IOException {
         int size = header.getCompressed_page_size();
         if (compressed) {
             decompress(size, header.getUncompressed_page_size());

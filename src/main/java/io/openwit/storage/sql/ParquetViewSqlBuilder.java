@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// Writes the queries that read Parquet files for a view. All files get the same types.
@@ -35,6 +36,7 @@ public final class ParquetViewSqlBuilder {
     private final Signal signal;
     private final Map<String, String> types;
     private final boolean isOfLake;
+    private final Predicate<Path> mayMatch;
 
     /// What the columns of a file are in the view. Files with the same form are read together.
     ///
@@ -47,18 +49,25 @@ public final class ParquetViewSqlBuilder {
 
     /// @param types of the view's columns by name, in their order, without [#EVENT_TIME]
     ParquetViewSqlBuilder(Signal signal, Map<String, String> types) {
-        this(signal, types, false);
+        this(signal, types, false, _ -> true);
     }
 
-    private ParquetViewSqlBuilder(Signal signal, Map<String, String> types, boolean isOfLake) {
+    private ParquetViewSqlBuilder(Signal signal, Map<String, String> types, boolean isOfLake,
+            Predicate<Path> mayMatch) {
         this.signal = signal;
         this.types = types;
         this.isOfLake = isOfLake;
+        this.mayMatch = mayMatch;
     }
 
     /// The same for files of the lake.
     public ParquetViewSqlBuilder ofLake() {
-        return new ParquetViewSqlBuilder(signal, types, true);
+        return new ParquetViewSqlBuilder(signal, types, true, mayMatch);
+    }
+
+    /// The same without the files that fail a test.
+    ParquetViewSqlBuilder only(Predicate<Path> files) {
+        return new ParquetViewSqlBuilder(signal, types, isOfLake, files);
     }
 
     /// A query with the columns of the others.
@@ -74,7 +83,7 @@ public final class ParquetViewSqlBuilder {
     public List<String> queries(Map<Path, ParquetTimeRanges> files, QueryTimeRange needed) {
         Map<Form, List<Path>> forms = new LinkedHashMap<>();
         files.forEach((file, times) -> {
-            if (isNeeded(times, needed)) {
+            if (isNeeded(times, needed) && mayMatch.test(file)) {
                 forms.computeIfAbsent(form(times, needed), absent -> new ArrayList<>()).add(file);
             }
         });

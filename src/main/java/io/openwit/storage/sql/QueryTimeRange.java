@@ -34,8 +34,15 @@ public record QueryTimeRange(Map<String, Period> periods) {
 
     /// The rows that have happened in a period, which includes its ends.
     public static QueryTimeRange ofRows(Signal signal, long fromNanos, long toNanos) {
-        String column = signal == Signal.LOGS ? ParquetViewSqlBuilder.EVENT_TIME : RowTimeColumns.of(signal).own();
-        return new QueryTimeRange(Map.of(column, new Period(fromNanos, toNanos)));
+        return new QueryTimeRange(Map.of(timeOfRows(signal), new Period(fromNanos, toNanos)));
+    }
+
+    Period periodOfRows(Signal signal) {
+        return periods.getOrDefault(timeOfRows(signal), Period.ALWAYS);
+    }
+
+    private static String timeOfRows(Signal signal) {
+        return signal == Signal.LOGS ? ParquetViewSqlBuilder.EVENT_TIME : RowTimeColumns.of(signal).own();
     }
 
     /// Whether the partition may have needed rows.

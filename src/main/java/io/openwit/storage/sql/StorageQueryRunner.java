@@ -22,6 +22,7 @@ import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TaskWaiter;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -36,6 +37,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
@@ -76,6 +78,7 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
     private final BufferAllocator allocator;
     private final Semaphore slots;
     private final QueryThreads threads;
+    private final WordHints hints;
 
     /// Null until its first use, because it takes a second to load, and much memory. Guarded by this object.
     private @Nullable DuckDbEngine engine;
@@ -96,6 +99,7 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
         this.allocator = allocator;
         this.slots = new Semaphore(config.limits().queries());
         this.threads = new QueryThreads(threads);
+        hints = new WordHints(store);
         metrics = store.telemetry.metrics();
         Stream.concat(Stream.of(OK, ABORTED), Stream.of(Reason.values()).map(StorageQueryRunner::label))
                 .forEach(metrics.queries::initLabelValues);
@@ -195,7 +199,11 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
                 try {
                     for (Map.Entry<Signal, QueryTimeRange> view : needed.entrySet()) {
                         Signal signal = view.getKey();
-                        List<String> queries = snapshot.queries(current.rows(signal), signal, view.getValue());
+                        // A hint would tell a tenant which words the others have in a file.
+                        Predicate<Path> files =
+                                sharesFiles(visible) ? _ -> true : hints.filesFor(sql, signal, view.getValue());
+                        List<String> queries =
+                                snapshot.queries(current.rows(signal).only(files), signal, view.getValue());
                         SqlWithParameters.execute(connection,
                                 current.viewStatement(signal, queries, statement.hidden()));
                     }
@@ -231,9 +239,13 @@ public final class StorageQueryRunner implements SqlQueryRunner, AutoCloseable {
             return LocalQueryInputFiles.take(store, copies, scope);
         }
         // A plan shows how many rows the files have, and a file of the lake has rows of other tenants too.
-        boolean hidesFiles = statement.isExplain() && scope.visible() instanceof VisibleTenants.Only;
+        boolean hidesFiles = statement.isExplain() && sharesFiles(scope.visible());
         QueryScope nothing = new QueryScope(Map.of(), scope.visible(), scope.deadlineNanos());
         return lake.get().take(hidesFiles || statement.isDescribe() ? nothing : scope);
+    }
+
+    private boolean sharesFiles(VisibleTenants visible) {
+        return lake.isPresent() && visible instanceof VisibleTenants.Only;
     }
 
     private static void findDamage(QueryInputFiles snapshot, SQLException e) throws QueryFailedException {

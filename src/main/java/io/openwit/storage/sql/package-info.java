@@ -8,9 +8,8 @@
 ///    [SqlCallRewriter] and [SqlComparisonRewriter].
 /// 4. [SqlTimeFilterFinder] finds the [QueryTimeRange]. [LocalQueryInputFiles] holds the files for those times, among
 ///    them the [StagedRowCopies] of rows that are not yet converted. [ParquetViewSqlBuilder] writes the views over
-///    these files.
-/// 5. [QueryResultConverter] passes the result to a [QueryResultSink]: [TextTableResultWriter], [VerticalResultWriter],
-///    [JsonResultWriter] or [CsvResultWriter].
+///    these files, without those that [WordHints] rules out.
+/// 5. [QueryResultConverter] passes the result to a [QueryResultSink], such as a writer of the sub-package `format`.
 @NullMarked
 package io.openwit.storage.sql;
 

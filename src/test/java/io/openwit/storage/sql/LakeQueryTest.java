@@ -227,6 +227,11 @@ class LakeQueryTest {
             step.run();
 
             assertThat(s1.number(COUNT)).isEqualTo(787);
+            assertThat(s1.number("-- openwit:words " + other + "\n" + COUNT)).isEqualTo(787);
+            assertThat(s1.number(
+                    "-- openwit:words absent\n" + COUNT + " where event_time between '2026-01-01' and '2026-01-02'"))
+                    .isZero();
+            assertThat(s1.number("-- openwit:words absent\n" + COUNT, ACME)).isEqualTo(ROWS);
             assertThat(s1.number(COUNT, ACME)).isEqualTo(ROWS);
             assertThat(s1.number(COUNT, new VisibleTenants.Only(Set.of()))).isZero();
             // The cast fails with the text of any row of the other tenant that it gets.
