@@ -15,6 +15,7 @@ import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.CataloguedArchiveFile;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader;
 import io.openwit.follower.archive.bucket.ArchiveBucketReport;
 import io.openwit.wal.BadSectorTolerantDisk;
 import java.io.IOException;
@@ -108,8 +109,10 @@ final class ArchiveCommand extends CommandGroup {
                 PrintWriter out = out();
                 if (archiveOptions.isBucket()) {
                     try (ObjectStore store = configuration.objects()) {
+                        ArchiveBucketReader reader = archiveOptions.open(store);
+                        bar.expect(() -> reader.estimate(selection, Archived::length));
                         new ArchiveBucketReport(out, damage -> noteDamage(damage.line()))
-                                .print(archiveOptions.open(store), selection, verifies, BacklogThreads.ofCommand(),
+                                .print(reader, selection, verifies, BacklogThreads.ofCommand(),
                                         bar::add);
                     }
                 } else {

@@ -13,6 +13,7 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.cli.terminal.ResendProgressPrinter;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.bucket.ArchiveBucketReader;
@@ -139,7 +140,8 @@ final class ArchiveRestoreCommand extends Subcommand {
                             + " which traces were kept: add --all-traces to send them all, or --left-out"
                             + " to send what the backend lacks");
         }
-        try (ProgressBar bar = openBar("restoring", Unit.ROWS); Closer resources = Closer.create()) {
+        try (ProgressBar bar = openBar(isDryRun ? "reading" : "restoring", Unit.ROWS);
+                Closer resources = Closer.create()) {
             ResendProgressPrinter report = new ResendProgressPrinter(ResendProgressPrinter.Source.ARCHIVE,
                     spec.commandLine(), Optional.of(bar), new SystemClocks());
             boolean hasEverything = output.isPresent()
@@ -168,10 +170,9 @@ final class ArchiveRestoreCommand extends Subcommand {
         ScannedArchive archive = archiveOptions.isBucket() || rowOptions.isGiven()
                 ? archiveOptions.scanned(disk, resources.register(configuration.objects()), configuration.archiveUrl())
                 : new ScannedArchive.OnDisk(disk, archiveOptions.open(disk), Optional.empty());
-        // To count the rows in a bucket would take a request for each pack.
-        if (archive instanceof ScannedArchive.OnDisk) {
-            bar.expect(() -> ArchiveSample.countRows(archive, selection));
-        }
+        bar.expect(() -> archive instanceof ScannedArchive.InBucket bucket
+                ? bucket.reader().estimate(selection, Archived::rows)
+                : ArchiveSample.countRows(archive, selection));
         return archive;
     }
 

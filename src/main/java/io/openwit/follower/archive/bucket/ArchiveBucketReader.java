@@ -1,10 +1,14 @@
 package io.openwit.follower.archive.bucket;
 
+import com.google.common.collect.Lists;
+import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStore.Listed;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveDamage;
+import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.handoff.StorageEndpointHistory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -24,11 +28,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 
 /// Reads what one node, or all nodes below a URL, have uploaded. It changes nothing, and the nodes may be running.
 ///
 /// It holds the names of one day's objects. Owned by one thread.
 public final class ArchiveBucketReader {
+    /// An estimate reads the indexes of about so many packs, and of at least one for each day.
+    private static final int SAMPLED_PACKS = 32;
+
     private final ObjectStore store;
     private final ObjectUrl url;
 
@@ -138,6 +146,33 @@ public final class ArchiveBucketReader {
             histories.put(node.getKey(), history);
         }
         return histories;
+    }
+
+    /// Estimates a sum over the selected batches for a progress bar, from some packs and the sizes of all.
+    public long estimate(ArchiveSelection selection, ToLongFunction<Archived> amount) throws IOException {
+        List<LocalDate> selected = days().stream().filter(selection::touches).toList();
+        Instant from = Instant.ofEpochSecond(0, selection.fromArrivalNanos());
+        Instant to = Instant.ofEpochSecond(0, selection.toArrivalNanos());
+        double all = 0;
+        for (LocalDate day : selected) {
+            List<Listed> packs = packs(day, _ -> {}).stream().filter(pack -> pack.modified().isAfter(from)
+                    && ArchiveObjectName.beginningOf(pack.url()).filter(to::isAfter).isPresent()).toList();
+            for (List<Listed> run : Lists.partition(packs, 1 + packs.size() * selected.size() / SAMPLED_PACKS)) {
+                Listed middle = run.get(run.size() / 2);
+                all += (double) sumOf(middle, selection, amount) / Math.max(1, middle.bytes())
+                        * run.stream().mapToLong(Listed::bytes).sum();
+            }
+        }
+        return Math.round(all);
+    }
+
+    private long sumOf(Listed object, ArchiveSelection selection, ToLongFunction<Archived> amount) throws IOException {
+        try (ArchivePackReader pack = new ArchivePackReader(store, object)) {
+            return pack.readIndex().stream().filter(entry -> selection.holds(entry.tenant(), entry.signal()))
+                    .map(ArchivePackReader.Entry::batch).filter(selection::holds).mapToLong(amount).sum();
+        } catch (NoSuchFileException | MalformedBatchException _) {
+            return 0; // the scan reports the damage
+        }
     }
 
     /// The packs of all nodes, by the arrival of their first batch.

@@ -497,6 +497,21 @@ class ArchiveUploaderTest {
         assertThat(erasure.waitsFor()).isEmpty();
     }
 
+    @Test
+    void theRowsOfATimeAreEstimatedFromSomePacks() throws Exception {
+        long middle = 0;
+        for (int pack = 0; pack < 80; pack++) {
+            middle = pack == 40 ? clocks.wallNanos() : middle;
+            append(ACME, "a" + pack, "b" + pack);
+            round();
+        }
+        ArchiveBucketReader reader = new ArchiveBucketReader(store.real, ObjectUrl.of(bucket));
+
+        assertThat(packs()).hasSize(80);
+        assertThat(reader.estimate(ArchiveSelection.ALL, batch -> batch.rows())).isBetween(150L, 170L);
+        assertThat(reader.estimate(ArchiveSelection.ALL.between(0, middle), batch -> batch.rows())).isBetween(75L, 85L);
+    }
+
     private void openDisk(String name) throws IOException {
         data = Files.createDirectories(directory.resolve(name));
         wal = new FollowedWal(data, node, clocks);
