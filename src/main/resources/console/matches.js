@@ -76,7 +76,10 @@ export class Matches {
 
   #search;
   #slices = [];
-  /** `{first, last, records}` of the counted slices that may have further rows, the newest first. */
+  /**
+   * `{first, last, records, edge}` of the counted slices that may have further rows, the newest first.
+   * The next page has no row before `edge`, if that is known.
+   */
   #unread = [];
 
   constructor(source, search) {
@@ -99,16 +102,17 @@ export class Matches {
   }
 
   async countSlice(signal) {
-    const {period, step} = this.#search;
-    const {view, time, severity} = this.source;
+    const {period, step, terms} = this.#search;
+    const {view, time, severity, computed} = this.source;
     if (this.#slices.length === 0) {
       this.#slices = (await api.get('slices', {signal: view, from: period.start, to: this.reached}, signal)).slices;
     }
     const {from, to} = this.#slices[0] ?? {from: 0, to: 0};
     const last = to > period.last ? timeText(period.last) : `${timeText(to - 1)}.999999999`;
     const {rows} = await this.#query(
-      `select floor(least(epoch(${time}), ${period.end}) / ${step}) as bar, count(*) as records,
-              count(*) filter (${severity} >= 17) as errors, min(${time}) as first, max(${time}) as last
+      `${hintOf(terms, computed)}select floor(least(epoch(${time}), ${period.end}) / ${step}) as bar, count(*) as records,
+              count(*) filter (${severity} >= 17) as errors, min(${time}) as first, max(${time}) as last,
+              max(${time}, ${PAGE_ROWS})[${PAGE_ROWS}] as edge
        ${matching(this.source, this.#search, timeText(from), last)} group by all order by bar`,
       signal,
     );
@@ -118,7 +122,8 @@ export class Matches {
     }
     const records = rows.reduce((sum, row) => sum + row.records, 0);
     if (records > 0) {
-      this.#unread.push({first: rows[0].first, last: rows.at(-1).last, records});
+      const edge = rows.findLast(row => row.edge)?.edge;
+      this.#unread.push({first: rows[0].first, last: rows.at(-1).last, records, edge});
     }
     this.total += records;
     this.reached = from;
@@ -132,16 +137,18 @@ export class Matches {
     const from = first => `${matching(this.source, this.#search, first, part.last)} order by ${time} desc`;
     const known = this.rows.filter(row => row.time === part.last).length;
     const count = this.wanted - this.rows.length;
-    const edge =
-      part.records > MAX_SORTED_ROWS &&
-      (await this.#query(`select ${time} as edge ${from(part.first)} limit 1 offset ${known + count}`, signal));
+    if (!part.edge && part.records > MAX_SORTED_ROWS) {
+      const sql = `select ${time} as edge ${from(part.first)} limit 1 offset ${known + count}`;
+      part.edge = (await this.#query(sql, signal)).rows[0]?.edge;
+    }
     const {rows, isCut} = await this.#query(
-      `select ${columns} ${from(edge.rows?.[0]?.edge ?? part.first)},
+      `select ${columns} ${from(part.edge ?? part.first)},
        batch_id, text, span_id, trace_id, hash(attributes, resource) limit ${count} offset ${known}`,
       signal,
     );
     this.rows.push(...rows);
     part.last = rows.at(-1)?.time;
+    part.edge = undefined;
     if (isCut) {
       this.wanted = this.rows.length;
     } else if (rows.length < count) {
@@ -150,7 +157,7 @@ export class Matches {
   }
 
   async #query(sql, signal) {
-    const answer = await api.query(hintOf(this.#search.terms, this.source.computed) + sql, signal);
+    const answer = await api.query(sql, signal);
     this.warnings = [...new Set([...this.warnings, ...answer.warnings])];
     return answer;
   }

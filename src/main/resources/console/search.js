@@ -71,7 +71,7 @@ function summary(all, search, isStopped, toggle) {
       '.actions',
       !isDone && [
         h('button.small', {'data-key': 'stop', onclick: toggle}, isStopped ? 'Continue' : 'Stop'),
-        h('span', {role: 'status'}, `${isStopped ? 'Stopped' : 'Searching'}: done back to ${timeText(reached)}.`),
+        h('span', {role: 'status'}, `${isStopped ? 'Stopped. ' : ''}Searched back to ${timeText(reached)}.`),
       ],
       found.length > 1 && found.map(jump),
       h('span.muted', `${timeText(start)} to ${timeText(end)} UTC.`),

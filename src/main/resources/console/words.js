@@ -33,10 +33,11 @@ export const termsOf = (words = '') =>
 
 /**
  * SQL for the text in which words are looked up: some columns, and the exceptions among the list `entries`.
- * A colon follows each part, so that a pasted `Type: message` is found as a row shows it.
+ * A colon follows each part, and the text ends with `Type: message`, so that this is found as a row shows it.
  */
 const searchedText = columns => `lower(array_to_string(list_concat([${columns}], list_transform(
-    list_filter(entries, lambda e: regexp_matches(e.key, '(?i)${EXCEPTION_KEY}')),
+    list_concat(list_filter(entries, lambda e: regexp_matches(e.key, '(?i)${EXCEPTION_KEY}')),
+      list_reverse(list_filter(entries, lambda e: e.key in ('exception.message', 'exception.type')))),
     lambda e: e.value), ['']), ': '))`;
 
 /**

@@ -98,7 +98,8 @@ final class TraceCommand extends AdminClientCommand {
             throw CommandException.failed("storage has no span and no log of the trace " + id.strip() + " " + searched);
         }
         if (steps.getLast().isPartial()) {
-            tell("note: these are the trace's rows " + searched + (isWhole ? "" : "; --whole without times finds all"));
+            tell("note: these are the trace's rows " + searched
+                    + (isWhole ? "" : "; to search everything, use --whole without --from and --to"));
         }
         String text = new TraceWaterfall(spans, logs, showsStacks).text();
         System.out.writeBytes(TerminalEscaper.lines(text).getBytes(UTF_8));

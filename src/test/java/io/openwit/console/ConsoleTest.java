@@ -319,7 +319,7 @@ class ConsoleTest {
         }
         open("find?words=checkout", OPERATOR);
         browser.sees("[data-signal=traces]", "1 span");
-        open("find?words=CardError: expired", OPERATOR);
+        open("find?words=CardError: expired \"CardError: expired\"", OPERATOR);
         browser.sees("[data-signal=traces] .row:has-text('order')", "CardError: expired");
         open("find?words=onerror Shop.pay", OPERATOR);
         browser.sees("[data-signal=traces] .excerpt", MARKUP);

@@ -69,7 +69,7 @@ class SlicedSearchTest {
         sendSpan(0xb, "start", 4_200);
         sendSpan(0xd, "end", 900);
         // The root of e begins long before its child.
-        sendSpan(0xe, "start", 1_300);
+        sendSpan(0xe, "start", 1_270);
         sendSpan(0xe, "start", 2_000);
         awaitLake();
         browser = new ConsoleBrowser();
@@ -89,7 +89,7 @@ class SlicedSearchTest {
             random.nextBytes(noise);
             lines.append(
                     "{\"time\": \"%s\", \"message\": \"%s\", \"trace_id\": \"%032x\", \"noise\": \"%s\"}\n".formatted(
-                            time, LOGS.getLast().text, minute == 12 ? 0xa : minute == 40 ? 0xc : 0xff,
+                            time, LOGS.getLast().text, Map.of(12, 0xa, 21, 0xe, 40, 0xc).getOrDefault(minute, 0xff),
                             HexFormat.of().formatHex(noise)));
         }
         post("logs", "application/x-ndjson", lines.toString());
@@ -101,7 +101,7 @@ class SlicedSearchTest {
                 {"resourceSpans": [{"scopeSpans": [{"spans": [
                   {"traceId": "%032x", "spanId": "%016x", "parentSpanId": "%s", "name": "step", "status": {"code": 2},
                    "%sTimeUnixNano": "%d000000000"}]}]}]}"""
-                .formatted(trace, second, trace == 0xe && second > 1_300 ? "%016x".formatted(1_300) : "", time,
+                .formatted(trace, second, trace == 0xe && second > 1_270 ? "%016x".formatted(1_270) : "", time,
                         FIRST.getEpochSecond() + second));
     }
 
@@ -141,7 +141,7 @@ class SlicedSearchTest {
                 }).observe(document.body, {childList: true, subtree: true});
                 location.hash = '#/find?range=604800&words=riski(';""");
 
-        browser.sees("[role=status]", "Stopped: done back to");
+        browser.sees("[role=status]", "Stopped. Searched back to");
         browser.sees("h2", "At least");
         browser.saveScreenshot("find-stopped");
         browser.clicks("text=Continue");
@@ -169,8 +169,8 @@ class SlicedSearchTest {
     void aRootThatHasBegunLongBeforeItsChildIsFound() throws Exception {
         Ended found = ask(0, "trace", "e", "--from", at(1_990));
 
-        assertThat(found.out()).startsWith("2 spans");
-        assertThat(found.errors()).contains("has begun before the time that was read");
+        assertThat(found.out()).startsWith("2 spans and 100 log records");
+        assertThat(found.errors()).contains("only the logs near its start");
     }
 
     @Test

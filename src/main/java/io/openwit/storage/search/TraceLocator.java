@@ -150,17 +150,21 @@ public final class TraceLocator {
             warnings.add("the trace goes on beyond the time that was read");
         }
         if (!hasRoot && searched.from() > 0 && hits.stream().anyMatch(hit -> hit.rows == Rows.SPANS)) {
-            searchRootBefore(searched.from());
+            searchRootBefore(searched.from(), margin);
         }
         return stepOf(searched, Optional.empty());
     }
 
-    private void searchRootBefore(long second) throws QueryFailedException, IOException {
+    private void searchRootBefore(long second, long margin) throws QueryFailedException, IOException {
         Slices earlier = new Slices(Rows.SPANS, TimeSlice.ALL.before(second));
         for (int slice = 0; slice < MAX_ROOT_SLICES && !hasRoot; slice++) {
             earlier.searchNext();
         }
-        warnings.add(hasRoot ? "the trace has begun before the time that was read, so it may lack logs"
+        if (hasRoot) {
+            long start = hits.getLast().time.from();
+            new Slices(Rows.LOGS, new TimeSlice(start, start + 1).widened(margin).before(second)).searchAll();
+        }
+        warnings.add(hasRoot ? "the trace began earlier: those spans are shown too, but only the logs near its start"
                 : "the root span was not found; it may have begun earlier");
     }
 

@@ -17,6 +17,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Leaves files out of a query whose first line names words that each of its rows has. Thread-safe.
+///
+/// The line is internal to the console's Find. Blanks separate its words, which apply to all views of the statement.
 final class WordHints {
     private static final Logger LOG = Logger.getLogger(WordHints.class.getName());
     private static final Pattern HINT = Pattern.compile("-- openwit:words ([^\\r\\n]{1,300})");
