@@ -110,7 +110,8 @@ export class Matches {
     const {from, to} = this.#slices[0] ?? {from: 0, to: 0};
     const last = to > period.last ? timeText(period.last) : `${timeText(to - 1)}.999999999`;
     const {rows} = await this.#query(
-      `${hintOf(terms, computed)}select floor(least(epoch(${time}), ${period.end}) / ${step}) as bar, count(*) as records,
+      `${hintOf(terms, computed)}select floor(least(epoch(${time}), ${period.end}) / ${step}) as bar,
+              count(*) as records,
               count(*) filter (${severity} >= 17) as errors, min(${time}) as first, max(${time}) as last,
               max(${time}, ${PAGE_ROWS})[${PAGE_ROWS}] as edge
        ${matching(this.source, this.#search, timeText(from), last)} group by all order by bar`,
