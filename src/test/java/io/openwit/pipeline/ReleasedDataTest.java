@@ -103,13 +103,36 @@ class ReleasedDataTest {
                     "--set", outputs, "--output", "vendor", "--left-out");
 
             assertThat(restore.code()).as(restore.toString()).isZero();
-            assertThat(backend.taken().stream().flatMap(request -> request.logs().stream())
-                    .flatMap(log -> log.getAttributesList().stream())
-                    .filter(attribute -> attribute.getKey().equals("seq"))
-                    .map(attribute -> attribute.getValue().getIntValue()))
-                    .containsExactlyInAnyOrderElementsOf(
-                            LongStream.range(0, ROWS).filter(seq -> seq % 4 != 0).boxed().toList());
+            assertThat(sequenceNumbers(backend)).containsExactlyInAnyOrderElementsOf(
+                    LongStream.range(0, ROWS).filter(seq -> seq % 4 != 0).boxed().toList());
         }
+    }
+
+    /// The archive had evicted the first 290 of 400 logs. The output had sent those whose `seq` is a multiple of 4, and
+    /// shared its account with a second output. Its address differs here, so the second output's rows count as unsent.
+    @Test
+    void aPartlyEvictedDayGivesTheRowsThatWereLeftOut(@TempDir Path directory) throws Exception {
+        ReleasedData.unpack("7fe71b5-evicted", directory);
+        String data = directory.resolve("data").toString();
+        try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {
+            String outputs = "outputs=[{name: vendor, otlp.endpoint: '%s'}]".formatted(backend.url());
+
+            Ended verify = Ended.openwit(directory, "archive", "verify", data);
+            Ended restore = Ended.openwit(directory, "archive", "restore", data,
+                    "--set", outputs, "--output", "vendor", "--left-out");
+
+            assertThat(verify.out()).contains("110 rows", "no damage found");
+            assertThat(restore.errors()).contains("lacks the time before 2027-01-01T00:01:01.900Z");
+            assertThat(sequenceNumbers(backend)).containsExactlyInAnyOrderElementsOf(
+                    LongStream.range(290, ROWS).filter(seq -> seq % 4 != 0).boxed().toList());
+        }
+    }
+
+    private static List<Long> sequenceNumbers(FakeBackend backend) {
+        return backend.taken().stream().flatMap(request -> request.logs().stream())
+                .flatMap(log -> log.getAttributesList().stream())
+                .filter(attribute -> attribute.getKey().equals("seq"))
+                .map(attribute -> attribute.getValue().getIntValue()).toList();
     }
 
     /// One more span of a series that the release has counted.

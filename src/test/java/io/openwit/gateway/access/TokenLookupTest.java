@@ -18,6 +18,7 @@ import io.openwit.gateway.GatewayFixture;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.access.AuthenticationResult.Known;
 import io.openwit.gateway.access.AuthenticationResult.Refused;
+import io.openwit.pipeline.ReleasedData;
 import io.openwit.source.SourceKeys;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -83,6 +84,20 @@ class TokenLookupTest {
         assertThat(tokens.find("secret").orElseThrow().isWriteOnly()).isTrue();
         assertThat(tokens.signalsOf("acme")).containsExactly(Signal.LOGS);
         assertThat(tokens.mayRead("acme")).isFalse();
+    }
+
+    @Test
+    void aWriteOnlyTokenOfAReleaseCanSendButNotRead() throws Exception {
+        ReloadedTokensFile tokens = open("web secret acme");
+
+        ReleasedData.unpack("7fe71b5-evicted", dir);
+        for (int check = 0; check < 2; check++) {
+            clocks.advance(CHECK);
+            tokens.watcher().step();
+        }
+
+        assertThat(tokens.signalsOf("edge")).containsExactlyInAnyOrder(Signal.values());
+        assertThat(tokens.mayRead("edge")).isFalse();
     }
 
     @Test
