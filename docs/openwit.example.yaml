@@ -58,11 +58,11 @@ ingestion:
     # more requests
     batch_timeout_ms: 200
   kafka:
-    # HOST:PORT of the brokers, separated by commas
+    # HOST:PORT of the brokers, as a list or separated by commas
     brokers: ""
     # the consumer group
     group_id: openwit
-    # topics to read: {pattern, format, signal, tenant, service, from_header, on_error}; format is otlp_proto,
+    # topics to read: names, or {pattern, format, signal, tenant, service, from_header, on_error}; format is otlp_proto,
     # otlp_json, ndjson or text; on_error is dead_letter or stop
     topics: []
     # librdkafka, java, or auto: librdkafka if its library is installed, otherwise java

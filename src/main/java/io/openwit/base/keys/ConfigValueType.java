@@ -85,12 +85,10 @@ public record ConfigValueType<T>(String form, Reader<T> reader, Function<T, Stri
     public static final ConfigValueType<Duration> DURATION_TEXT =
             ofText("a time, such as 200ms, 30s, 5m, 1h or 7d", ConfigValueType::duration, ConfigValueType::show);
 
-    public static final ConfigValueType<List<Map<String, String>>> TABLE = new ConfigValueType<>(
-            "a list of {name: value, …}", (value, _) -> table(value), rows -> rows.stream()
-                    .map(row -> row.entrySet().stream()
-                            .map(field -> field.getKey() + ": " + field.getValue())
-                            .collect(Collectors.joining(", ", "{", "}")))
-                    .collect(Collectors.joining(", ", "[", "]")),
+    public static final ConfigValueType<Map<String, String>> TEXT_FIELDS = new ConfigValueType<>(
+            "{name: value, …}", (value, _) -> textFields(value), fields -> fields.entrySet().stream()
+                    .map(field -> field.getKey() + ": " + field.getValue())
+                    .collect(Collectors.joining(", ", "{", "}")),
             false);
 
     /// Reads a value. The caller makes the message, so a reader may throw an exception without one.
@@ -230,13 +228,11 @@ public record ConfigValueType<T>(String form, Reader<T> reader, Function<T, Stri
                 false);
     }
 
-    private static List<Map<String, String>> table(YamlValue value) {
-        return as(Items.class, value).values().stream().map(item -> {
-            Map<String, String> row = new LinkedHashMap<>();
-            as(Fields.class, item).values()
-                    .forEach((name, field) -> row.put(name, as(Text.class, field.value()).text()));
-            return row;
-        }).toList();
+    private static Map<String, String> textFields(YamlValue value) {
+        Map<String, String> fields = new LinkedHashMap<>();
+        as(Fields.class, value).values()
+                .forEach((name, field) -> fields.put(name, as(Text.class, field.value()).text()));
+        return fields;
     }
 
     /// @throws IllegalArgumentException the value is of another kind

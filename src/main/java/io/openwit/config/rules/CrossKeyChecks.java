@@ -202,6 +202,7 @@ public final class CrossKeyChecks {
         warnings.addAll(GossipConfigCheck.warnings(config));
         warnings.addAll(PostgresConfigCheck.warnings(config));
         ResourceRoutingConfigCheck.warning(config).ifPresent(warnings::add);
+        KafkaConfigCheck.warning(config).ifPresent(warnings::add);
         LakeConfigCheck.warning(config).ifPresent(warnings::add);
         warnings.addAll(RowRulesReader.warnings(config));
         warnings.addAll(RetentionConfigCheck.warnings(config));

@@ -1,8 +1,10 @@
 package io.openwit.config.rules;
 
 import io.openwit.base.keys.Config;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.source.SourceSettings;
 import io.openwit.source.kafka.KafkaPayloadFormat;
 import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.source.kafka.TopicMapping;
@@ -11,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -28,6 +31,10 @@ public final class KafkaConfigCheck {
             "auto.offset.reset", "set ingestion.kafka.auto_offset_reset",
             "enable.auto.commit", "remove it, because offsets are committed when their records are in the WAL");
 
+    /// The default topics of the Collector's Kafka exporter.
+    private static final Map<String, Signal> COLLECTOR_TOPICS =
+            Map.of("otlp_logs", Signal.LOGS, "otlp_spans", Signal.TRACES, "otlp_metrics", Signal.METRICS);
+
     private KafkaConfigCheck() {}
 
     /// The mistakes in `ingestion.kafka.properties` that can be found without a client, one line each.
@@ -43,6 +50,19 @@ public final class KafkaConfigCheck {
             }
         });
         return mistakes;
+    }
+
+    /// Warns of brokers or topics that the node ignores because the source is disabled by default.
+    static Optional<String> warning(Config config) {
+        boolean isChosen = config.written().anyMatch(setting -> setting.key().equals(SourceSettings.KAFKA_ENABLED));
+        boolean hasBrokers = config.get(KafkaSettings.KAFKA_BROKERS).isPresent();
+        boolean isConfigured = hasBrokers || !config.get(KafkaSettings.KAFKA_TOPICS).isEmpty();
+        if (isChosen || !isConfigured || !config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway()) {
+            return Optional.empty();
+        }
+        return Optional.of(config.about(hasBrokers ? KafkaSettings.KAFKA_BROKERS : KafkaSettings.KAFKA_TOPICS)
+                + " is set, but the node reads no topic: set ingestion.sources.kafka.enabled to true, or to false to"
+                + " end this warning");
     }
 
     /// The properties of the Kafka client, with those that have keys of their own.
@@ -69,13 +89,19 @@ public final class KafkaConfigCheck {
             }
             String signal = fields.get("signal");
             String tenant = fields.get("tenant");
+            KafkaPayloadFormat format = format(fields.getOrDefault("format", KafkaPayloadFormat.OTLP_PROTO.label()));
+            boolean fromHeader = readsHeaders(fields.getOrDefault("from_header", "false"));
+            boolean isOtlp = format == KafkaPayloadFormat.OTLP_PROTO || format == KafkaPayloadFormat.OTLP_JSON;
+            if (signal == null && isOtlp && !fromHeader && !pattern.contains("{signal}")) {
+                signal = signalOfCollectorTopic(pattern).label();
+            }
             rules.add(new TopicMapping(
                     pattern,
-                    format(fields.getOrDefault("format", KafkaPayloadFormat.OTLP_PROTO.label())),
+                    format,
                     signal == null ? null : Signal.ofLabel(signal),
                     tenant == null ? null : new TenantId(tenant),
                     fields.get("service"),
-                    readsHeaders(fields.getOrDefault("from_header", "false")),
+                    fromHeader,
                     stops(fields.getOrDefault("on_error", "dead_letter"))));
         }
         return rules;
@@ -99,6 +125,17 @@ public final class KafkaConfigCheck {
             case "false", "no", "off", "0", "" -> false;
             default -> throw new IllegalArgumentException("from_header must be true or false, not " + fromHeader);
         };
+    }
+
+    private static Signal signalOfCollectorTopic(String pattern) {
+        Signal signal = COLLECTOR_TOPICS.get(pattern);
+        if (signal == null) {
+            String entry = "{pattern: \"" + pattern + "\", ";
+            throw new IllegalArgumentException("pattern \"" + pattern + "\" names no signal: write " + entry
+                    + "signal: logs} for OTLP (or traces, or metrics), or " + entry + "format: ndjson} for log lines"
+                    + " (or text); {signal} in the pattern and from_header: true also name a signal");
+        }
+        return signal;
     }
 
     private static boolean stops(String onError) {

@@ -1,31 +1,52 @@
 package io.openwit.source.kafka;
 
-import static io.openwit.base.keys.ConfigValueType.TABLE;
 import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.TEXT_FIELDS;
 import static io.openwit.base.keys.ConfigValueType.choice;
-import static io.openwit.base.keys.ConfigValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.list;
+import static io.openwit.base.keys.ConfigValueType.ofText;
 import static io.openwit.base.keys.ConfigValueType.secret;
 
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ConfigKeySection;
+import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.keys.ConfigValues;
+import io.openwit.base.keys.YamlException;
+import io.openwit.base.keys.YamlReader;
+import io.openwit.base.keys.YamlStructureReader;
+import io.openwit.base.keys.YamlValue;
+import io.openwit.base.keys.YamlValue.Items;
+import io.openwit.base.keys.YamlValue.Text;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The keys for the Kafka source.
 public final class KafkaSettings {
     public static final ConfigKeySection SECTION = new ConfigKeySection();
 
+    /// Text in brackets, unless it begins with an IPv6 address such as `[::1]`.
+    private static final Pattern LIST_AS_TEXT = Pattern.compile("(?s)\\[(?!(\\p{XDigit}*:){2}).*]");
+
+    private static final ConfigValueType<String> BROKER = ofText("HOST:PORT", text -> text, text -> text);
+    private static final ConfigValueType<Optional<String>> BROKERS = new ConfigValueType<>(
+            list(BROKER).form(), KafkaSettings::readBrokers, brokers -> brokers.orElse(""), false);
+    private static final ConfigValueType<Map<String, String>> TOPIC = new ConfigValueType<>(
+            "a name or {pattern: NAME, …}", KafkaSettings::readTopic, TEXT_FIELDS.writer(), false);
+    private static final ConfigValueType<List<Map<String, String>>> TOPICS = new ConfigValueType<>(
+            list(TOPIC).form(), (value, parts) -> readList(TOPIC, value, parts), list(TOPIC).writer(), false);
+
     public static final ConfigKey<Optional<String>> KAFKA_BROKERS = SECTION.key(
-            "ingestion.kafka.brokers", optional(TEXT), Optional.empty(),
-            "HOST:PORT of the brokers, separated by commas");
+            "ingestion.kafka.brokers", BROKERS, Optional.empty(),
+            "HOST:PORT of the brokers, as a list or separated by commas");
     public static final ConfigKey<String> KAFKA_GROUP_ID = SECTION.key(
             "ingestion.kafka.group_id", TEXT, "openwit", "the consumer group");
     public static final ConfigKey<List<Map<String, String>>> KAFKA_TOPICS = SECTION.key(
-            "ingestion.kafka.topics", TABLE, List.of(),
-            "topics to read: {pattern, format, signal, tenant, service, from_header, on_error}; format is"
+            "ingestion.kafka.topics", TOPICS, List.of(),
+            "topics to read: names, or {pattern, format, signal, tenant, service, from_header, on_error}; format is"
                     + " otlp_proto, otlp_json, ndjson or text; on_error is dead_letter or stop");
     public static final ConfigKey<KafkaClientOpener> KAFKA_CLIENT = SECTION.key(
             "ingestion.kafka.client", choice(KafkaClientOpener.class), KafkaClientOpener.AUTO,
@@ -52,5 +73,34 @@ public final class KafkaSettings {
 
     public static Duration commitInterval(ConfigValues keys) {
         return Duration.ofMillis(Long.parseLong(keys.all(KAFKA_PROPERTIES).getOrDefault(COMMIT_INTERVAL, "1000")));
+    }
+
+    /// Joins the brokers with commas, as Kafka's clients expect them.
+    private static Optional<String> readBrokers(YamlValue value, YamlStructureReader parts) {
+        return Optional.of(String.join(",", readList(BROKER, value, parts))).filter(brokers -> !brokers.isEmpty());
+    }
+
+    private static Map<String, String> readTopic(YamlValue value, YamlStructureReader parts) {
+        if (value instanceof Text(String name, _) && name.matches("[\\w.*{}-]+")) {
+            return Map.of("pattern", name);
+        }
+        return TEXT_FIELDS.reader().read(value, parts);
+    }
+
+    /// Also reads a list from text, such as the value of a variable: `a, b` or `[a, b]`.
+    private static <T> List<T> readList(ConfigValueType<T> entry, YamlValue value, YamlStructureReader parts) {
+        return list(entry).reader().read(value instanceof Text text ? split(text) : value, parts);
+    }
+
+    private static YamlValue split(Text list) {
+        if (LIST_AS_TEXT.matcher(list.text().strip()).matches()) {
+            try {
+                return YamlReader.read(list.text(), _ -> null);
+            } catch (YamlException e) {
+                throw new IllegalArgumentException(e);
+            }
+        }
+        return new Items(Stream.of(list.text().split(",")).filter(item -> !item.isBlank())
+                .<YamlValue>map(item -> new Text(item.strip(), list.line())).toList(), list.line());
     }
 }

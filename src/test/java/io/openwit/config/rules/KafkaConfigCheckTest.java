@@ -1,0 +1,111 @@
+package io.openwit.config.rules;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.model.Signal;
+import io.openwit.config.ConfigOverrides;
+import io.openwit.config.EnvironmentSettings;
+import io.openwit.source.kafka.KafkaRecord;
+import io.openwit.source.kafka.KafkaSettings;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class KafkaConfigCheckTest {
+    private static final String ENABLED = "ingestion.sources.kafka.enabled=true";
+    private static final String BROKERS = "ingestion.kafka.brokers=a:1";
+    private static final String TOPICS = "ingestion.kafka.topics=[{pattern: app, signal: logs}]";
+
+    @TempDir
+    private Path directory;
+
+    @ParameterizedTest
+    @ValueSource(strings = {BROKERS, TOPICS})
+    void brokersOrTopicsWithoutTheSourceCauseAWarning(String set) throws Exception {
+        assertThat(warnings(set)).singleElement().asString()
+                .contains(set.split("=")[0], "set ingestion.sources.kafka.enabled to true");
+    }
+
+    @Test
+    void anExplicitChoiceOrARoleWithoutAGatewayCausesNoWarning() throws Exception {
+        assertThat(warnings()).isEmpty();
+        assertThat(warnings(BROKERS, TOPICS, ENABLED)).isEmpty();
+        assertThat(warnings(BROKERS, TOPICS, "ingestion.sources.kafka.enabled=false")).isEmpty();
+        assertThat(warnings(BROKERS, TOPICS, "deployment.role=storage")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {"[a:1, b:2] | a:1,b:2", "a:1,b:2 | a:1,b:2", "[a:1] | a:1",
+        "[\"[::1]:1\", b:2] | [::1]:1,b:2"})
+    void brokersAreAListOrText(String written, String servers) throws Exception {
+        assertThat(fromEachOrigin("ingestion.kafka.brokers", written, TOPICS)).allSatisfy(
+                config -> assertThat(KafkaConfigCheck.properties(config)).containsEntry("bootstrap.servers", servers));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"[::1]:9092", "[::1]", "[fd00::1]:1,[fd00::2]"})
+    void anIpv6AddressIsNotTakenForAList(String brokers) throws Exception {
+        assertThat(read("ingestion.kafka.brokers=" + brokers).get(KafkaSettings.KAFKA_BROKERS)).contains(brokers);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {"otlp_logs | otlp_logs | LOGS", "[otlp_spans] | otlp_spans | TRACES",
+        "otlp_logs, otlp_metrics | otlp_metrics | METRICS", "[{pattern: otlp_logs}] | otlp_logs | LOGS",
+        "[{pattern: app, format: text}, \"app_{signal}\"] | app_spans | TRACES"})
+    void aPlainNameIsAPatternAndTheCollectorsTopicsNeedNoSignal(String written, String topic, Signal signal)
+            throws Exception {
+        assertThat(fromEachOrigin("ingestion.kafka.topics", written, BROKERS)).allSatisfy(config -> assertThat(
+                KafkaConfigCheck.topics(config).getLast().streamOf(topic, List.of()).signal()).isEqualTo(signal));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"signal: logs", "format: ndjson", "from_header: true, tenant: acme"})
+    void theFieldsOfAnEntryWinOverTheCollectorsName(String fields) throws Exception {
+        Config config = read("ingestion.kafka.topics=[{pattern: otlp_spans, " + fields + "}]");
+        List<KafkaRecord.Header> headers = List.of(new KafkaRecord.Header("signal", "logs".getBytes(UTF_8)));
+
+        assertThat(KafkaConfigCheck.topics(config).getFirst().streamOf("otlp_spans", headers).signal())
+                .isEqualTo(Signal.LOGS);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {"topics=[app] | {pattern: \"app\", signal: logs}",
+        "topics=*.app | {pattern: \"*.app\", format: ndjson}", "topics=[[app]] | each entry must be a name or {",
+        "topics={pattern: app, signal: logs} | each entry must be a name or {", "brokers=[] | brokers is required",
+        "brokers=[{host: a}] | each entry must be HOST:PORT"})
+    void aMistakeShowsWhatToWrite(String set, String advice) {
+        assertThatThrownBy(() -> read(ENABLED, BROKERS, TOPICS, "ingestion.kafka." + set)).hasMessageContaining(advice);
+    }
+
+    /// Sets the key in a file, with `--set` and in the environment.
+    private List<Config> fromEachOrigin(String key, String value, String otherSet) throws Exception {
+        Path file = Files.writeString(directory.resolve("openwit.yaml"), key + ": " + value + "\n");
+        List<String> sets = List.of(ENABLED, otherSet);
+        ConfigOverrides environment = new ConfigOverrides(
+                Map.of(EnvironmentSettings.variableOf(key), value), sets, Optional.empty(), Optional.empty());
+        return List.of(
+                CrossKeyChecks.read(Optional.of(file), sets, Optional.empty(), _ -> null),
+                read(ENABLED, otherSet, key + "=" + value),
+                CrossKeyChecks.read(Optional.empty(), environment, _ -> null));
+    }
+
+    private static List<String> warnings(String... sets) throws Exception {
+        return CrossKeyChecks.warnings(read(sets), Instant.EPOCH).stream().filter(line -> line.contains("kafka"))
+                .toList();
+    }
+
+    private static Config read(String... sets) throws Exception {
+        return CrossKeyChecks.read(Optional.empty(), List.of(sets), Optional.empty(), _ -> null);
+    }
+}
