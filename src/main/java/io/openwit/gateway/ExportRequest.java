@@ -6,6 +6,7 @@ import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.wire.transcode.Transcoder;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// One OTLP export request from a source.
@@ -14,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// @param body decompressed; the source owns it and closes it after the answer
 /// @param idempotencyKey the client's name for the request, at most [#MAX_IDEMPOTENCY_KEY_BYTES] in UTF-8. A request
 ///     with the same key and the same content is a duplicate, whatever the times of its rows
-/// @param record the Kafka record that contained the request; null for other sources. It identifies the request like a
-///     key, and the header of the batch names it
+/// @param record the Kafka records that contained the request; null for other sources. Their offsets identify the rows,
+///     and the header of the batch names them
 /// @param recordMillis the time of a Kafka record with log lines, since 1970. Lines without a time take it. 0 if there
 ///     is none
 /// @param apart whether the rows get batches of their own, so that no other request affects their outcome
@@ -36,13 +37,9 @@ public record ExportRequest(
         @Nullable Transcoder transcoder) {
     public static final int MAX_IDEMPOTENCY_KEY_BYTES = 128;
 
-    /// The name that identifies the request; null if only its content does.
+    /// The name from the client's key; null if there is none.
     @Nullable
     RequestDedupName name() {
-        if (record != null) {
-            // A header value cannot contain NUL, so no client's key equals the name of a record.
-            return RequestDedupName.of("\0" + record.topic() + '\0' + record.partition() + '\0' + record.first());
-        }
         return idempotencyKey == null || idempotencyKey.isBlank() ? null : RequestDedupName.of(idempotencyKey);
     }
 
@@ -61,6 +58,14 @@ public record ExportRequest(
     public ExportRequest tried(RequestBody copy) {
         return new ExportRequest(
                 caller, signal, encoding, copy, null, null, 0, false, source, RequestTrace.NONE, transcoder);
+    }
+
+    /// The request for the records of a run from `from` to before `to`.
+    ExportRequest part(RecordRun run, int from, int to, RequestBody values) {
+        SourceRange all = Objects.requireNonNull(record);
+        SourceRange some = new SourceRange(all.topic(), all.partition(), run.offset(from), run.offset(to - 1));
+        long millis = encoding.isLines() ? run.timeMillis(from) : 0;
+        return new ExportRequest(caller, signal, encoding, values, null, some, millis, apart, source, trace, null);
     }
 
     /// The same request with batches of its own.

@@ -249,6 +249,14 @@ public final class Gateway implements AutoCloseable {
         return new RequestBody(permits, pool, metrics, shared.clocks(), tenant, source);
     }
 
+    /// Begins a run of Kafka records. It gets no larger than a batch, or than the tenant's quota allows in a second.
+    public RecordRun newRun(TenantId tenant, String source) throws BodyRejectedException {
+        TenantQuotaUsage use = quotas.of(tenant);
+        return new RecordRun(newBodyDespiteQuota(tenant, source),
+                shared.config().keys().get(GatewaySettings.BATCH_SIZE),
+                use == null ? RecordRun.MAX_BYTES : use.bytesPerSecond());
+    }
+
     /// Passes a request to a worker, and waits for neither a disk nor a node. The calling thread may decode a small
     /// request itself.
     ///
@@ -261,6 +269,16 @@ public final class Gateway implements AutoCloseable {
 
     /// @param hasClientGone whether the answer is [PendingAnswer#undelivered] from the start
     public PendingAnswer submit(ExportRequest request, boolean hasClientGone) {
+        return submit(request, null, hasClientGone);
+    }
+
+    /// Submits a run, whose body keeps its bytes. After the answer, [RecordRun#outcome] has the outcome of each record.
+    public PendingAnswer submit(ExportRequest request, RecordRun run) {
+        run.clearOutcomes();
+        return submit(request, run, false);
+    }
+
+    private PendingAnswer submit(ExportRequest request, @Nullable RecordRun run, boolean hasClientGone) {
         if (request.body().submitted()) {
             metrics.bytesReceived.labelValues(request.source()).inc(request.body().length());
             metrics.balances.account(request.caller().tenant()).arrived(request.body().length());
@@ -303,7 +321,8 @@ public final class Gateway implements AutoCloseable {
         if (hasClientGone) {
             namer.answerLost();
         }
-        PendingRequest pending = new PendingRequest(again ? request.alone() : request, namer, again, onDecoded);
+        PendingRequest pending =
+                new PendingRequest(again ? request.alone() : request, run, namer, again || run != null, onDecoded);
         if (!pickWorker(request).offer(pending)) {
             return refused(request, "overload", permits.throttled("the workers' queues are full"));
         }

@@ -2,6 +2,7 @@ package io.openwit.gateway;
 
 import io.openwit.base.model.AsyncBatchConsumer;
 import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
@@ -149,7 +150,10 @@ final class IngestNodeDelivery {
     /// and a node does not say whose rows were the reason. The requests are then tried again separately, so that none
     /// is rejected because of another. The Kafka source keeps a single record as a dead letter at once.
     private static Outcome ofEach(List<Part> parts, Outcome ofBatch) {
-        return ofBatch instanceof Rejected(_, String detail) && (parts.size() > 1 || !OpenBatch.haveRecords(parts))
+        boolean isOneRecord = parts.size() == 1
+                && parts.getFirst().request().request().record() instanceof SourceRange its
+                && its.first() == its.last();
+        return ofBatch instanceof Rejected(_, String detail) && !isOneRecord
                 ? new Unavailable(detail, new IllegalStateException("the ingest node rejected a batch: " + detail))
                 : ofBatch;
     }

@@ -5,6 +5,7 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.wire.otlp.answer.FirstRejectedRows;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,7 @@ final class PendingRequest {
             new Throttled(false, Duration.ofSeconds(10), "there is no room for dead letters");
 
     private final ExportRequest request;
+    private final @Nullable RecordRun run;
     private final RequestDedupNamer namer;
     private final boolean keepsBody;
     private final LongConsumer onDecoded;
@@ -38,9 +40,12 @@ final class PendingRequest {
 
     private volatile FirstRejectedRows firstRejections = FirstRejectedRows.NONE;
 
+    /// @param run null unless the body has the values of a run
     /// @param keepsBody whether the bytes of the body are needed until the request is answered
     /// @param onDecoded told the number of rows when the request has been decoded
-    PendingRequest(ExportRequest request, RequestDedupNamer namer, boolean keepsBody, LongConsumer onDecoded) {
+    PendingRequest(ExportRequest request, @Nullable RecordRun run, RequestDedupNamer namer, boolean keepsBody,
+            LongConsumer onDecoded) {
+        this.run = run;
         this.request = request;
         this.namer = namer;
         this.keepsBody = keepsBody;
@@ -49,6 +54,16 @@ final class PendingRequest {
 
     ExportRequest request() {
         return request;
+    }
+
+    @Nullable
+    RecordRun run() {
+        return run;
+    }
+
+    /// A request of its own for some records of the run.
+    PendingRequest part(RecordRun of, int from, int to, RequestBody values) {
+        return new PendingRequest(request.part(of, from, to, values), null, namer, true, _ -> {});
     }
 
     boolean keepsBody() {

@@ -6,39 +6,32 @@ import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
-import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.TenantRowCounter;
-import io.openwit.gateway.limits.ArrowMemoryPermits;
 import io.openwit.gateway.limits.BodyRejectedException;
-import io.openwit.gateway.limits.TranscodingBuffers;
 import io.openwit.wire.columnar.EqualRowNumbering;
-import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.NoBufferMemoryException;
-import io.openwit.wire.loglines.NdjsonTranscoder;
+import io.openwit.wire.otlp.JoinedRecords;
 import io.openwit.wire.otlp.RejectedRowCopier;
-import io.openwit.wire.otlp.answer.BinaryBodyDetector;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.answer.RuleOutcomes;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
-import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
-import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.otlp.json.TextFormatDetector.Content;
-import io.openwit.wire.otlp.write.ArrowToOtlpTranscoder;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.Transcoder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -59,13 +52,11 @@ final class RequestDecoder {
     private final Metrics metrics;
     private final RequestRowOutcomes result = new RequestRowOutcomes();
     private final RequestToColumnsReader reader;
-    private final OtlpJsonTranscoder transcoder = new OtlpJsonTranscoder();
-    private final NdjsonTranscoder lines = new NdjsonTranscoder();
+    private final RequestTranscoder transcoder;
+    private final RecordRunReader runs;
     private final EmptyRequestExplainer emptyRequests = new EmptyRequestExplainer();
-    private final TranscodingBuffers transcodingMemory;
-    private final ByteSink transcoded;
-    private final ArrowMemoryPermits arrowMemory;
     private final EqualRowNumbering ordinals = new EqualRowNumbering();
+    private final RecordNames recordNames = new RecordNames();
     private final OpenBatches open;
     private final HeavyRequestTurn heavyTurn;
 
@@ -79,9 +70,8 @@ final class RequestDecoder {
         reader = new RequestToColumnsReader(shared, result, heavyTurn::take);
         shared.ruleWatch().watch(result.rules());
         rejectedRows = new RejectedRowCopier(config.reader());
-        transcodingMemory = new TranscodingBuffers(shared.permits(), shared.buffers());
-        arrowMemory = new ArrowMemoryPermits(shared.permits());
-        transcoded = new ByteSink(Math.min(config.maxRequestBytes(), ByteSink.MAX_BYTES), transcodingMemory);
+        transcoder = new RequestTranscoder(shared, result);
+        runs = new RecordRunReader(this, transcoder, result);
     }
 
     /// What the rules have done to the last request.
@@ -92,35 +82,20 @@ final class RequestDecoder {
     /// Reads a request and reports the outcome, whatever happens.
     void read(PendingRequest pending) {
         ExportRequest request = pending.request();
-        RequestPartsBuilder inProgress =
-                new RequestPartsBuilder(pending, shared.routes().get(), open, ordinals, metrics);
+        RecordRun run = pending.run();
         Outcome outcome;
         try (var timing = shared.telemetry().begin(Stage.DECODE).in(request.trace())) {
             timing.with(StageSpanAttribute.TENANT, request.caller().tenant().value())
                     .with(StageSpanAttribute.BYTES, request.body().length());
-            outcome = decode(request, inProgress);
+            outcome = run == null ? decode(pending) : runs.read(pending, run);
         } catch (RuntimeException | Error e) {
-            // This is a mistake in the code, and the columns may be half written. They are dropped, including the rows
-            // of other requests.
-            inProgress.discard();
-            metrics.requestRefused(request.source(), request.caller().tenant(), "failure");
-            boolean itsContent = OpenBatches.isForContent(e);
-            outcome = new Unavailable("the gateway failed to read the request", itsContent ? e : null);
-            // The Kafka source retries records and logs the failure itself.
-            if (!itsContent || request.record() == null) {
-                LOG.log(
-                        Level.SEVERE,
-                        "request not read: tenant=" + request.caller().tenant() + " signal=" + request.signal().label()
-                                + " source=" + request.source() + " bytes=" + request.body().length(),
-                        e);
-            }
+            outcome = failed(request, e);
         } finally {
             heavyTurn.end();
         }
         if (!pending.keepsBody()) {
             request.body().releaseArray();
         }
-        pending.decoded(result.received());
         pending.done(outcome);
         // Before the batch closes, so that a client which has its answer finds its attributes counted.
         reader.publishCounts();
@@ -128,14 +103,63 @@ final class RequestDecoder {
 
     /// Returns the outcome of reading the request. The outcomes of its parts are added when their batches have been
     /// delivered.
+    Outcome decode(PendingRequest pending) {
+        return decode(pending, inProgress -> decode(pending.request(), inProgress));
+    }
+
+    /// As [#decode], for Kafka records that [#transcoder] has converted.
+    ///
+    /// @return *Rejected* if a record or a row has a flaw; then nothing is kept or counted
+    Outcome decodeJoined(PendingRequest pending, JoinedRecords records) {
+        return decode(pending, inProgress -> {
+            result.clear();
+            inProgress.length(records.start(records.count()));
+            try {
+                reader.readJoined(transcoder.bytes(), records, inProgress);
+            } catch (MalformedRequestException e) {
+                inProgress.abandon();
+                return new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage()));
+            } finally {
+                reader.trim();
+            }
+            return finish(pending.request(), inProgress, TimeUniquenessChecker.Precision.NONE);
+        });
+    }
+
+    private Outcome decode(PendingRequest pending, Function<RequestPartsBuilder, Outcome> reading) {
+        RequestPartsBuilder inProgress =
+                new RequestPartsBuilder(pending, shared.routes().get(), open, ordinals, recordNames, metrics);
+        try {
+            return reading.apply(inProgress);
+        } catch (RuntimeException | Error e) {
+            // This is a mistake in the code, and the columns may be half written. They are dropped, including the rows
+            // of other requests.
+            inProgress.discard();
+            return failed(pending.request(), e);
+        } finally {
+            pending.decoded(result.received());
+        }
+    }
+
+    private Outcome failed(ExportRequest request, Throwable e) {
+        metrics.requestRefused(request.source(), request.caller().tenant(), "failure");
+        boolean itsContent = OpenBatches.isForContent(e);
+        // The Kafka source retries records and logs the failure itself.
+        if (!itsContent || request.record() == null) {
+            LOG.log(
+                    Level.SEVERE,
+                    "request not read: tenant=" + request.caller().tenant() + " signal=" + request.signal().label()
+                            + " source=" + request.source() + " bytes=" + request.body().length(),
+                    e);
+        }
+        return new Unavailable("the gateway failed to read the request", itsContent ? e : null);
+    }
+
     private Outcome decode(ExportRequest sent, RequestPartsBuilder inProgress) {
         result.clear();
         byte[] bytes = sent.body().array();
         int length = sent.body().length();
-        // Log shippers and scripts post their lines as application/json.
-        Content content = sent.encoding() == RequestEncoding.JSON && sent.signal() == Signal.LOGS
-                ? TextFormatDetector.content(bytes, 0, length)
-                : Content.REQUEST;
+        Content content = RequestTranscoder.contentOf(sent, 0, length);
         ExportRequest request = content == Content.REQUEST ? sent : sent.in(RequestEncoding.NDJSON);
         if (request.apart()
                 && (request.encoding() == RequestEncoding.NDJSON || request.encoding() == RequestEncoding.PROTOBUF)) {
@@ -143,16 +167,16 @@ final class RequestDecoder {
         }
         TimeUniquenessChecker.Precision times;
         try {
-            rejectBinary(request.encoding(), bytes, length);
+            RequestTranscoder.rejectBinary(request.encoding(), bytes, length);
             RowRules rules = applyRules(request);
             if (!request.encoding().isProtobuf()) {
-                length = transcode(request, bytes, length, rules);
-                bytes = transcoded.array();
+                transcoder.append(request, 0, length);
+                bytes = transcoder.bytes();
+                length = transcoder.length();
             }
             if (content == Content.ONE_LINE && result.rejected() > 0) {
                 throw new MalformedRequestException(result.firstReason());
             }
-            arrowMemory.release();
             inProgress.length(length);
             times = reader.read(request.signal(), bytes, length, inProgress);
             rejectRecordWithoutLines(request);
@@ -188,10 +212,14 @@ final class RequestDecoder {
         } catch (NoBufferMemoryException e) {
             return withoutRoom(request, e);
         } finally {
-            arrowMemory.release();
-            transcoded.release();
+            transcoder.release();
             reader.trim();
         }
+        return finish(request, inProgress, times);
+    }
+
+    private Outcome finish(
+            ExportRequest request, RequestPartsBuilder inProgress, TimeUniquenessChecker.Precision times) {
         inProgress.finish(times);
         inProgress.pending().firstRejections(result.firstRejections());
         countLeftOut(inProgress.pending());
@@ -200,29 +228,11 @@ final class RequestDecoder {
         return new Accepted(0, 0, result.rejected(), result.notice(request.encoding().isText()));
     }
 
-    private static void rejectBinary(RequestEncoding encoding, byte[] body, int length)
-            throws MalformedRequestException {
-        if (encoding == RequestEncoding.ARROW || encoding == RequestEncoding.FOREIGN) {
-            return;
-        }
-        String cause = BinaryBodyDetector.findFormat(body, length, encoding.isText());
-        if (cause.isEmpty() && encoding.isText()) {
-            int start = TextFormatDetector.open(body, 0, length);
-            // The parser of JSON finds other faults itself.
-            if (encoding.isPlainText() || !TextFormatDetector.beginsJson(body, start, length)) {
-                cause = BinaryBodyDetector.findNoise(body, start, length, true);
-            }
-        }
-        if (!cause.isEmpty()) {
-            throw new MalformedRequestException(cause);
-        }
-    }
-
-    private RowRules applyRules(ExportRequest request) {
+    RowRules applyRules(ExportRequest request) {
         TenantId tenant = request.caller().tenant();
         RowRules ofTenant = shared.rules().of(tenant, request.signal());
         RowRules applied = request.hasLogLines() ? ofTenant.forLines() : ofTenant;
-        lines.rules(applied);
+        transcoder.rules(applied);
         reader.prepare(applied, shared.schemas().counters(tenant, request.signal()));
         return applied;
     }
@@ -241,7 +251,7 @@ final class RequestDecoder {
     /// @throws MalformedRequestException the request is a Kafka record. It becomes a dead letter, because its topic is
     ///     probably configured for another signal or format
     private String notUnderstood(ExportRequest request, byte[] bytes, int length) throws MalformedRequestException {
-        String names = request.encoding() == RequestEncoding.JSON ? transcoder.unknownNames().toString() : "";
+        String names = request.encoding() == RequestEncoding.JSON ? transcoder.unknownNames() : "";
         boolean hasRows = result.received() > 0;
         String explanation = emptyRequests.explain(request.signal(), bytes, 0, length, hasRows, names);
         if (!explanation.isEmpty() && request.record() != null) {
@@ -304,36 +314,12 @@ final class RequestDecoder {
     /// Answers a request that could not be converted to protobuf for lack of room. It is rejected if its
     /// JSON or its Arrow rows and its protobuf together exceed the whole buffer.
     private Outcome withoutRoom(ExportRequest request, NoBufferMemoryException e) {
-        long needed = transcodingMemory.permitsFor(request.body().length(), e.bytes()) + arrowMemory.neededBytes();
-        if (needed > bufferBytes) {
+        if (transcoder.neededBytes(request, e) > bufferBytes) {
             return refused(
                     request, Refusal.TOO_LARGE, "the request and its protobuf are larger than the buffer for requests");
         }
         metrics.requestRefused(request.source(), request.caller().tenant(), "overload");
         return shared.permits().throttled("the buffer for requests is full");
-    }
-
-    /// Converts a request to protobuf in [#transcoded].
-    ///
-    /// @return number of bytes
-    private int transcode(ExportRequest request, byte[] bytes, int length, RowRules rules)
-            throws MalformedRequestException {
-        return switch (request.encoding()) {
-            case JSON -> transcoder.toProtobuf(request.signal(), bytes, 0, length, transcoded);
-            case NDJSON, NDJSON_REDACTED -> lines.toProtobuf(bytes, 0, length, transcoded, result);
-            case ARROW ->
-                ArrowToOtlpTranscoder.toProtobuf(
-                        request.signal(), request.caller().tenant(), bytes, length, transcoded, arrowMemory);
-            case TEXT, TEXT_REDACTED -> lines.plainToProtobuf(bytes, 0, length, transcoded);
-            case FOREIGN -> {
-                if (!(request.transcoder() instanceof Transcoder foreign)) {
-                    throw new MalformedRequestException("the dead letter is not OTLP: post it to its protocol's path");
-                }
-                foreign.toProtobuf(bytes, length, rules, transcoded, result);
-                yield transcoded.length();
-            }
-            case PROTOBUF, PROTOBUF_REDACTED -> throw new IllegalArgumentException("the request is protobuf already");
-        };
     }
 
     /// Counts the rows of a request that was decoded, but has found no room for the copy of its rejected rows.

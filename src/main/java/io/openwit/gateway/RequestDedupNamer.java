@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | the request has | its name is | so a retry is |
 /// |---|---|---|
-/// | an `Idempotency-Key`, or a place in Kafka | made from that, plus content if it has several sections | recognised |
+/// | an `Idempotency-Key` | made from that, plus content if it has several sections | recognised |
 /// | only rows that their content identifies, such as spans | none | recognised row by row |
 /// | exact times | none; or its content, if it has several sections or pieces | recognised as a whole |
 /// | coarse times | new | recognised if it was refused after some rows were taken, or its answer was lost |

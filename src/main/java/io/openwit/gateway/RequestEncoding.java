@@ -20,6 +20,10 @@ public enum RequestEncoding {
     /// The same from a dead letter, as in [#PROTOBUF_REDACTED].
     TEXT_REDACTED,
 
+    /// Plain text that is the body of one log record, with all its lines. For logs from Kafka only.
+    MULTILINE,
+    /// The same from a dead letter, as in [#PROTOBUF_REDACTED].
+    MULTILINE_REDACTED,
     /// Another protocol, which [ExportRequest#transcoder] converts.
     FOREIGN;
 
@@ -28,7 +32,7 @@ public enum RequestEncoding {
     }
 
     boolean isPlainText() {
-        return this == TEXT || this == TEXT_REDACTED;
+        return this == TEXT || this == TEXT_REDACTED || this == MULTILINE || this == MULTILINE_REDACTED;
     }
 
     boolean isText() {
@@ -36,7 +40,8 @@ public enum RequestEncoding {
     }
 
     public boolean isRedacted() {
-        return this == PROTOBUF_REDACTED || this == NDJSON_REDACTED || this == TEXT_REDACTED;
+        return this == PROTOBUF_REDACTED || this == NDJSON_REDACTED || this == TEXT_REDACTED
+                || this == MULTILINE_REDACTED;
     }
 
     public boolean isProtobuf() {

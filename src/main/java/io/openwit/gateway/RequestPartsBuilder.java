@@ -1,5 +1,6 @@
 package io.openwit.gateway;
 
+import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.gateway.OpenBatch.Key;
@@ -9,10 +10,12 @@ import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.OpenBatchProvider;
 import io.openwit.wire.columnar.SectionFingerprint;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
+import io.openwit.wire.transcode.Transcoder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The request that a worker is reading, and its parts: one for each route, or several if a part had to be split. If
@@ -22,11 +25,15 @@ final class RequestPartsBuilder implements OpenBatchProvider {
     private final IngestNodeRoutes routes;
     private final OpenBatches open;
     private final EqualRowNumbering ordinals;
+    private final RecordNames recordNames;
     private final Metrics metrics;
     private final @Nullable OpenPart[] current;
     private final List<OpenPart> parts = new ArrayList<>();
     private final RequestSections sections = new RequestSections();
     private int length;
+
+    /// The last result of [#routingHash].
+    private long routedHash;
 
     /// Whether the request needs its own batches.
     private boolean apart;
@@ -50,7 +57,8 @@ final class RequestPartsBuilder implements OpenBatchProvider {
     /// @param routes those at the start of reading; a change of the table affects only later requests
     /// @param ordinals lent by the worker
     RequestPartsBuilder(PendingRequest pending, IngestNodeRoutes routes, OpenBatches open, EqualRowNumbering ordinals,
-            Metrics metrics) {
+            RecordNames recordNames, Metrics metrics) {
+        this.recordNames = recordNames;
         this.pending = pending;
         this.routes = routes;
         this.open = open;
@@ -74,6 +82,24 @@ final class RequestPartsBuilder implements OpenBatchProvider {
         asSent = bytes;
     }
 
+    /// A row that its content identifies must reach the node of its resource. Other logs stay together if their
+    /// resources may alternate, because each section costs time and an entry in the window of requests. The choice
+    /// depends on the request alone, or for Kafka on the partition, so a retry takes the same way.
+    @Override
+    public long routingHash(long resourceHash) {
+        ExportRequest request = pending.request();
+        if (request.signal() != Signal.LOGS || request.transcoder() instanceof Transcoder its && its.hasIds()) {
+            return resourceHash;
+        }
+        if (request.record() instanceof SourceRange records) {
+            return (long) records.topic().hashCode() << Integer.SIZE | records.partition();
+        }
+        if (parts.isEmpty() || !(request.encoding().isLines() || sections.alternate())) {
+            routedHash = resourceHash;
+        }
+        return routedHash;
+    }
+
     @Override
     public OpenBatchColumns columnsFor(long resourceHash) {
         int route = route(resourceHash);
@@ -87,7 +113,7 @@ final class RequestPartsBuilder implements OpenBatchProvider {
 
     @Override
     public boolean hasSections() {
-        return routes.byResource();
+        return routes.byResource() && pending.request().record() == null;
     }
 
     @Override
@@ -205,13 +231,28 @@ final class RequestPartsBuilder implements OpenBatchProvider {
         ordinals.open(allRows);
         filled.forEach(part -> part.batch.columns().closePart(ordinals));
         ordinals.close();
-        keepSections(filled, times);
+        if (pending.request().record() instanceof SourceRange records) {
+            filled.forEach(part -> keepRecords(part, records));
+        } else {
+            keepSections(filled, times);
+        }
         for (OpenPart part : filled) {
             int rows = part.rows();
             part.batch.add(pending, rows);
             Key key = part.batch.key();
             metrics.balances.account(key.tenant()).received(key.signal(), key.source(), rows);
         }
+    }
+
+    /// Each row is recognised by itself, because the records may come again in other runs and pieces.
+    private void keepRecords(OpenPart part, SourceRange records) {
+        recordNames.nameRows(part.batch.columns(), part.rowsBefore, records, isAmbiguous());
+        part.batch.columns().keepSection(part.whole().content(), 0, 0);
+    }
+
+    /// Points of different series may be equal in dead letters, which lack the values that rules hide.
+    private boolean isAmbiguous() {
+        return pending.request().encoding().isRedacted() && pending.request().signal() == Signal.METRICS;
     }
 
     private void keepSections(List<OpenPart> filled, TimeUniquenessChecker.Precision times) {
@@ -230,11 +271,11 @@ final class RequestPartsBuilder implements OpenBatchProvider {
         RequestDedupName name = needsName
                 ? pending.identity().name(given == null ? asSent : given, contents, byResource, times)
                 : RequestDedupName.NONE;
-        // Points of different series may be equal in dead letters, which lack the values that rules hide.
-        boolean isAmbiguous = pending.request().encoding().isRedacted() && pending.request().signal() == Signal.METRICS;
-        if (given != null && (isAmbiguous || pending.request().record() != null)) {
-            // Another gateway may split the record into other pieces.
-            filled.forEach(part -> part.batch.columns().nameRows(given.high(), given.low(), isAmbiguous));
+        if (given != null && isAmbiguous()) {
+            for (Section part : wholes) {
+                IntStream.range(part.from(), part.to())
+                        .forEach(row -> part.columns().nameRow(row, given.high(), given.low()));
+            }
         }
         for (int i = 0; i < kept.size(); i++) {
             RequestDedupName ofSection = name.ofPiece(kept.get(i).cuts());

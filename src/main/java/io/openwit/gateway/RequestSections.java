@@ -12,6 +12,11 @@ import org.jspecify.annotations.Nullable;
 /// A section has the consecutive rows of one resource, and is cut only if it is too large for a batch by itself. So the
 /// sections depend on the request alone, whatever the routes are. The routes only decide which sections share a batch.
 final class RequestSections {
+    /// Resources alternate if at least so many sections have fewer than [#FEW_ROWS] rows on average.
+    private static final int MANY_SECTIONS = 8;
+
+    private static final int FEW_ROWS = 2;
+
     private final List<Section> ended = new ArrayList<>();
 
     /// The resources that begin a piece of their part. They stay when the request is read again, so that pieces only
@@ -22,6 +27,7 @@ final class RequestSections {
     private @Nullable Section open;
 
     private int resources;
+    private int endedRows;
 
     /// The rows from `from` to before `to` in the columns of a batch.
     ///
@@ -41,6 +47,11 @@ final class RequestSections {
             beginPiece.set(resources);
         }
         return beginPiece.get(resources);
+    }
+
+    /// Whether the resource has changed with almost every row so far.
+    boolean alternate() {
+        return ended.size() >= MANY_SECTIONS && endedRows < FEW_ROWS * ended.size();
     }
 
     /// Begins the section of the next resource.
@@ -65,6 +76,7 @@ final class RequestSections {
     private void end() {
         if (open != null && open.columns.rows() > open.from) {
             ended.add(new Section(open.columns, open.from, open.columns.rows(), open.resource, open.cuts));
+            endedRows += open.columns.rows() - open.from;
         }
         open = null;
     }
@@ -92,5 +104,6 @@ final class RequestSections {
         ended.clear();
         open = null;
         resources = 0;
+        endedRows = 0;
     }
 }

@@ -8,6 +8,7 @@ import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.LogBodyFieldParser;
+import io.openwit.wire.otlp.JoinedRecords;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
@@ -16,6 +17,7 @@ import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SeenAttributeKeys;
 import io.openwit.wire.transcode.Transcoder;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// Reads requests into columns that fit in messages. Usually one pass is enough. A request whose rows become too large
 /// in columns is read again with narrower limits. Owned by one worker.
@@ -32,6 +34,9 @@ final class RequestToColumnsReader {
 
     /// The reader that has read the request.
     private OtlpReader last;
+
+    /// Set during [#readJoined].
+    private @Nullable JoinedRecords records;
 
     private RowRules rules = RowRules.NONE;
     private SeenAttributeKeys seen = SeenAttributeKeys.NONE;
@@ -79,6 +84,33 @@ final class RequestToColumnsReader {
             whole.add(signal.code(), bytes, 0, length);
             inProgress.identifyBy(new RequestDedupName(whole.high(), whole.low()));
         }
+        count(inProgress);
+        return times;
+    }
+
+    /// Reads the requests of several Kafka records.
+    ///
+    /// @throws MalformedRequestException also if a row is rejected, or if the rows would need narrower limits
+    void readJoined(byte[] bytes, JoinedRecords joined, RequestPartsBuilder inProgress)
+            throws MalformedRequestException {
+        Signal signal = inProgress.pending().request().signal();
+        int length = joined.start(joined.count());
+        records = joined;
+        try {
+            read(usual, signal, bytes, length, inProgress);
+            if (!inProgress.fits()) {
+                readInPieces(limits, signal, bytes, length, inProgress);
+            }
+        } finally {
+            records = null;
+        }
+        if (result.rejected() > 0) {
+            throw new MalformedRequestException(result.firstReason());
+        }
+        count(inProgress);
+    }
+
+    private void count(RequestPartsBuilder inProgress) {
         last.count();
         Metrics metrics = shared.telemetry().metrics();
         TenantId tenant = inProgress.pending().request().caller().tenant();
@@ -86,7 +118,6 @@ final class RequestToColumnsReader {
         if (last != usual) {
             last.publish();
         }
-        return times;
     }
 
     /// Adds the attributes of the requests to the counters of their tenants.
@@ -113,6 +144,7 @@ final class RequestToColumnsReader {
         with.rules(rules, seen);
         with.keepHashes(request.encoding().isRedacted());
         with.recordTime(TimeUnit.MILLISECONDS.toNanos(request.recordMillis()));
+        with.records(records);
         with.recordIds(request.transcoder() instanceof Transcoder foreign ? foreign::hasId : null);
         with.tenant(request.caller().tenant());
         with.defaultService(request.caller().service());

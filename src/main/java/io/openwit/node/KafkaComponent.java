@@ -9,12 +9,14 @@ import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.KafkaConfigCheck;
 import io.openwit.gateway.Gateway;
 import io.openwit.source.kafka.KafkaClient;
+import io.openwit.source.kafka.KafkaClientOpener;
 import io.openwit.source.kafka.KafkaFailure;
 import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.source.kafka.KafkaSource;
 import io.openwit.source.kafka.KafkaStatus;
 import io.openwit.source.kafka.TopicIdFile;
 import io.openwit.source.kafka.TopicMapping;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -78,8 +80,9 @@ public final class KafkaComponent {
 
     private Reader join() throws CommandException {
         List<TopicMapping> topics = KafkaConfigCheck.topics(wiring.config());
-        Map<String, String> properties = KafkaConfigCheck.properties(wiring.config());
         try {
+            Map<String, String> properties = KafkaClientOpener.withInstanceId(
+                    KafkaConfigCheck.properties(wiring.config()), wiring.directory().path(), topics);
             KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(properties, topics);
             KafkaSource source = new KafkaSource(
                     wiring.config(),
@@ -94,7 +97,7 @@ public final class KafkaComponent {
             StepperThreads.Group thread = wiring.threads();
             thread.start(LOOP, source);
             return new Reader(source, thread);
-        } catch (KafkaFailure e) {
+        } catch (KafkaFailure | IOException e) {
             throw CommandException.usage("ingestion.kafka: " + e.getMessage(), e).see("docs/kafka.md");
         }
     }

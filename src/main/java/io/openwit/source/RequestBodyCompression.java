@@ -6,6 +6,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -55,7 +56,12 @@ public enum RequestBodyCompression {
     /// Recognises gzip and zstd by their first bytes, with which no text and no OTLP request begins. Any other body is
     /// [#IDENTITY]. Source: RFC 1952; RFC 8878, also for the skippable frame with which `pzstd` begins.
     public static RequestBodyCompression ofStart(byte[] body, int length) {
-        int start = length < 4 ? 0 : body[0] << 24 | (body[1] & 0xFF) << 16 | (body[2] & 0xFF) << 8 | (body[3] & 0xFF);
+        return ofStart(ByteBuffer.wrap(body, 0, length));
+    }
+
+    /// The same for the remaining bytes of a big-endian buffer.
+    public static RequestBodyCompression ofStart(ByteBuffer body) {
+        int start = body.remaining() < Integer.BYTES ? 0 : body.getInt(body.position());
         if (start >>> 16 == 0x1F8B) {
             return GZIP;
         }

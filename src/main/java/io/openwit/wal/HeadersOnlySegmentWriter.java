@@ -75,7 +75,7 @@ final class HeadersOnlySegmentWriter {
         return new SegmentHeader.Summary(end, lastCrc, groups, outAt, rows, parts, rowsMatchingAlone);
     }
 
-    /// New rows that match by themselves. A copy has none, because its original was counted.
+    /// New rows for the dedup window of rows. A copy has none, because its original was counted.
     static long rowsMatchingAlone(FrameHeader head) {
         if (head.copy()) {
             return 0;
@@ -84,7 +84,7 @@ final class HeadersOnlySegmentWriter {
         long rows = 0;
         for (int row = 0; row < head.header().rows(); row++) {
             boolean duplicate = row >>> 6 < mask.length && (mask[row >>> 6] >>> row & 1) != 0;
-            rows += head.header().matchesAlone(row) && !duplicate ? 1 : 0;
+            rows += head.header().entersRowWindow(row) && !duplicate ? 1 : 0;
         }
         return rows;
     }

@@ -61,6 +61,9 @@ final class HeadsFileFingerprintSection {
     /// Index in [#out] behind the parts of the last group that was ended.
     private int endedAt = RUNS_AT;
 
+    /// Whether a batch has rows from Kafka. A start needs their offsets, so it has to read the heads.
+    private boolean hasRecords;
+
     /// Begins a group. Parts that were added after the last [#end] are dropped.
     void begin(long newWalAgeNanos) {
         logAgeNanos = newWalAgeNanos;
@@ -69,6 +72,7 @@ final class HeadsFileFingerprintSection {
     }
 
     void add(BatchHeader header) {
+        hasRecords |= !header.sources().isEmpty();
         for (int part = 0; part < header.parts() && out.position() <= MAX_BYTES; part++) {
             if (header.partMatches(part)) {
                 if (!header.tenant().equals(tenant)) {
@@ -100,9 +104,9 @@ final class HeadsFileFingerprintSection {
         }
     }
 
-    /// Writes the parts of all ended groups at `offset`. Writes nothing if they take more than [#MAX_BYTES].
+    /// Writes the parts of all ended groups at `offset`, unless they exceed [#MAX_BYTES] or [#hasRecords] is set.
     void write(DiskFile file, long offset, long nonce) throws IOException {
-        if (endedAt > MAX_BYTES) {
+        if (endedAt > MAX_BYTES || hasRecords) {
             return;
         }
         out.limit(endedAt);

@@ -48,6 +48,7 @@ public final class Wal implements AutoCloseable {
     private final SegmentWriter writer;
     private final FollowerCursorRegistry followers;
     private final WalHousekeeper housekeeper;
+    private long lastGroup;
     private volatile BatchSizes onAppend = (_, _, _, _) -> {};
 
     /// Is told where batches stand and how many rows they have, in the order of the WAL.
@@ -268,13 +269,19 @@ public final class Wal implements AutoCloseable {
     /// @throws WalFullException there is no room; the entries count as not written, and the caller may append again
     /// @throws IOException the write failed; this WAL refuses all further writes
     public WalPosition append(WalClock.Stamp stamp, List<Entry> entries) throws IOException {
-        long position = writer.append(stamp, entries) + WalGroupHeader.BYTES;
+        lastGroup = writer.append(stamp, entries);
+        long position = lastGroup + WalGroupHeader.BYTES;
         for (Entry entry : entries) {
             long end = position + entry.bytes();
             onAppend.batch(position, end, entry.header.rows() - entry.duplicates, stamp.arrivalNanos());
             position = end;
         }
         return new WalPosition(position);
+    }
+
+    /// Where the group of the last [#append] begins. Called by the thread that appends.
+    public WalPosition lastGroup() {
+        return new WalPosition(lastGroup);
     }
 
     /// Sets the one listener that [#append] tells of each batch, before any follower can read the batch.

@@ -76,7 +76,7 @@ class OutcomeTest {
                             body(),
                             null,
                             "grpc"),
-                            new RequestDedupNamer(
+                            null, new RequestDedupNamer(
                                     RequestDedupName.NONE, new ExpectedRetries(at.clocks, at.telemetry.metrics())),
                             false,
                             _ -> {});

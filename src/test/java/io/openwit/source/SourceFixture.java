@@ -108,6 +108,9 @@ public final class SourceFixture implements AutoCloseable {
     /// The Kafka records of the accepted batches: one range for each partition of a batch.
     public final List<SourceRange> records = new CopyOnWriteArrayList<>();
 
+    /// The batches that the node accepted.
+    public final List<Batch> accepted = new CopyOnWriteArrayList<>();
+
     /// Names of the accepted parts.
     private final Set<List<Long>> taken = ConcurrentHashMap.newKeySet();
 
@@ -253,6 +256,7 @@ public final class SourceFixture implements AutoCloseable {
         Outcome outcome = node.apply(kept);
         if (outcome instanceof Accepted) {
             take(kept.header());
+            accepted.add(kept);
         }
         return outcome;
     }

@@ -15,6 +15,7 @@ import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader;
+import io.openwit.source.kafka.KafkaPayloadFormat;
 import io.openwit.source.kafka.KafkaRecord;
 import io.openwit.source.kafka.TopicMapping;
 import java.util.List;
@@ -131,9 +132,13 @@ final class InputDeadLetterRedriver {
                 Stream.of(RequestEncoding.values()).filter(each -> each.name().equalsIgnoreCase(label)).findFirst()
                         .orElseThrow(() -> new IllegalArgumentException("unknown encoding " + label));
         boolean isLines = kept == RequestEncoding.NDJSON || kept == RequestEncoding.NDJSON_REDACTED;
-        if (isLines && record != null && ruleOf(record).filter(TopicMapping::isText).isPresent()) {
-            return kept.isRedacted() ? RequestEncoding.TEXT_REDACTED : RequestEncoding.TEXT;
+        if (!isLines || record == null) {
+            return kept;
         }
-        return kept;
+        return switch (ruleOf(record).map(TopicMapping::format).orElse(KafkaPayloadFormat.NDJSON)) {
+            case TEXT -> kept.isRedacted() ? RequestEncoding.TEXT_REDACTED : RequestEncoding.TEXT;
+            case MULTILINE -> kept.isRedacted() ? RequestEncoding.MULTILINE_REDACTED : RequestEncoding.MULTILINE;
+            case NDJSON, OTLP_JSON, OTLP_PROTO -> kept;
+        };
     }
 }

@@ -79,6 +79,11 @@ public final class BatchHeader {
         public static SourceRange ofOrigin(BatchId name) {
             return new SourceRange("", name.incarnation(), name.epoch(), name.sequence());
         }
+
+        private boolean overlaps(SourceRange other) {
+            return partition == other.partition && first <= other.last && other.first <= last
+                    && topic.equals(other.topic);
+        }
     }
 
     /// Reads a header from the start of `buffer` (position to limit). Its bytes are shared, not copied.
@@ -228,6 +233,12 @@ public final class BatchHeader {
         return (bytes.getLong(matchesAloneAt + (row >>> 6) * 8) >>> row & 1) != 0;
     }
 
+    /// Whether the row belongs in the dedup window of rows. A log from Kafka can repeat only at its own offset, where
+    /// the ingest node finds it without that window.
+    public boolean entersRowWindow(int row) {
+        return matchesAlone(row) && (signal != Signal.LOGS || sources.isEmpty());
+    }
+
     public int parts() {
         return parts;
     }
@@ -251,6 +262,12 @@ public final class BatchHeader {
 
     public List<SourceRange> sources() {
         return sources;
+    }
+
+    /// Whether both batches may have rows of the same Kafka record.
+    public boolean sharesOffsetsWith(BatchHeader other) {
+        return signal == other.signal && tenant.equals(other.tenant)
+                && sources.stream().anyMatch(its -> other.sources.stream().anyMatch(its::overlaps));
     }
 
     /// The name that the gateway gave to the batch. Empty if the gateway is of an earlier release.

@@ -62,7 +62,8 @@ public final class Metrics {
                     "the WAL reader: `archive`, `copy` (the WAL copy), `metastore` (Postgres), `handoff` (delivery to"
                             + " storage), `handoff.NAME` for one of several storage nodes, or `output:NAME`");
     private static final Label OUTPUT = new Label("output", "the name of the output");
-    private static final Label WINDOW = new Label("window", "`rows` or `requests`");
+    private static final Label WINDOW = new Label("window",
+            "`rows`, `requests`, or `kafka`, which counts ranges of offsets and evicts partitions");
     private static final Label NODE = new Label("node", "HOST:PORT of the ingest node");
     private static final Label DROP_REASON =
             new Label("reason", "`days`, `size` (the limit for all tenants) or `tenant-size`");
@@ -605,9 +606,13 @@ public final class Metrics {
             "openwit_kafka_records_lost_total", "records",
             "Records that Kafka deleted or damaged before they were read",
             TOPIC);
+    public final Gauge kafkaHeldBytes = gauge(
+            "openwit_kafka_held_bytes", "bytes",
+            "Bytes of fetched Kafka records that are not in the WAL yet; fetching stops at a third of"
+                    + " `processing.buffer.max_size_bytes`");
     public final Counter kafkaPauses = counter(
             "openwit_kafka_pauses_total", "pauses",
-            "Pauses of a partition before it is read again or from another offset",
+            "Pauses of a partition, after a refusal or before it is read from another offset",
             TOPIC);
     public final Counter kafkaRebalances = counter(
             "openwit_kafka_rebalances_total", "rebalances",

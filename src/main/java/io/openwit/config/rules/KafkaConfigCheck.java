@@ -4,6 +4,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.gateway.access.AccessSettings;
 import io.openwit.source.SourceSettings;
 import io.openwit.source.kafka.KafkaPayloadFormat;
 import io.openwit.source.kafka.KafkaSettings;
@@ -102,6 +103,7 @@ public final class KafkaConfigCheck {
                     tenant == null ? null : new TenantId(tenant),
                     fields.get("service"),
                     fromHeader,
+                    config.get(AccessSettings.TENANT_HEADER).orElse(null),
                     stops(fields.getOrDefault("on_error", "dead_letter"))));
         }
         return rules;

@@ -50,6 +50,9 @@ public final class RequestBody implements AutoCloseable {
     /// The permits for the rows of a body that keeps its array; see [#keep].
     private long keptBytes;
 
+    /// A [#copy] has no permit for a request.
+    private boolean isCopy;
+
     private boolean isSubmitted;
     private boolean closed;
 
@@ -93,6 +96,16 @@ public final class RequestBody implements AutoCloseable {
         ensure((long) length + count);
         System.arraycopy(bytes, offset, array, length, count);
         length += count;
+    }
+
+    /// A new body with the bytes from `from` to before `to`. The caller closes it.
+    ///
+    /// @throws BodyRejectedException *Throttled* if there is no room
+    public RequestBody copy(int from, int to) throws BodyRejectedException {
+        RequestBody copy = new RequestBody(permits, pool, metrics, clocks, tenant, source);
+        copy.isCopy = true;
+        copy.write(array, from, to - from);
+        return copy;
     }
 
     /// Writes bytes into an array.
@@ -220,7 +233,9 @@ public final class RequestBody implements AutoCloseable {
         if (isSubmitted) {
             metrics.requestSeconds.labelValues(source).observe((clocks.monotonicNanos() - beganNanos) / 1e9);
         }
-        permits.giveRequest(tenant);
+        if (!isCopy) {
+            permits.giveRequest(tenant);
+        }
     }
 
     /// Says that the gateway has taken the request. Each source closes the body as it answers, so [#close] then records

@@ -100,6 +100,11 @@ public final class TenantQuotaUsage {
         return Math.max(1, Math.round(requestBytes / rowBytes));
     }
 
+    /// About how many bytes of requests the quota allows in a second.
+    public long bytesPerSecond() {
+        return Math.min(quota.bytesPerSecond(), (long) (quota.rowsPerSecond() * rowBytes));
+    }
+
     /// Replaces the expected number of rows by the real one.
     public void decoded(long requestBytes, long expected, long actual) {
         rows.correct(actual - expected);

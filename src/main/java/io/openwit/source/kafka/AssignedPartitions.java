@@ -31,6 +31,9 @@ final class AssignedPartitions {
     /// The partitions with an alarm, and why they cannot be read. The alarm ends when a partition is read again.
     private final Map<KafkaPartition, String> unreadable = new TreeMap<>();
 
+    /// The last result of [#findReading], because a fetch brings many records of one partition.
+    private @Nullable PartitionReadState recent;
+
     AssignedPartitions(KafkaClient client, Clocks clocks, Telemetry telemetry) {
         this.client = client;
         this.clocks = clocks;
@@ -38,6 +41,7 @@ final class AssignedPartitions {
     }
 
     void begin(PartitionReadState reader) {
+        recent = null;
         readers.put(reader.partition(), reader);
         telemetry.metrics().kafkaPartitions.set(readers.size());
     }
@@ -45,6 +49,7 @@ final class AssignedPartitions {
     /// @return the state of the partition; null if it was not read
     @Nullable
     PartitionReadState remove(KafkaPartition partition) {
+        recent = null;
         PartitionReadState reader = readers.remove(partition);
         telemetry.metrics().kafkaPartitions.set(readers.size());
         telemetry.metrics().kafkaLag.remove(partition.topic(), Integer.toString(partition.number()));
@@ -62,8 +67,10 @@ final class AssignedPartitions {
     /// @return null if the partition is paused or not read, so that its records do not count
     @Nullable
     PartitionReadState findReading(KafkaPartition partition) {
-        PartitionReadState reader = readers.get(partition);
-        return reader == null || reader.paused() ? null : reader;
+        if (recent == null || !recent.partition().equals(partition)) {
+            recent = readers.get(partition);
+        }
+        return recent == null || recent.paused() ? null : recent;
     }
 
     Collection<PartitionReadState> all() {
@@ -90,7 +97,7 @@ final class AssignedPartitions {
     /// Resumes the partitions whose pause is over.
     ///
     /// @param hasRoom whether more records of a partition can be submitted
-    void goOn(Predicate<PartitionReadState> hasRoom) {
+    void resumeDue(Predicate<PartitionReadState> hasRoom) {
         long now = clocks.monotonicNanos();
         for (PartitionReadState reader : readers.values()) {
             if (reader.isDue(now) && hasRoom.test(reader)) {

@@ -12,11 +12,14 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Properties;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,7 +42,9 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +76,12 @@ final class JavaKafkaClient implements KafkaClient {
 
     /// Receiver of the current or last poll. Rebalances and commits during [#close] are reported to it, too.
     private @Nullable Receiver receiver;
+
+    /// What the last poll of [#consumer] has brought and the receiver has not got yet.
+    private final SequencedMap<KafkaPartition, Polled> polled = new LinkedHashMap<>();
+
+    /// @param next the offset behind the records
+    private record Polled(Iterator<ConsumerRecord<ByteBuffer, ByteBuffer>> records, long next) {}
 
     /// Set when the client can never read again; each further poll throws it.
     private @Nullable KafkaFailure end;
@@ -129,7 +140,7 @@ final class JavaKafkaClient implements KafkaClient {
     @Override
     public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
         // Acts one survey late, so that [RecreatedTopicWatch] has committed the start of the new topic by then.
-        isOutdated = hasRecreatedTopic;
+        isOutdated |= hasRecreatedTopic;
         return queries.survey(topics, own).thenApply(survey -> {
             survey.topicIds().forEach((topic, id) -> {
                 if (!id.equals(topicIds.computeIfAbsent(topic, _ -> id))) {
@@ -146,6 +157,16 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
+    public void rejoin() {
+        isOutdated = true;
+    }
+
+    @Override
+    public int partitionCount(String topic) throws KafkaFailure {
+        return ask(() -> consumer.partitionsFor(topic, ANSWER_LIMIT)).size();
+    }
+
+    @Override
     public void poll(Duration limit, Receiver to) throws KafkaFailure {
         if (end != null) {
             throw end;
@@ -155,11 +176,18 @@ final class JavaKafkaClient implements KafkaClient {
             replaceConsumer();
         }
         try {
-            ConsumerRecords<ByteBuffer, ByteBuffer> records = consumer.poll(limit);
-            for (ConsumerRecord<ByteBuffer, ByteBuffer> record : records) {
-                to.record(new Lent(record));
+            if (polled.isEmpty()) {
+                ConsumerRecords<ByteBuffer, ByteBuffer> records = consumer.poll(limit);
+                records.nextOffsets().forEach((partition, next) -> polled.put(
+                        own(partition), new Polled(records.records(partition).iterator(), next.offset())));
             }
-            records.nextOffsets().forEach((partition, next) -> to.reached(own(partition), next.offset()));
+            deliver(to);
+        } catch (UnsupportedVersionException e) {
+            if (!KafkaClientOpener.hasOwnInstanceId(properties)) {
+                throw failure(e);
+            }
+            properties.remove(KafkaClientOpener.INSTANCE); // brokers before 2.3 know no such ids
+            isOutdated = true;
         } catch (OffsetOutOfRangeException e) {
             Map<TopicPartition, OffsetAndMetadata> kept =
                     e instanceof LogTruncationException lostEnd ? lostEnd.divergentOffsets() : Map.of();
@@ -199,7 +227,20 @@ final class JavaKafkaClient implements KafkaClient {
         }
     }
 
-    /// Leaves the group and joins it with a new consumer, because a topic was recreated.
+    /// The receiver may pause a partition, which drops its further records.
+    private void deliver(Receiver to) {
+        while (!polled.isEmpty() && to.hasRoom()) {
+            Map.Entry<KafkaPartition, Polled> first = polled.firstEntry();
+            if (first.getValue().records.hasNext()) {
+                to.record(new Lent(first.getKey(), first.getValue().records.next()));
+            } else {
+                polled.pollFirstEntry();
+                to.reached(first.getKey(), first.getValue().next);
+            }
+        }
+    }
+
+    /// Leaves the group and joins it with a new consumer, after [#rejoin] or because a topic was recreated.
     ///
     /// A consumer keeps the leader epochs of the old topic's partitions, and resets only those that the new topic has
     /// when it first sees it. It ignores partitions that are added later, because their epochs are lower. It then
@@ -214,6 +255,7 @@ final class JavaKafkaClient implements KafkaClient {
             throw failure(e);
         } finally {
             consumer = next;
+            polled.clear();
             topicIds.clear();
             hasRecreatedTopic = false;
             isOutdated = false;
@@ -247,12 +289,8 @@ final class JavaKafkaClient implements KafkaClient {
         consumer.resume(others);
     }
 
-    private record Lent(ConsumerRecord<ByteBuffer, ByteBuffer> record) implements KafkaRecord {
-        @Override
-        public KafkaPartition partition() {
-            return new KafkaPartition(record.topic(), record.partition());
-        }
-
+    private record Lent(KafkaPartition partition, ConsumerRecord<ByteBuffer, ByteBuffer> record)
+            implements KafkaRecord {
         @Override
         public long offset() {
             return record.offset();
@@ -317,12 +355,14 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public void pause(KafkaPartition partition) {
+        polled.remove(partition);
         consumer.pause(Set.of(theirs(partition)));
     }
 
     @Override
     public void resume(KafkaPartition partition, long offset) throws KafkaFailure {
         try {
+            polled.remove(partition);
             consumer.seek(theirs(partition), offset);
             consumer.resume(Set.of(theirs(partition)));
         } catch (IllegalStateException e) {
@@ -421,7 +461,10 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public void close() {
-        consumer.close(CloseOptions.timeout(CLOSE_LIMIT));
+        consumer.close(CloseOptions.timeout(CLOSE_LIMIT).withGroupMembershipOperation(
+                KafkaClientOpener.hasOwnInstanceId(properties)
+                        ? CloseOptions.GroupMembershipOperation.LEAVE_GROUP
+                        : CloseOptions.GroupMembershipOperation.DEFAULT));
         queries.close();
     }
 
@@ -442,7 +485,11 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     private static KafkaFailure failure(Exception e) {
-        return new KafkaFailure(words(e), e, e instanceof OffsetMetadataTooLarge);
+        return new KafkaFailure(words(e), e, switch (e) {
+            case OffsetMetadataTooLarge _ -> KafkaFailure.Kind.TOO_LONG;
+            case RebalanceInProgressException _ -> KafkaFailure.Kind.REBALANCE;
+            default -> KafkaFailure.Kind.OTHER;
+        });
     }
 
     private static <T> T ask(Supplier<T> query) throws KafkaFailure {

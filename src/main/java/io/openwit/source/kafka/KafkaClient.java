@@ -36,6 +36,12 @@ public interface KafkaClient extends AutoCloseable {
     /// Whether the consumer has joined its group, with or without partitions, and has not lost its place since.
     boolean isMember();
 
+    /// Makes the next poll leave the group and join it again, which starts a rebalance.
+    void rejoin();
+
+    /// Asks how many partitions a topic has.
+    int partitionCount(String topic) throws KafkaFailure;
+
     /// Waits for records, for at most `limit`, and passes them to `to`. The caller polls again within
     /// `max.poll.interval.ms`, also while every partition is paused, or the group takes the partitions away.
     ///
@@ -105,6 +111,9 @@ public interface KafkaClient extends AutoCloseable {
         /// The next record of a partition. An offset lower than the one before means that the brokers have lost the
         /// partition's end, and that its offsets belong to new records from here on. librdkafka tells this from 2.1 on.
         void record(KafkaRecord record);
+
+        /// Whether this poll may bring a further record. The client keeps the others for the next poll.
+        boolean hasRoom();
 
         /// The partition has no record for consumers between the last one, or [KafkaClient#resume], and `offset`.
         /// Called at least at the end of a partition, where control records and aborted transactions may stand.

@@ -1,8 +1,16 @@
 package io.openwit.source.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.system.OperatingSystem;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
@@ -19,6 +27,15 @@ public enum KafkaClientOpener {
     /// How long a new topic waits at most before it is read. The default of both clients is 5 minutes.
     private static final String NEW_TOPICS_MILLIS = "30000";
 
+    /// Limits a fetch from one broker, unless its first batch is larger. The limit counts compressed bytes, and
+    /// librdkafka unpacks a whole fetch at once.
+    private static final int FETCH_BYTES = 512 << 10;
+
+    static final String INSTANCE = "group.instance.id";
+
+    /// The start of the ids that the node chooses itself.
+    private static final String OWN_INSTANCE = "openwit-directory-";
+
     private static final String STRATEGY = "partition.assignment.strategy";
 
     /// A rebalance interrupts only the partitions that move.
@@ -29,6 +46,28 @@ public enum KafkaClientOpener {
     /// The protocol of groups that has [#STRATEGY]. It is set so that a client with another default keeps it.
     private static final String CLASSIC = "classic";
 
+    /// Gives a node a `group.instance.id`, so that it gets its partitions back at once after a kill.
+    ///
+    /// The id names the directory on the running kernel, where its lock admits one process. So a copy of the directory
+    /// or of the machine displaces no node. It also names the topics, because the group would not notice new ones.
+    public static Map<String, String> withInstanceId(
+            Map<String, String> properties, Path directory, List<TopicMapping> topics) throws IOException {
+        String boot = OperatingSystem.CURRENT.kernelText("sys/kernel/random/boot_id");
+        String place = boot + Files.readAttributes(directory, BasicFileAttributes.class).fileKey() + topics;
+        Map<String, String> all = new TreeMap<>(properties);
+        if (!boot.isEmpty()) {
+            all.putIfAbsent(INSTANCE, OWN_INSTANCE + UUID.nameUUIDFromBytes(place.getBytes(UTF_8)));
+        }
+        all.remove(INSTANCE, "");
+        return all;
+    }
+
+    /// Whether the member has an id from [#withInstanceId]. Unlike one with the operator's id, it leaves its group at a
+    /// clean stop.
+    static boolean hasOwnInstanceId(Map<?, ?> properties) {
+        return properties.get(INSTANCE) instanceof String id && id.startsWith(OWN_INSTANCE);
+    }
+
     /// @param properties in librdkafka's names; `bootstrap.servers` and `group.id` are among them
     /// @throws KafkaFailure librdkafka is asked for but not installed, or a property is unknown; the message says what
     ///     to do
@@ -36,6 +75,8 @@ public enum KafkaClientOpener {
         Map<String, String> all = new TreeMap<>(properties);
         all.putIfAbsent("client.id", "openwit");
         all.putIfAbsent("check.crcs", "true");
+        // librdkafka accepts no limit below `message.max.bytes`, which an operator may have set.
+        all.putIfAbsent("fetch.max.bytes", all.getOrDefault("message.max.bytes", Integer.toString(FETCH_BYTES)));
         // Skips the records of aborted transactions.
         all.putIfAbsent("isolation.level", "read_committed");
         all.putIfAbsent("topic.metadata.refresh.interval.ms", NEW_TOPICS_MILLIS);

@@ -6,26 +6,37 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaFailure extends Exception {
     private static final long serialVersionUID = 1;
 
-    private final boolean tooLong;
+    /// The causes of a failed commit on which the source acts.
+    enum Kind {
+        TOO_LONG,
+        REBALANCE,
+        OTHER
+    }
+
+    private final Kind kind;
 
     public KafkaFailure(String message) {
         super(message);
-        tooLong = false;
+        kind = Kind.OTHER;
     }
 
     public KafkaFailure(String message, Throwable cause) {
-        this(message, cause, false);
+        this(message, cause, Kind.OTHER);
     }
 
-    /// @param tooLong as [#isTooLong] says
-    KafkaFailure(String message, @Nullable Throwable cause, boolean tooLong) {
+    KafkaFailure(String message, @Nullable Throwable cause, Kind kind) {
         super(message, cause);
-        this.tooLong = tooLong;
+        this.kind = kind;
     }
 
     /// Whether the brokers refused a commit because its texts are too long.
     boolean isTooLong() {
-        return tooLong;
+        return kind == Kind.TOO_LONG;
+    }
+
+    /// Whether the group refused a commit because it is rebalancing.
+    boolean isRebalance() {
+        return kind == Kind.REBALANCE;
     }
 
     /// Another member has taken this one's place in the group. If this node joined again, the two would take it from

@@ -10,7 +10,9 @@ public enum KafkaPayloadFormat {
     /// Only for logs.
     NDJSON(RequestEncoding.NDJSON),
     /// Only for logs; each line is the body of a row.
-    TEXT(RequestEncoding.TEXT);
+    TEXT(RequestEncoding.TEXT),
+    /// Only for logs; the whole record is the body of one row.
+    MULTILINE(RequestEncoding.MULTILINE);
 
     private final RequestEncoding encoding;
 
@@ -23,7 +25,7 @@ public enum KafkaPayloadFormat {
     }
 
     boolean isLogLines() {
-        return this == NDJSON || this == TEXT;
+        return this == NDJSON || this == TEXT || this == MULTILINE;
     }
 
     /// The name in the configuration.

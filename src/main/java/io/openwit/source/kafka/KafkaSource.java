@@ -2,26 +2,13 @@ package io.openwit.source.kafka;
 
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.keys.ConfigValues;
-import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Invariant;
-import io.openwit.base.model.Outcome;
-import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Rejected;
-import io.openwit.base.model.Outcome.Throttled;
-import io.openwit.base.model.Outcome.Unavailable;
-import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.telemetry.ThreadLoopTimes.State;
-import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewaySettings;
-import io.openwit.gateway.limits.BodyRejectedException;
-import io.openwit.gateway.limits.RequestBody;
-import io.openwit.source.BodyReader;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,15 +20,12 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the partitions that the group assigns to this node. Each record is one request. Its offset is committed only
-/// when its rows are in the WAL. Stepped by one thread.
+/// Reads the partitions that the group assigns to this node, and commits an offset only when its rows are in the WAL.
+/// Stepped by one thread.
 ///
-/// [#record] checks whether a record is new, and [#take] submits it to the gateway, which answers on its own threads.
-/// [#hear] settles the record. If the gateway had no room, the partition pauses and reads the record again, because
-/// nothing keeps its bytes. A rejected record is read again, too, to become a dead letter ([RejectedRecordWriter]).
-///
-/// Records are settled in any order, but committed in the order of their offsets. A record that is read again after a
-/// crash is dropped as a duplicate, because topic, partition and offset identify it.
+/// A step polls while the [FetchLimiter] has room. The [RunSubmitter] passes the records to the gateway in runs, and
+/// settles them. Records are settled in any order, but committed in the order of their offsets. A record that is read
+/// again after a crash is dropped as a duplicate, because topic, partition, offset and content identify it.
 public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoCloseable {
     static final String SOURCE = "kafka";
 
@@ -49,30 +33,32 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     private static final Duration IDLE_POLL = Duration.ofMillis(100);
 
-    private static final String FULL = "the limit of bytes in flight is reached";
-
     /// The timeout of a poll while answers are awaited. It is short, because answers are handled only between polls.
     private static final Duration BUSY_POLL = Duration.ofMillis(5);
 
     private static final long STATUS_NANOS = 1_000_000_000L;
-    private static final Duration UNAVAILABLE_PAUSE = Duration.ofSeconds(1);
+
+    /// While few records come, the source polls only once in this time, so that they share runs and fetches. While
+    /// many come, a run stays open for no longer. A shorter `batch_timeout_ms` replaces it.
+    private static final Duration LINGER = Duration.ofMillis(50);
+
+    /// Fewer bytes than this in [#LINGER] are few.
+    private static final int FEW_BYTES = 256 << 10;
 
     /// How long a partition pauses when too many records wait behind an unsettled one. That one is usually settled
     /// soon.
     private static final Duration TOO_FAR_PAUSE = Duration.ofMillis(250);
+
+    /// Limits the wait for the records in flight when the node stops or loses partitions.
     private static final Duration END_LIMIT = Duration.ofSeconds(10);
 
     /// Limits the wait for dead letters in a rebalance, because the whole group waits for it.
     private static final Duration DEAD_LETTERS_LIMIT = Duration.ofSeconds(2);
 
-    /// How often a record on which our own code fails is tried before `on_error` decides.
-    private static final int MAX_TRIES = 4;
-
     /// Records may take this fraction of the buffer for requests, because the other sources need the rest.
     static final int BUFFER_SHARE = 3;
 
     private final KafkaClient client;
-    private final Gateway gateway;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final BrokerHealthChecker brokers;
@@ -80,13 +66,21 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private final StartOffsetChooser startOffsets;
     private final DamagedKafkaBatchRefetcher damagedBatches;
     private final RejectedRecordWriter rejectedRecords;
-    private final InFlightRecords inFlight;
+    private final FetchLimiter limiter;
+    private final RunSubmitter runs;
     private final OffsetCommitter commits;
     private final RecreatedTopicWatch recreatedTopics;
     private final StalledPartitionWatch watch;
 
-    /// The internal error that was logged last. All records of a batch have the same one.
-    private @Nullable Throwable loggedMistake;
+    private final long lingerNanos;
+
+    /// The partition of the last record; null at the start of a poll.
+    private @Nullable PartitionReadState current;
+
+    /// Whether runs are open, and since when.
+    private boolean isCollecting;
+
+    private long collectingSinceNanos;
 
     /// An invariant that broke in a rebalance. The next step throws it, because [#revoked] runs inside the client,
     /// and an error cannot pass through librdkafka's native code.
@@ -112,7 +106,6 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             Telemetry telemetry,
             Executor virtualThreads) {
         this.client = client;
-        this.gateway = gateway;
         this.clocks = clocks;
         this.telemetry = telemetry;
         LostRecordAlarm lost = new LostRecordAlarm(telemetry);
@@ -121,7 +114,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         startOffsets = new StartOffsetChooser(keys, topics, client, lost, clocks, telemetry);
         damagedBatches = new DamagedKafkaBatchRefetcher(client, partitions, lost, clocks);
         rejectedRecords = new RejectedRecordWriter(partitions, gateway, deadLetters, clocks, telemetry, virtualThreads);
-        inFlight = new InFlightRecords(gateway, keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE);
+        limiter = new FetchLimiter(partitions, keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE);
+        runs = new RunSubmitter(gateway, partitions, limiter, rejectedRecords, clocks, telemetry.metrics());
+        lingerNanos = Math.min(LINGER.toMillis(), keys.get(GatewaySettings.BATCH_TIMEOUT_MS)) * 1_000_000;
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
         nextStatusNanos = clocks.monotonicNanos();
         recreatedTopics = new RecreatedTopicWatch(client, partitions, startOffsets, knownTopics, lost, nextStatusNanos);
@@ -140,12 +135,10 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         long now = clocks.monotonicNanos();
         try {
             // Polls first, and even if everything else fails: the group removes a member that does not poll.
-            poll(inFlight.isEmpty() && !rejectedRecords.isWriting() ? IDLE_POLL : BUSY_POLL);
+            fetchAndSubmit(now);
             rejectedRecords.keep();
-            hearAnswers();
             damagedBatches.step();
             startOffsets.place(partitions::begin);
-            holdOrGoOn();
             commits.look(now);
             if (commits.isDue(now)) {
                 commits.tell(partitions.all(), false);
@@ -168,11 +161,37 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         }
     }
 
+    private void fetchAndSubmit(long now) throws KafkaFailure {
+        runs.settleAnswers();
+        if (!limiter.update(now, runs::evict)) {
+            runs.submitDue(true);
+            telemetry.loopTimes().enter(State.BLOCKED);
+            runs.awaitAnswer(IDLE_POLL);
+            watch.saturated();
+            return;
+        }
+        boolean wasCollecting = isCollecting;
+        collectingSinceNanos = wasCollecting ? collectingSinceNanos : now;
+        boolean isWaiting = limiter.bytes() > 0 || rejectedRecords.isWriting();
+        try {
+            poll(wasCollecting ? Duration.ZERO : isWaiting ? BUSY_POLL : IDLE_POLL);
+        } finally {
+            isCollecting = current != null && now - collectingSinceNanos < lingerNanos;
+        }
+        boolean areFew = wasCollecting && current == null && limiter.bytes() < FEW_BYTES;
+        runs.submitDue(!isCollecting);
+        if (areFew) {
+            telemetry.loopTimes().enter(State.IDLE);
+            LockSupport.parkNanos(this, lingerNanos);
+        }
+    }
+
     private void poll(Duration limit) throws KafkaFailure {
+        current = null;
         boolean whole = false;
         try {
             // The poll waits for records, or for the answers to those in flight. [#record] ends the wait.
-            telemetry.loopTimes().enter(inFlight.isEmpty() && !isHeldBack() ? State.IDLE : State.BLOCKED);
+            telemetry.loopTimes().enter(limiter.bytes() == 0 && !isHeldBack() ? State.IDLE : State.BLOCKED);
             client.poll(limit, this);
             whole = true;
         } finally {
@@ -216,11 +235,14 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     @Override
     public void record(KafkaRecord record) {
-        telemetry.loopTimes().enter(State.BUSY);
+        if (current == null) {
+            telemetry.loopTimes().enter(State.BUSY);
+        }
         PartitionReadState reader = partitions.findReading(record.partition());
         if (reader == null) {
             return; // the record is read again when the partition resumes
         }
+        current = reader;
         brokers.heard();
         if (damagedBatches.hear(reader)) {
             return;
@@ -232,17 +254,25 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             startOffsets.goBack(reader, record.offset());
             return;
         }
-        if (inFlight.isFull(reader, partitions.all().size())) {
-            partitions.pause(reader, Duration.ZERO, FULL); // one poll may bring many times the limit
-            return;
-        }
         partitions.readable(reader.partition());
         reader.came(record.offset());
-        try {
-            sort(reader, record);
-        } catch (RuntimeException e) {
-            hearMistake(reader, record.offset(), e);
+        switch (reader.stateOf(record.offset())) {
+            case SETTLED, IN_FLIGHT -> {
+            }
+            case WAITING -> runs.add(reader, record);
+            case NEW -> {
+                if (reader.isTooFar(record.offset())) {
+                    partitions.pause(reader, TOO_FAR_PAUSE, "too many records wait behind an unsettled one");
+                } else {
+                    runs.add(reader, record);
+                }
+            }
         }
+    }
+
+    @Override
+    public boolean hasRoom() {
+        return current == null || current.paused() || !limiter.isFull(current);
     }
 
     @Override
@@ -251,127 +281,6 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         if (reader != null && reader.damagedBatch() == null) {
             reader.reached(offset);
         }
-    }
-
-    private void sort(PartitionReadState reader, KafkaRecord record) {
-        long offset = record.offset();
-        switch (reader.stateOf(offset)) {
-            case SETTLED, IN_FLIGHT -> {
-            }
-            case REJECTED -> rejectedRecords.add(reader, record, reader.rejection(offset));
-            case WAITING -> take(reader, record);
-            case NEW -> {
-                if (reader.isTooFar(offset)) {
-                    partitions.pause(reader, TOO_FAR_PAUSE, "too many records wait behind an unsettled one");
-                } else {
-                    take(reader, record);
-                }
-            }
-        }
-    }
-
-    private void take(PartitionReadState reader, KafkaRecord record) {
-        long offset = record.offset();
-        ByteBuffer value = record.value();
-        if (value == null || !value.hasRemaining()) {
-            settle(reader, offset, "empty");
-            return;
-        }
-        TopicMapping.Stream stream;
-        try {
-            stream = reader.rule().streamOf(reader.partition().topic(), record.headers());
-        } catch (IllegalArgumentException e) {
-            rejectedRecords.add(reader, record, String.valueOf(e.getMessage()));
-            return;
-        }
-        try {
-            submit(reader, record, stream, body(stream.tenant(), value));
-        } catch (BodyRejectedException e) {
-            if (e.outcome() instanceof Rejected(_, String detail)) {
-                rejectedRecords.add(reader, record, detail);
-            } else {
-                hear(reader, offset, e.outcome());
-            }
-        }
-    }
-
-    private RequestBody body(TenantId tenant, ByteBuffer value) throws BodyRejectedException {
-        RequestBody body = gateway.newBody(tenant, SOURCE);
-        try {
-            body.expect(value.remaining());
-            body.write(value);
-            BodyReader.unpackValue(body);
-            return body;
-        } catch (BodyRejectedException | RuntimeException | Error e) {
-            body.close();
-            throw e;
-        }
-    }
-
-    private void submit(PartitionReadState reader, KafkaRecord record, TopicMapping.Stream stream, RequestBody body) {
-        long offset = record.offset();
-        KafkaPartition partition = reader.partition();
-        SourceRange place = new SourceRange(partition.topic(), partition.number(), offset, offset);
-        // A record that has failed before gets a batch of its own, so that no record is rejected because of another.
-        boolean apart = reader.hasFailed(offset);
-        ExportRequest request = reader.rule().request(stream, body, place, record.timeMillis(), apart);
-        inFlight.submit(reader, offset, request.traced(gateway.trace(SOURCE, record::header)));
-    }
-
-    private void hearAnswers() {
-        inFlight.takeAnswers(answer -> hear(answer.reader(), answer.offset(), answer.outcome()));
-    }
-
-    private void hear(PartitionReadState reader, long offset, Outcome outcome) {
-        switch (outcome) {
-            case Accepted accepted -> settle(reader, offset, "accepted");
-            case Rejected rejected -> {
-                // The bytes of the record are gone. It is read again to be kept as a dead letter.
-                reader.rejected(offset, rejected.detail());
-                partitions.pause(reader, Duration.ZERO, "a rejected record is read again");
-            }
-            case Throttled throttled -> {
-                reader.waits(offset);
-                partitions.pause(reader, throttled.retryAfter(), throttled.detail());
-            }
-            case Unavailable(_, Throwable mistake) when mistake != null -> hearMistake(reader, offset, mistake);
-            case Unavailable unavailable -> {
-                reader.waits(offset);
-                partitions.pause(reader, UNAVAILABLE_PAUSE, unavailable.detail());
-            }
-        }
-    }
-
-    /// Tries a record again on which our own code has failed. After [#MAX_TRIES] the record counts as rejected.
-    private void hearMistake(PartitionReadState reader, long offset, Throwable mistake) {
-        int tries = reader.failed(offset);
-        if (tries == 1 && mistake != loggedMistake) {
-            loggedMistake = mistake;
-            String what = "internal error, record not accepted: " + reader.partition() + " offset " + offset;
-            LOG.log(Level.SEVERE, what, mistake);
-        }
-        String reason = "internal error in OpenWit: " + FailureText.of(mistake);
-        if (tries < MAX_TRIES) {
-            reader.waits(offset);
-        } else {
-            reader.rejected(offset, reason);
-        }
-        partitions.pause(reader, UNAVAILABLE_PAUSE, reason);
-    }
-
-    private void settle(PartitionReadState reader, long offset, String result) {
-        telemetry.metrics().kafkaRecords.labelValues(reader.partition().topic(), result).inc();
-        reader.settled(offset);
-    }
-
-    private void holdOrGoOn() {
-        int count = partitions.all().size();
-        for (PartitionReadState reader : partitions.all()) {
-            if (inFlight.isFull(reader, count)) {
-                partitions.pause(reader, Duration.ZERO, FULL);
-            }
-        }
-        partitions.goOn(reader -> inFlight.hasRoom(reader, count));
     }
 
     // --- partitions
@@ -386,7 +295,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     @Override
     public void revoked(Collection<KafkaPartition> gone, boolean lost) {
         rebalanced = true;
-        hearAnswers();
+        // The next owner may have another WAL, so it must not read a record that this node is still storing.
+        runs.awaitAnswers(gone.stream().map(partitions::find).filter(Objects::nonNull).toList(),
+                lost ? Duration.ZERO : END_LIMIT);
         rejectedRecords.keepAll(DEAD_LETTERS_LIMIT);
         gone.forEach(startOffsets::remove);
         recreatedTopics.forget(gone);
@@ -455,20 +366,33 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         long end = clocks.monotonicNanos() + END_LIMIT.toNanos();
         partitions.pauseAll(END_LIMIT, "the node is stopping");
         try {
-            while (!inFlight.isEmpty() && clocks.monotonicNanos() - end < 0) {
-                poll(BUSY_POLL);
-                hearAnswers();
-            }
+            runs.awaitAnswers(partitions.all(), END_LIMIT);
             rejectedRecords.keepAll(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
             throwIfBroken();
-            commits.tell(partitions.all(), true);
+            commitLast(end);
         } catch (KafkaFailure e) {
             LOG.log(Level.WARNING, "the last records are not committed, and will be read again: {0}", e.getMessage());
         } finally {
             // The partitions are removed first, so that [#revoked] does not commit them a second time.
             List.copyOf(partitions.all()).forEach(reader -> partitions.remove(reader.partition()));
+            runs.close();
             watch.close();
             client.close();
+        }
+    }
+
+    /// The group refuses commits during a rebalance, which ends only if this member polls.
+    private void commitLast(long endNanos) throws KafkaFailure {
+        while (true) {
+            try {
+                commits.tell(partitions.all(), true);
+                return;
+            } catch (KafkaFailure e) {
+                if (!e.isRebalance() || clocks.monotonicNanos() - endNanos >= 0) {
+                    throw e;
+                }
+                poll(IDLE_POLL);
+            }
         }
     }
 }

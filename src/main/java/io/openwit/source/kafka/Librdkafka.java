@@ -13,7 +13,9 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
+import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// The functions of `librdkafka.so.1` that a consumer calls, and the layout of its structures.
 ///
@@ -36,6 +38,8 @@ final class Librdkafka {
     static final int FATAL = -150;
     static final int GROUP_AUTHORIZATION_FAILED = 30;
     static final int OFFSET_METADATA_TOO_LARGE = 12;
+    static final int ILLEGAL_GENERATION = 22;
+    static final int REBALANCE_IN_PROGRESS = 27;
 
     /// The offset of a partition for which nothing was committed.
     static final long OFFSET_INVALID = -1001;
@@ -76,11 +80,15 @@ final class Librdkafka {
     static final long METADATA_TOPIC_COUNT = 16;
     static final long METADATA_TOPICS = 24;
     static final long METADATA_TOPIC_BYTES = 32;
+    static final long METADATA_PARTITION_COUNT = 8;
 
     /// In versions from the first of these to before the second, a seek takes its timeout in microseconds instead of
     /// milliseconds.
     private static final int HASTY_SEEKS = 0x01090000;
     private static final int PATIENT_SEEKS = 0x02010000;
+
+    /// The first version with `rd_kafka_sasl_set_credentials`.
+    private static final int WITH_WAKEUP = 0x02000000;
 
     /// The first version with `fetch.queue.backoff.ms`.
     private static final int SHORT_BACKOFFS = 0x02020000;
@@ -104,12 +112,18 @@ final class Librdkafka {
     final CFunction newClient = function("rd_kafka_new", ADDRESS, JAVA_INT, ADDRESS, ADDRESS, SIZE);
     final CFunction pollConsumer = function("rd_kafka_poll_set_consumer", JAVA_INT, ADDRESS);
     final CFunction subscribe = function("rd_kafka_subscribe", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction unsubscribe = function("rd_kafka_unsubscribe", JAVA_INT, ADDRESS);
+    final CFunction consumerQueue = function("rd_kafka_queue_get_consumer", ADDRESS, ADDRESS);
+    final CFunction partitionQueue = function("rd_kafka_queue_get_partition", ADDRESS, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction forwardQueue = procedure("rd_kafka_queue_forward", ADDRESS, ADDRESS);
+    final CFunction destroyQueue = procedure("rd_kafka_queue_destroy", ADDRESS);
+
+    /// Null in the versions that lack it, and in those that look at their queue often enough without a wake-up.
+    final @Nullable CFunction setCredentials = version() >= WITH_WAKEUP && version() < SHORT_BACKOFFS
+            ? function("rd_kafka_sasl_set_credentials", ADDRESS, ADDRESS, ADDRESS, ADDRESS)
+            : null;
+
     final CFunction poll = function("rd_kafka_poll", JAVA_INT, ADDRESS, JAVA_INT);
-    final CFunction consume = function("rd_kafka_consumer_poll", ADDRESS, ADDRESS, JAVA_INT);
-    final CFunction destroyMessage = procedure("rd_kafka_message_destroy", ADDRESS);
-    final CFunction timestamp = function("rd_kafka_message_timestamp", JAVA_LONG, ADDRESS, ADDRESS);
-    final CFunction headers = function("rd_kafka_message_headers", JAVA_INT, ADDRESS, ADDRESS);
-    final CFunction header = function("rd_kafka_header_get_all", JAVA_INT, ADDRESS, SIZE, ADDRESS, ADDRESS, ADDRESS);
     final CFunction topicName = function("rd_kafka_topic_name", ADDRESS, ADDRESS);
     final CFunction newList = function("rd_kafka_topic_partition_list_new", ADDRESS, JAVA_INT);
     final CFunction addToList = function("rd_kafka_topic_partition_list_add", ADDRESS, ADDRESS, ADDRESS, JAVA_INT);
@@ -151,13 +165,13 @@ final class Librdkafka {
         }
     }
 
-    private Librdkafka() {}
+    Librdkafka() {}
 
-    private CFunction function(String name, MemoryLayout result, MemoryLayout... arguments) {
+    CFunction function(String name, MemoryLayout result, MemoryLayout... arguments) {
         return handle(name, FunctionDescriptor.of(result, arguments));
     }
 
-    private CFunction procedure(String name, MemoryLayout... arguments) {
+    CFunction procedure(String name, MemoryLayout... arguments) {
         return handle(name, FunctionDescriptor.ofVoid(arguments));
     }
 
@@ -168,9 +182,13 @@ final class Librdkafka {
         return new CFunction(linker.downcallHandle(address, type));
     }
 
+    private int version() {
+        return (int) version.call();
+    }
+
     /// The timeout of a seek in the unit that this version takes.
     int seekLimit(int millis) {
-        return seekLimit(millis, (int) version.call());
+        return seekLimit(millis, version());
     }
 
     static int seekLimit(int millis, int version) {
@@ -179,12 +197,21 @@ final class Librdkafka {
 
     /// The properties that this version gets unless the operator sets them.
     Map<String, String> defaults() {
-        return defaults((int) version.call());
+        return defaults(version());
     }
 
     static Map<String, String> defaults(int version) {
-        // Once its queue is full, the library stops fetching for a second. A large node empties the queue in a tenth.
-        return version >= SHORT_BACKOFFS ? Map.of("fetch.queue.backoff.ms", "10") : Map.of();
+        // A consumer needs `message.max.bytes` only as the lower limit of `fetch.max.bytes`.
+        Map<String, String> all = new HashMap<>(Map.of("message.max.bytes", "1000"));
+        // See LibrdkafkaFetcher. Older versions look at a full queue only once a second, so they need a long one.
+        if (version >= WITH_WAKEUP) {
+            all.put("queued.min.messages", "1");
+            all.put("fetch.wait.max.ms", "100");
+        }
+        if (version >= SHORT_BACKOFFS) {
+            all.put("fetch.queue.backoff.ms", "2");
+        }
+        return all;
     }
 
     /// Makes a method callable for the library while `arena` is open.

@@ -11,7 +11,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandles;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -45,6 +44,8 @@ final class LibrdkafkaClient implements KafkaClient {
     private final KafkaAdminQueries queries;
     private final Arena arena = Arena.ofShared();
     private final MemorySegment client;
+    private final LibrdkafkaRecord message = new LibrdkafkaRecord(arena);
+    private final LibrdkafkaFetcher fetcher;
 
     /// The assigned partitions that the library reads, paused or not.
     private final Set<KafkaPartition> taken = new HashSet<>();
@@ -60,6 +61,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private boolean rebalanced;
 
     private boolean isMember;
+    private boolean mustRejoin;
 
     /// Why the group refuses this member; empty if it does not. The library reports it only once.
     private String refusal = "";
@@ -83,13 +85,18 @@ final class LibrdkafkaClient implements KafkaClient {
             client = open(properties, arena);
             int error = (int) library.pollConsumer.call(client);
             check(error, "rd_kafka_poll_set_consumer");
-            try (LibrdkafkaPartitionList list =
-                    list(List.of(new KafkaPartition(subscription, -1)), Librdkafka.OFFSET_INVALID)) {
-                check((int) library.subscribe.call(client, list.handle), "subscribe to " + subscription);
-            }
+            subscribe();
+            fetcher = new LibrdkafkaFetcher(library, client, properties, arena, this::end);
         } catch (KafkaFailure | RuntimeException | Error e) {
             arena.close();
             throw e;
+        }
+    }
+
+    private void subscribe() throws KafkaFailure {
+        try (LibrdkafkaPartitionList list =
+                list(List.of(new KafkaPartition(topics.pattern(), -1)), Librdkafka.OFFSET_INVALID)) {
+            check((int) library.subscribe.call(client, list.handle), "subscribe to " + topics);
         }
     }
 
@@ -226,38 +233,61 @@ final class LibrdkafkaClient implements KafkaClient {
             throw end;
         }
         receiver = to;
+        if (mustRejoin) {
+            mustRejoin = false;
+            // Records that are dropped while this member leaves must not count as read.
+            List.copyOf(taken).forEach(this::pause);
+            leaveGroup();
+            subscribe();
+        }
         try {
-            MemorySegment message =
-                    (MemorySegment) library.consume.handle().invokeExact(client, (int) limit.toMillis());
-            for (int records = 1; message.address() != 0; records++) {
-                try {
-                    read(Librdkafka.at(message, Librdkafka.MESSAGE_BYTES), to);
-                } finally {
-                    library.destroyMessage.handle().invokeExact(message);
-                }
-                if (records == MAX_RECORDS) {
-                    return;
-                }
-                message = (MemorySegment) library.consume.handle().invokeExact(client, 0);
-            }
-        } catch (KafkaFailure e) {
-            throw e;
-        } catch (Throwable e) {
-            throw CFunction.mistake(e);
+            deliver((int) limit.toMillis(), to);
+        } finally {
+            message.release();
         }
     }
 
-    private void read(MemorySegment message, Receiver to) throws Throwable {
-        int error = message.get(JAVA_INT, Librdkafka.MESSAGE_ERROR);
-        MemorySegment topic = Librdkafka.pointer(message, Librdkafka.MESSAGE_TOPIC);
-        KafkaPartition partition = topic.address() == 0
-                ? new KafkaPartition("", -1)
-                : new KafkaPartition(
-                        Librdkafka.text((MemorySegment) library.topicName.handle().invokeExact(topic)),
-                        message.get(JAVA_INT, Librdkafka.MESSAGE_PARTITION));
+    private void deliver(int limitMillis, Receiver to) throws KafkaFailure {
+        KafkaPartition last = null;
+        long position = 0;
+        boolean isEmpty = false;
+        for (int messages = 0; messages < MAX_RECORDS && to.hasRoom(); messages++) {
+            if (!message.next(client, messages == 0 ? limitMillis : 0)) {
+                isEmpty = true;
+                break;
+            }
+            if (last != null && !last.equals(message.partition())) {
+                fetcher.delivered(last, position);
+            }
+            last = message.partition();
+            position = message.offset();
+            if (message.error() == Librdkafka.NO_ERROR) {
+                position++;
+                onRecord(to);
+            } else {
+                onError(message.error(), last, to);
+            }
+        }
+        if (last != null) {
+            fetcher.delivered(last, position);
+        }
+        if (isEmpty) {
+            fetcher.onEmptyQueue(limitMillis > 0);
+        }
+    }
+
+    private void onRecord(Receiver to) {
+        if (!troubled.isEmpty() || !refusal.isEmpty()) {
+            troubled.remove(message.partition());
+            refusal = "";
+        }
+        to.record(message);
+    }
+
+    private void onError(int error, KafkaPartition partition, Receiver to) throws KafkaFailure {
         if (error == Librdkafka.PARTITION_EOF) {
             troubled.remove(partition);
-            to.reached(partition, message.get(JAVA_LONG, Librdkafka.MESSAGE_OFFSET));
+            to.reached(partition, message.offset());
         } else if (error == Librdkafka.AUTO_OFFSET_RESET) {
             if (taken.contains(partition)) {
                 leave(List.of(partition));
@@ -266,31 +296,22 @@ final class LibrdkafkaClient implements KafkaClient {
         } else if (error == Librdkafka.GROUP_AUTHORIZATION_FAILED) {
             refusal = words(error);
         } else if (error == Librdkafka.FATAL) {
-            end = KafkaFailure.fenced(Librdkafka.text(Librdkafka.pointer(message, Librdkafka.MESSAGE_VALUE)));
+            end = KafkaFailure.fenced(message.errorText());
             // The library has given up its partitions without a rebalance.
             to.revoked(List.copyOf(taken), true);
             taken.clear();
             throw end;
-        } else if (error != Librdkafka.NO_ERROR && topic.address() == 0) {
+        } else if (partition.topic().isEmpty()) {
             // The error is one of the whole client: most often the group refuses it, and the library reports that at
             // each attempt.
-            throw new KafkaFailure(Librdkafka.text(Librdkafka.pointer(message, Librdkafka.MESSAGE_VALUE)));
-        } else if (error != Librdkafka.NO_ERROR && partition.number() < 0) {
+            throw new KafkaFailure(message.errorText());
+        } else if (partition.number() < 0) {
             trouble = words(error); // an error of one topic; the library reads the others
         } else if (error == Librdkafka.BAD_MESSAGE || error == Librdkafka.INVALID_MESSAGE) {
-            to.damaged(
-                    partition,
-                    error == Librdkafka.BAD_MESSAGE ? message.get(JAVA_LONG, Librdkafka.MESSAGE_OFFSET) : -1,
-                    Librdkafka.text(Librdkafka.pointer(message, Librdkafka.MESSAGE_VALUE)));
-        } else if (error != Librdkafka.NO_ERROR) {
+            to.damaged(partition, error == Librdkafka.BAD_MESSAGE ? message.offset() : -1, message.errorText());
+        } else {
             troubled.add(partition);
             to.unreadable(partition, words(error));
-        } else {
-            refusal = "";
-            if (!troubled.isEmpty()) {
-                troubled.remove(partition);
-            }
-            to.record(new LibrdkafkaRecord(library, message, partition));
         }
     }
 
@@ -298,6 +319,7 @@ final class LibrdkafkaClient implements KafkaClient {
 
     @Override
     public void pause(KafkaPartition partition) {
+        fetcher.paused(partition);
         if (!taken.contains(partition)) {
             return;
         }
@@ -309,6 +331,7 @@ final class LibrdkafkaClient implements KafkaClient {
 
     @Override
     public void resume(KafkaPartition partition, long offset) throws KafkaFailure {
+        fetcher.resumed(partition, offset);
         if (!taken.contains(partition)) {
             take(List.of(partition), offset);
             return;
@@ -433,7 +456,26 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
+    public void rejoin() {
+        mustRejoin = true;
+    }
+
+    @Override
+    public int partitionCount(String topic) throws KafkaFailure {
+        return partitionCounts(Duration.ofMillis(ANSWER_LIMIT_MILLIS)).getOrDefault(topic, 0);
+    }
+
+    @Override
     public List<String> topics(Duration limit) throws KafkaFailure {
+        Set<String> names = partitionCounts(limit).keySet();
+        if (!refusal.isEmpty()) {
+            throw new KafkaFailure(refusal);
+        }
+        return names.stream().filter(topics.asMatchPredicate()).toList();
+    }
+
+    /// Asks the brokers for all topics.
+    private Map<String, Integer> partitionCounts(Duration limit) throws KafkaFailure {
         try (Arena call = Arena.ofConfined()) {
             MemorySegment found = call.allocate(ADDRESS);
             int millis = (int) limit.toMillis();
@@ -444,16 +486,14 @@ final class LibrdkafkaClient implements KafkaClient {
             int count = metadata.get(JAVA_INT, Librdkafka.METADATA_TOPIC_COUNT);
             MemorySegment all = Librdkafka.at(
                     Librdkafka.pointer(metadata, Librdkafka.METADATA_TOPICS), count * Librdkafka.METADATA_TOPIC_BYTES);
-            List<String> names = new ArrayList<>();
-            for (int i = 0; i < count; i++) {
-                names.add(Librdkafka.text(Librdkafka.pointer(all, i * Librdkafka.METADATA_TOPIC_BYTES)));
+            Map<String, Integer> counts = new HashMap<>();
+            for (long at = 0; at < all.byteSize(); at += Librdkafka.METADATA_TOPIC_BYTES) {
+                counts.put(Librdkafka.text(Librdkafka.pointer(all, at)),
+                        all.get(JAVA_INT, at + Librdkafka.METADATA_PARTITION_COUNT));
             }
             library.destroyMetadata.call(found.get(ADDRESS, 0));
             trouble = ""; // the connection works again
-            if (!refusal.isEmpty()) {
-                throw new KafkaFailure(refusal);
-            }
-            return names.stream().filter(topics.asMatchPredicate()).toList();
+            return counts;
         }
     }
 
@@ -465,19 +505,29 @@ final class LibrdkafkaClient implements KafkaClient {
     @Override
     public void close() {
         queries.close();
+        fetcher.close();
         hearGroup();
+        if (KafkaClientOpener.hasOwnInstanceId(properties) && end == null) {
+            leaveGroup();
+        }
         library.closeConsumer.call(client);
         library.destroyClient.call(client);
         arena.close();
+    }
+
+    /// A member with a `group.instance.id` leaves only if it gives up its subscription before it closes. Source:
+    /// `rd_kafka_cgrp_leave_maybe`.
+    private void leaveGroup() {
+        library.unsubscribe.call(client);
+        hearGroup();
     }
 
     /// Drops the fetched records and serves rebalances, until neither has come for [#QUIET_MILLIS].
     private void hearGroup() {
         for (int polls = 0; polls < MAX_LAST_POLLS; polls++) {
             rebalanced = false;
-            MemorySegment message = (MemorySegment) library.consume.call(client, QUIET_MILLIS);
-            if (message.address() != 0) {
-                library.destroyMessage.call(message);
+            if (message.next(client, QUIET_MILLIS)) {
+                message.release();
             } else if (!rebalanced) {
                 return;
             }
@@ -496,6 +546,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private void leave(List<KafkaPartition> partitions) throws KafkaFailure {
         try (LibrdkafkaPartitionList list = list(partitions, Librdkafka.OFFSET_INVALID)) {
             partitions.forEach(taken::remove);
+            partitions.forEach(fetcher::paused);
             partitions.forEach(troubled::remove);
             // Otherwise the library would keep the partition paused when the group assigns it again.
             library.resume.call(client, list.handle);
@@ -516,7 +567,11 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     private static KafkaFailure failure(int error, String words) {
-        return new KafkaFailure(words, null, error == Librdkafka.OFFSET_METADATA_TOO_LARGE);
+        return new KafkaFailure(words, null, switch (error) {
+            case Librdkafka.OFFSET_METADATA_TOO_LARGE -> KafkaFailure.Kind.TOO_LONG;
+            case Librdkafka.REBALANCE_IN_PROGRESS, Librdkafka.ILLEGAL_GENERATION -> KafkaFailure.Kind.REBALANCE;
+            default -> KafkaFailure.Kind.OTHER;
+        });
     }
 
     private void check(MemorySegment error) throws KafkaFailure {

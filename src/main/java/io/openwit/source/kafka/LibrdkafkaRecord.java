@@ -1,30 +1,120 @@
 package io.openwit.source.kafka;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.openwit.base.natives.CFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A record in librdkafka's memory. Nothing is copied until a caller asks for it.
+/// The message that librdkafka has returned last, in the library's memory. Nothing is copied until a caller asks for
+/// it. Reused; not thread-safe.
 ///
-/// @param message of the library; it is valid until the client destroys it
-record LibrdkafkaRecord(Librdkafka library, MemorySegment message, KafkaPartition partition) implements KafkaRecord {
+/// Design note: this class has all calls that are made for each record. Their handles are constants and their pointers
+/// are numbers, so that the compiler inlines them and allocates nothing.
+final class LibrdkafkaRecord implements KafkaRecord {
+    private static final Librdkafka LIBRARY = new Librdkafka();
+    private static final ValueLayout.OfLong POINTER = JAVA_LONG;
+    private static final MethodHandle POLL =
+            LIBRARY.function("rd_kafka_consumer_poll", POINTER, POINTER, JAVA_INT).handle();
+    private static final MethodHandle DESTROY = LIBRARY.procedure("rd_kafka_message_destroy", POINTER).handle();
+    private static final MethodHandle TIMESTAMP =
+            LIBRARY.function("rd_kafka_message_timestamp", JAVA_LONG, POINTER, POINTER).handle();
+    private static final MethodHandle HEADERS =
+            LIBRARY.function("rd_kafka_message_headers", JAVA_INT, POINTER, POINTER).handle();
+    private static final MethodHandle HEADER = LIBRARY
+            .function("rd_kafka_header_get_all", JAVA_INT, POINTER, JAVA_LONG, POINTER, POINTER, POINTER).handle();
+
+    /// The whole address space.
+    private static final MemorySegment MEMORY = Librdkafka.at(MemorySegment.NULL, Long.MAX_VALUE);
+
+    private static final KafkaPartition NO_PARTITION = new KafkaPartition("", -1);
+
+    /// Three words for the results of a call.
+    private final long results;
+
+    /// 0 if there is none.
+    private long message;
+
+    private KafkaPartition partition = NO_PARTITION;
+
+    LibrdkafkaRecord(Arena arena) {
+        results = arena.allocate(JAVA_LONG, 3).address();
+    }
+
+    /// Moves to the next message of a consumer. The library calls its callbacks meanwhile.
+    ///
+    /// @return false if none has come within the limit
+    boolean next(MemorySegment client, int limitMillis) {
+        long next;
+        try {
+            next = (long) POLL.invokeExact(client.address(), limitMillis);
+        } catch (Throwable e) {
+            throw CFunction.mistake(e);
+        }
+        // The message before keeps its topic alive, so an equal pointer is the same topic.
+        long topicBefore = message == 0 ? 0 : word(Librdkafka.MESSAGE_TOPIC);
+        release();
+        message = next;
+        if (next == 0) {
+            return false;
+        }
+        long topic = word(Librdkafka.MESSAGE_TOPIC);
+        int number = MEMORY.get(JAVA_INT, message + Librdkafka.MESSAGE_PARTITION);
+        if (topic == 0) {
+            partition = NO_PARTITION;
+        } else if (topic != topicBefore) {
+            MemorySegment name = (MemorySegment) LIBRARY.topicName.call(MemorySegment.ofAddress(topic));
+            partition = new KafkaPartition(Librdkafka.text(name), number);
+        } else if (number != partition.number()) {
+            partition = new KafkaPartition(partition.topic(), number);
+        }
+        return true;
+    }
+
+    /// Returns the message to the library.
+    void release() {
+        try {
+            if (message != 0) {
+                DESTROY.invokeExact(message);
+                message = 0;
+            }
+        } catch (Throwable e) {
+            throw CFunction.mistake(e);
+        }
+    }
+
+    /// [Librdkafka#NO_ERROR] if the message is a record.
+    int error() {
+        return MEMORY.get(JAVA_INT, message + Librdkafka.MESSAGE_ERROR);
+    }
+
+    String errorText() {
+        return Librdkafka.text(MemorySegment.ofAddress(word(Librdkafka.MESSAGE_VALUE)));
+    }
+
+    /// An error of the whole client has an empty topic, and one of a whole topic a negative number.
+    @Override
+    public KafkaPartition partition() {
+        return partition;
+    }
+
     @Override
     public long offset() {
-        return message.get(JAVA_LONG, Librdkafka.MESSAGE_OFFSET);
+        return word(Librdkafka.MESSAGE_OFFSET);
     }
 
     @Override
     public long timeMillis() {
         try {
-            return (long) library.timestamp.handle().invokeExact(message, MemorySegment.NULL);
+            return (long) TIMESTAMP.invokeExact(message, 0L);
         } catch (Throwable e) {
             throw CFunction.mistake(e);
         }
@@ -32,46 +122,43 @@ record LibrdkafkaRecord(Librdkafka library, MemorySegment message, KafkaPartitio
 
     @Override
     public @Nullable ByteBuffer value() {
-        return bytes(Librdkafka.MESSAGE_VALUE, Librdkafka.MESSAGE_VALUE_BYTES);
+        return bytes(word(Librdkafka.MESSAGE_VALUE), word(Librdkafka.MESSAGE_VALUE_BYTES));
     }
 
     @Override
     public @Nullable ByteBuffer key() {
-        return bytes(Librdkafka.MESSAGE_KEY, Librdkafka.MESSAGE_KEY_BYTES);
+        return bytes(word(Librdkafka.MESSAGE_KEY), word(Librdkafka.MESSAGE_KEY_BYTES));
     }
 
-    private @Nullable ByteBuffer bytes(long at, long lengthAt) {
-        MemorySegment address = Librdkafka.pointer(message, at);
-        return address.address() == 0
-                ? null
-                : Librdkafka.at(address, message.get(JAVA_LONG, lengthAt)).asByteBuffer();
+    private long word(long at) {
+        return MEMORY.get(JAVA_LONG, message + at);
+    }
+
+    private static @Nullable ByteBuffer bytes(long address, long length) {
+        return address == 0 ? null : MEMORY.asSlice(address, length).asByteBuffer();
     }
 
     @Override
     public List<Header> headers() {
-        List<Header> found = new ArrayList<>();
-        try (Arena call = Arena.ofConfined()) {
-            MemorySegment list = call.allocate(ADDRESS);
-            if ((int) library.headers.handle().invokeExact(message, list) != Librdkafka.NO_ERROR) {
-                return found;
-            }
-            MemorySegment name = call.allocate(ADDRESS);
-            MemorySegment value = call.allocate(ADDRESS);
-            MemorySegment size = call.allocate(JAVA_LONG);
-            MemorySegment headers = list.get(ADDRESS, 0);
-            for (long i = 0;
-                    (int) library.header.handle().invokeExact(headers, i, name, value, size) == Librdkafka.NO_ERROR;
-                    i++) {
-                MemorySegment bytes = value.get(ADDRESS, 0);
-                found.add(new Header(
-                        Librdkafka.text(name.get(ADDRESS, 0)),
-                        bytes.address() == 0
-                                ? new byte[0]
-                                : Librdkafka.at(bytes, size.get(JAVA_LONG, 0)).toArray(ValueLayout.JAVA_BYTE)));
-            }
-            return found;
+        try {
+            boolean hasAny = (int) HEADERS.invokeExact(message, results) == Librdkafka.NO_ERROR;
+            return hasAny ? copy(MEMORY.get(POINTER, results)) : List.of();
         } catch (Throwable e) {
             throw CFunction.mistake(e);
         }
+    }
+
+    private List<Header> copy(long headers) throws Throwable {
+        long name = results;
+        long value = name + Long.BYTES;
+        long size = value + Long.BYTES;
+        List<Header> found = new ArrayList<>();
+        for (long i = 0; (int) HEADER.invokeExact(headers, i, name, value, size) == Librdkafka.NO_ERROR; i++) {
+            long bytes = MEMORY.get(POINTER, value);
+            found.add(new Header(
+                    MEMORY.getString(MEMORY.get(POINTER, name)),
+                    bytes == 0 ? new byte[0] : MEMORY.asSlice(bytes, MEMORY.get(JAVA_LONG, size)).toArray(JAVA_BYTE)));
+        }
+        return found;
     }
 }

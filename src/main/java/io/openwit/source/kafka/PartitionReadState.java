@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// One partition that this node reads: the state of its records, and whether it is paused. Not thread-safe.
@@ -24,14 +25,19 @@ final class PartitionReadState {
 
     private final SettledOffsetTracker offsets;
 
-    /// Why each rejected record was rejected, by its offset. Kept until the record has been read again.
-    private final Map<Long, String> rejections = new HashMap<>();
+    private final PartitionRuns runs = new PartitionRuns();
+
+    /// The rule with the signal and the tenant that the topic's name gives.
+    private final TopicMapping.Streams streams;
+
+    /// The signal and the tenant of all records; null if their headers decide.
+    private final TopicMapping.@Nullable Stream stream;
 
     /// How often our own code has failed on a record, by its offset.
     private final Map<Long, Integer> mistakes = new HashMap<>();
 
-    /// The offsets that the gateway or the writer of dead letters holds. Kept apart from [#offsets], so that
-    /// [#checkCommit] has a second account. The limits of [InFlightRecords] and [RejectedRecordWriter] bound its size.
+    /// The offsets that the [RejectedRecordWriter] holds, whose limit bounds their number. With [#runs], they give
+    /// [#checkCommit] an account beside [#offsets].
     private final Set<Long> unanswered = new HashSet<>();
 
     /// The offset of the last commit that [#checkCommit] passed.
@@ -40,8 +46,8 @@ final class PartitionReadState {
     /// The lowest offset that the client may bring next.
     private long position;
 
-    /// Bytes of the records that the gateway has not answered yet.
-    private long bytesInFlight;
+    /// The memory of [#runs].
+    private long heldBytes;
 
     /// How many fetches in a row found the next batch damaged.
     private int damages;
@@ -81,6 +87,8 @@ final class PartitionReadState {
         this.partition = partition;
         this.rule = rule;
         offsets = new SettledOffsetTracker(begin, known);
+        streams = rule.streams(partition.topic());
+        stream = rule.findStream(partition.topic(), List.of()).orElse(null);
         position = begin;
         topic = known.topic();
         committed = isCommitted ? known : null;
@@ -92,6 +100,20 @@ final class PartitionReadState {
 
     TopicMapping rule() {
         return rule;
+    }
+
+    /// The signal and the tenant of all records; null if their headers decide.
+    TopicMapping.@Nullable Stream stream() {
+        return stream;
+    }
+
+    /// @throws IllegalArgumentException as in [TopicMapping#streamOf]
+    TopicMapping.Stream streamOf(List<KafkaRecord.Header> headers) {
+        return stream == null ? streams.of(headers) : stream;
+    }
+
+    PartitionRuns runs() {
+        return runs;
     }
 
     /// Distinguishes topics of the same name. Null until the group or the brokers have given the id.
@@ -136,7 +158,6 @@ final class PartitionReadState {
     /// Continues at `to`, because no record before it can be read again.
     private void pass(long to) {
         offsets.pass(position, to);
-        rejections.keySet().removeIf(each -> each >= position && each < to);
         mistakes.keySet().removeIf(each -> each >= position && each < to);
         position = to;
     }
@@ -150,28 +171,29 @@ final class PartitionReadState {
         offsets.set(offset, State.IN_FLIGHT);
     }
 
-    long bytesInFlight() {
-        return bytesInFlight;
+    long heldBytes() {
+        return heldBytes;
     }
 
-    /// Notes that the gateway or the writer of dead letters has got a record.
-    ///
-    /// @param bytes what the record takes of the gateway's buffer
-    void submitted(long offset, int bytes) {
+    void hold(long bytes) {
+        heldBytes += bytes;
+    }
+
+    /// Notes that the writer of dead letters has got a record.
+    void submitted(long offset) {
         inFlight(offset);
         unanswered.add(offset);
-        bytesInFlight += bytes;
     }
 
     /// Ends what [#submitted] began. The caller sets the record's next state.
-    void answered(long offset, int bytes) {
+    void answered(long offset) {
         unanswered.remove(offset);
-        bytesInFlight -= bytes;
     }
 
     void settled(long offset) {
-        rejections.remove(offset);
-        mistakes.remove(offset);
+        if (!mistakes.isEmpty()) {
+            mistakes.remove(offset);
+        }
         offsets.set(offset, State.SETTLED);
     }
 
@@ -209,22 +231,12 @@ final class PartitionReadState {
 
     /// Whether our own code has failed on the record before.
     boolean hasFailed(long offset) {
-        return mistakes.containsKey(offset);
+        return !mistakes.isEmpty() && mistakes.containsKey(offset);
     }
 
     /// Notes that the record has to be read again.
     void waits(long offset) {
         offsets.set(offset, State.WAITING);
-    }
-
-    /// Notes that the record has to be read again, to be kept as a dead letter.
-    void rejected(long offset, String reason) {
-        rejections.put(offset, reason);
-        offsets.set(offset, State.REJECTED);
-    }
-
-    String rejection(long offset) {
-        return rejections.getOrDefault(offset, "it was rejected");
     }
 
     /// Whether a record has to wait until an earlier one is settled.
@@ -254,6 +266,11 @@ final class PartitionReadState {
 
     private void pause(String why, long wallNanos) {
         paused = true;
+        heldUp(runs.isRefused() && resumeNanos != NEVER ? pausedWhy : why, wallNanos);
+    }
+
+    /// Makes the status show why the first unsettled record waits.
+    void heldUp(String why, long wallNanos) {
         pausedWhy = why;
         if (pausedAt != next()) {
             pausedAt = next();
@@ -310,10 +327,12 @@ final class PartitionReadState {
     void checkCommit(CommittedPartitionProgress progress) {
         long next = progress.next();
         BitSet settled = progress.settled();
-        for (long offset : unanswered) {
+        LongConsumer checkOpen = offset -> {
             boolean isCovered = offset < next || offset - next < settled.length() && settled.get((int) (offset - next));
             Invariant.check(!isCovered, "a Kafka commit at %d covers offset %d, which is in flight", next, offset);
-        }
+        };
+        unanswered.forEach(checkOpen::accept);
+        runs.forEachOffset(checkOpen);
         long toRead = offsets.toRead();
         Invariant.check(next <= toRead, "a Kafka commit at %d covers offset %d, which is still to read", next, toRead);
         Invariant.check(next >= checked, "a Kafka commit went back from %d to %d", checked, next);
@@ -334,12 +353,12 @@ final class PartitionReadState {
     ///
     /// @param end of the partition, if it is known
     PartitionStatus status(OptionalLong end) {
-        boolean heldUp = paused || offsets.isOpen() && pausedAt == next();
+        boolean heldUp = paused || runs.isRefused() || offsets.isOpen() && pausedAt == next();
         return new PartitionStatus(
                 partition,
                 rule.toString(),
-                rule.findStream(partition.topic(), List.of()).map(TopicMapping.Stream::tenant),
-                offsets.toRead(),
+                Optional.ofNullable(stream).map(TopicMapping.Stream::tenant),
+                runs.isRefused() ? next() : offsets.toRead(),
                 committed == null ? -1 : committed.next(),
                 end,
                 heldUp

@@ -50,7 +50,7 @@ final class RejectedRecordWriter {
     /// that record.
     private final Map<KafkaPartition, Long> withoutRoom = new HashMap<>();
 
-    private record Waiting(PartitionReadState reader, long offset, String reason, InputDeadLetter deadLetter) {}
+    private record Waiting(PartitionReadState reader, long offset, InputDeadLetter deadLetter) {}
 
     /// @param kept indexes in `records` of those that there was room for; completes when they are forced
     private record Write(List<Waiting> records, Future<BitSet> kept) {}
@@ -73,8 +73,11 @@ final class RejectedRecordWriter {
     /// @param record copied within the limits of [KafkaDeadLetterConverter]
     void add(PartitionReadState reader, KafkaRecord record, String reason) {
         long offset = record.offset();
+        if (partitions.find(reader.partition()) != reader) {
+            return; // the next reader of the partition fetches the record again
+        }
         if (reader.rule().stopsOnError()) {
-            reader.rejected(offset, reason);
+            reader.waits(offset);
             if (reader.next() == offset) {
                 partitions.stop(reader, offset, reason);
             } else {
@@ -84,7 +87,7 @@ final class RejectedRecordWriter {
             return;
         }
         if (waitingBytes >= MAX_BYTES) {
-            reader.rejected(offset, reason);
+            reader.waits(offset);
             partitions.pause(reader, WAIT_FOR_DISK, "dead letters wait for the disk");
             return;
         }
@@ -92,8 +95,8 @@ final class RejectedRecordWriter {
         // After a failure of our own, some rows may be stored. Only the unchanged record is recognised as their retry.
         InputDeadLetter deadLetter =
                 reader.hasFailed(offset) ? asSent : KafkaDeadLetterConverter.redacted(asSent, gateway);
-        reader.submitted(offset, 0);
-        waiting.add(new Waiting(reader, offset, reason, deadLetter));
+        reader.submitted(offset);
+        waiting.add(new Waiting(reader, offset, deadLetter));
         waitingBytes += deadLetter.payload().bytes();
     }
 
@@ -157,7 +160,7 @@ final class RejectedRecordWriter {
                         + " of them";
         for (int i = 0; i < done.records.size(); i++) {
             Waiting each = done.records.get(i);
-            each.reader.answered(each.offset, 0);
+            each.reader.answered(each.offset);
             if (kept.get(i)) {
                 each.reader.settled(each.offset);
                 telemetry.metrics().kafkaRecords.labelValues(each.reader.partition().topic(), "dead_letter").inc();
@@ -169,7 +172,7 @@ final class RejectedRecordWriter {
 
     private void putOff(Waiting each, String trouble) {
         KafkaPartition partition = each.reader.partition();
-        each.reader.rejected(each.offset, each.reason);
+        each.reader.waits(each.offset);
         partitions.pause(each.reader, NO_ROOM_PAUSE, "a record cannot be kept as a dead letter");
         if (withoutRoom.putIfAbsent(partition, each.offset) == null) {
             String what = partition + " offset " + each.offset + ": " + each.deadLetter.reason();

@@ -5,17 +5,15 @@ import java.util.BitSet;
 /// The state of the records of one partition. Records are settled in any order, but the committed offset moves only up
 /// to the first one that is not settled. Offsets may have gaps, left by compaction and transactions. Not thread-safe.
 ///
-/// Design note: a record takes four bits, because in an outage thousands of records can wait in every partition.
+/// Design note: a record takes three bits, because in an outage thousands of records can wait in every partition.
 final class SettledOffsetTracker {
     enum State {
         /// The record has not come yet.
         NEW,
         /// The record is on its way to the WAL, or to the dead letters.
         IN_FLIGHT,
-        /// The gateway had no room for the record. It has to be read again.
+        /// The record has to be fetched again.
         WAITING,
-        /// The record was rejected for its content. It has to be read again to be kept as a dead letter.
-        REJECTED,
         /// The record is in the WAL or in the dead letters, or it was empty.
         SETTLED
     }
@@ -36,7 +34,6 @@ final class SettledOffsetTracker {
     private BitSet open = new BitSet();
 
     private BitSet toReadAgain = new BitSet();
-    private BitSet rejected = new BitSet();
 
     /// The settled records. Those from [#end] on were settled before the partition was assigned.
     private BitSet settled;
@@ -90,9 +87,6 @@ final class SettledOffsetTracker {
         if (!has(open, offset)) {
             return State.SETTLED;
         }
-        if (has(rejected, offset)) {
-            return State.REJECTED;
-        }
         return has(toReadAgain, offset) ? State.WAITING : State.IN_FLIGHT;
     }
 
@@ -124,8 +118,7 @@ final class SettledOffsetTracker {
 
     private void mark(int index, State state) {
         open.set(index, state != State.SETTLED);
-        toReadAgain.set(index, state == State.WAITING || state == State.REJECTED);
-        rejected.set(index, state == State.REJECTED);
+        toReadAgain.set(index, state == State.WAITING);
         settled.set(index, state == State.SETTLED);
     }
 
@@ -150,7 +143,6 @@ final class SettledOffsetTracker {
         if (next - base >= SHIFT_OFFSETS) {
             open = fromNext(open);
             toReadAgain = fromNext(toReadAgain);
-            rejected = fromNext(rejected);
             settled = fromNext(settled);
             base = next;
         }

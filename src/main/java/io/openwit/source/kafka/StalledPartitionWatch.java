@@ -61,6 +61,14 @@ final class StalledPartitionWatch {
     /// The pending survey; null if there is none.
     private @Nullable CompletableFuture<BrokerTopicMetadata> answer;
 
+    /// Whether the source has waited for room since the last look.
+    private boolean isSaturated;
+
+    /// The partitions that have had no member in any survey since this node joined its group; null before the first.
+    private @Nullable Set<KafkaPartition> neverAssigned;
+
+    private long joinedNanos;
+
     /// What is known of one partition. All times are monotonic.
     private static final class Evidence {
         /// When the partition was last known to be read.
@@ -101,6 +109,11 @@ final class StalledPartitionWatch {
         gone.forEach(assigned::remove);
     }
 
+    /// Notes that the source has had no room for further records.
+    void saturated() {
+        isSaturated = true;
+    }
+
     /// The partition's high watermark; empty if its leader has not told it lately.
     OptionalLong end(KafkaPartition partition) {
         Evidence evidence = watched.get(partition);
@@ -131,6 +144,7 @@ final class StalledPartitionWatch {
             }
         });
         telemetry.alarms().set(Alarm.KAFKA_PARTITION_STALLED, "", describe(stalled));
+        isSaturated = false;
     }
 
     private boolean hasOtherAlarm(KafkaPartition partition) {
@@ -143,6 +157,7 @@ final class StalledPartitionWatch {
             metadata = answer.join();
             surveyNanos = now;
             answer = null;
+            rejoinIfPartitionsAreLeftOut(now);
         } else if (now - surveyNanos >= LIMIT_NANOS) {
             metadata = BrokerTopicMetadata.NONE;
         }
@@ -150,6 +165,23 @@ final class StalledPartitionWatch {
             needsSurvey = false;
             nextSurveyNanos = now + SURVEY_NANOS;
             answer = client.survey(Set.copyOf(assigned));
+        }
+    }
+
+    /// A node that returns after a kill gets its former partitions without a rebalance. Partitions that were added
+    /// meanwhile then have no member, and the clients do not notice that.
+    private void rejoinIfPartitionsAreLeftOut(long now) {
+        if (!client.isMember() || metadata.equals(BrokerTopicMetadata.NONE)) {
+            return;
+        }
+        if (neverAssigned == null) {
+            neverAssigned = new HashSet<>(metadata.unassigned());
+            joinedNanos = now;
+        }
+        neverAssigned.retainAll(metadata.unassigned());
+        if (!neverAssigned.isEmpty() && now - joinedNanos >= SURVEY_NANOS / 2) {
+            neverAssigned.clear();
+            client.rejoin();
         }
     }
 
@@ -170,7 +202,10 @@ final class StalledPartitionWatch {
             evidence.fetchedNanos = now;
         }
         boolean hasNewEnd = hasFetchedEnd || (surveyNanos == now && metadata.ends().containsKey(partition));
-        if (reader.next() != evidence.next || (hasNewEnd && reader.next() >= end(partition).orElseThrow())) {
+        // In a backlog of many partitions, each waits for its turn to be fetched.
+        boolean awaitsTurn = isSaturated && hasNewEnd && !reader.paused() && reader.next() == reader.position();
+        if (reader.next() != evidence.next || awaitsTurn
+                || (hasNewEnd && reader.next() >= end(partition).orElseThrow())) {
             evidence.next = reader.next();
             evidence.readNanos = now;
         }
@@ -195,7 +230,7 @@ final class StalledPartitionWatch {
         }
         return reader.status(OptionalLong.empty()).pause()
                 .map(pause -> "paused: " + pause.why())
-                .orElse(reader.bytesInFlight() > 0
+                .orElse(reader.heldBytes() > 0
                         ? "records wait for the WAL"
                         : "no records come from the leader (" + leader.orElse("none") + "); a transaction may be open");
     }

@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Decides at which offset the node begins to read a partition: one that the group has just assigned, or one whose next
@@ -30,6 +31,9 @@ final class StartOffsetChooser {
 
     /// Progress of a partition that is read from its first record, whatever the group has committed.
     private static final CommittedPartitionProgress BEGINNING = new CommittedPartitionProgress(-2, "");
+
+    /// The text of a commit that says where a partition ended when the group began with `auto_offset_reset: latest`.
+    private static final String AT_LATEST = "openwit:latest";
 
     private static final long PAUSE_NANOS = 1_000_000_000L;
 
@@ -187,9 +191,9 @@ final class StartOffsetChooser {
         }
         long began = clocks.monotonicNanos();
         try {
-            Map<KafkaPartition, Range> ranges = client.ranges(due);
             Map<KafkaPartition, CommittedPartitionProgress> committed =
-                    client.committed(due.stream().filter(partition -> known(partition).equals(NOT_KNOWN)).toList());
+                    findCommitted(due.stream().filter(partition -> known(partition).equals(NOT_KNOWN)).toList());
+            Map<KafkaPartition, Range> ranges = client.ranges(due);
             // An open transaction hides the records behind it, so only the high watermark tells whether a partition has
             // shrunk.
             Map<KafkaPartition, Long> ends = client.highWatermarks(due.stream()
@@ -217,6 +221,37 @@ final class StartOffsetChooser {
         }
     }
 
+    /// Asks for the group's offsets. A partition without one is read from its beginning.
+    private Map<KafkaPartition, CommittedPartitionProgress> findCommitted(List<KafkaPartition> asked)
+            throws KafkaFailure {
+        Map<KafkaPartition, CommittedPartitionProgress> committed = new HashMap<>(client.committed(asked));
+        Set<String> checked = new HashSet<>();
+        for (KafkaPartition partition : asked) {
+            if (!fromEarliest && !committed.containsKey(partition) && checked.add(partition.topic())) {
+                committed.putAll(skipHistory(partition.topic()));
+            }
+        }
+        committed.keySet().retainAll(Set.copyOf(asked));
+        return committed;
+    }
+
+    /// Commits the ends of all partitions of a topic that the group has never read, also for the other members. So a
+    /// partition without an offset was added later, and has no history to skip.
+    ///
+    /// @return the group's offsets in the topic
+    private Map<KafkaPartition, CommittedPartitionProgress> skipHistory(String topic) throws KafkaFailure {
+        List<KafkaPartition> all = IntStream.range(0, client.partitionCount(topic))
+                .mapToObj(number -> new KafkaPartition(topic, number)).toList();
+        // The ends come first, so that they are not behind a record that another member has begun to read.
+        Map<KafkaPartition, Range> ranges = client.ranges(all);
+        Map<KafkaPartition, CommittedPartitionProgress> offsets = new HashMap<>(client.committed(all));
+        if (offsets.isEmpty()) {
+            ranges.forEach((each, range) -> offsets.put(each, new CommittedPartitionProgress(range.end(), AT_LATEST)));
+            client.commit(offsets, true);
+        }
+        return offsets;
+    }
+
     private CommittedPartitionProgress known(KafkaPartition partition) {
         return unplaced.getOrDefault(partition, NOT_KNOWN);
     }
@@ -240,8 +275,8 @@ final class StartOffsetChooser {
                 partition + " is not read yet: " + why.getMessage());
     }
 
-    /// Begins at the committed offset. Without one, or if its record is gone, `auto_offset_reset` decides, and lost
-    /// records are reported.
+    /// Begins at the committed offset. If its record is gone, `auto_offset_reset` decides, and lost records are
+    /// reported.
     ///
     /// @param range records that this client may read
     /// @param end the high watermark, which may be behind that range
@@ -249,8 +284,8 @@ final class StartOffsetChooser {
             @Nullable CommittedPartitionProgress committed)
             throws KafkaFailure {
         CommittedPartitionProgress known = committed == null ? known(partition) : committed;
-        boolean fromFirst = fromEarliest || known.equals(BEGINNING);
-        boolean isKnown = known.next() >= 0;
+        boolean fromFirst = fromEarliest || known.next() < 0;
+        boolean isKnown = known.next() >= 0 && !known.behind().equals(AT_LATEST);
         long wanted = known.next();
         // The broker lacks records that are settled already, so their offsets belong to other records, or soon will.
         boolean hasShrunk = known.end() > end;

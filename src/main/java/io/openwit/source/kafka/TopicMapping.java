@@ -11,6 +11,7 @@ import io.openwit.gateway.limits.RequestBody;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -48,14 +49,23 @@ public final class TopicMapping {
     private final boolean fromHeader;
     private final boolean stopsOnError;
 
+    /// The header that names the tenant of a record without the header `tenant`, in any case of letters.
+    private final @Nullable String tenantHeader;
+
     /// The signal and the tenant of a record.
     public record Stream(Signal signal, TenantId tenant) {}
 
-    /// A rule without a fixed service.
+    /// Finds the [Stream] of the records in one topic.
+    interface Streams {
+        /// @throws IllegalArgumentException as in [#streamOf]
+        Stream of(List<KafkaRecord.Header> headers);
+    }
+
+    /// A rule without a fixed service or a further header.
     public TopicMapping(
             String pattern, KafkaPayloadFormat format, @Nullable Signal signal, @Nullable TenantId tenant,
             boolean fromHeader, boolean stopsOnError) {
-        this(pattern, format, signal, tenant, null, fromHeader, stopsOnError);
+        this(pattern, format, signal, tenant, null, fromHeader, null, stopsOnError);
     }
 
     /// @param signal null if the topic's name or a header tells it
@@ -71,6 +81,7 @@ public final class TopicMapping {
             @Nullable TenantId tenant,
             @Nullable String service,
             boolean fromHeader,
+            @Nullable String tenantHeader,
             boolean stopsOnError) {
         if (format.isLogLines() && (signal != null && signal != Signal.LOGS || pattern.contains(SIGNAL))) {
             throw new IllegalArgumentException("pattern \"" + pattern + "\": " + format.label() + " is for logs only");
@@ -100,6 +111,7 @@ public final class TopicMapping {
         this.tenant = tenant;
         this.service = service;
         this.fromHeader = fromHeader;
+        this.tenantHeader = tenantHeader;
         this.stopsOnError = stopsOnError;
         regex = Pattern.compile(
                 regex("(?<signal>" + SIGNALS + ")", "(?<tenant>%s[A-Za-z0-9_-]{0,63}?)", "(?<service>%s%s*?)"));
@@ -134,8 +146,8 @@ public final class TopicMapping {
         return regex.matcher(topic).matches();
     }
 
-    public boolean isText() {
-        return format == KafkaPayloadFormat.TEXT;
+    public KafkaPayloadFormat format() {
+        return format;
     }
 
     boolean stopsOnError() {
@@ -146,18 +158,28 @@ public final class TopicMapping {
     ///
     /// @throws IllegalArgumentException the record does not tell them; the message says what is missing
     public Stream streamOf(String topic, List<KafkaRecord.Header> headers) {
+        return streams(topic).of(headers);
+    }
+
+    Streams streams(String topic) {
         Matcher name = regex.matcher(topic);
         if (!name.matches()) {
             throw new IllegalArgumentException("topic " + topic + " does not match " + pattern);
         }
-        Optional<String> itsSignal = signal != null
-                ? Optional.of(signal.label())
-                : pattern.contains(SIGNAL) ? Optional.of(name.group("signal")) : header("signal", headers);
-        Optional<String> itsTenant = tenant != null
-                ? Optional.of(tenant.value())
-                : pattern.contains(TENANT) ? Optional.of(name.group("tenant")) : header("tenant", headers);
+        Optional<String> ofSignal = Optional.ofNullable(
+                signal != null ? signal.label() : pattern.contains(SIGNAL) ? name.group("signal") : null);
+        Optional<String> ofTenant = Optional.ofNullable(
+                tenant != null ? tenant.value() : pattern.contains(TENANT) ? name.group("tenant") : null);
+        return headers -> stream(
+                ofSignal.or(() -> header("signal"::equals, headers)),
+                ofTenant.or(() -> header("tenant"::equals, headers))
+                        .or(() -> header(each -> each.equalsIgnoreCase(tenantHeader), headers)));
+    }
+
+    private Stream stream(Optional<String> itsSignal, Optional<String> itsTenant) {
         if (itsTenant.isEmpty() && fromHeader) {
-            throw new IllegalArgumentException("the record has no header tenant");
+            throw new IllegalArgumentException(
+                    "the record has no header tenant" + (tenantHeader == null ? "" : " or " + tenantHeader));
         }
         String label =
                 itsSignal.orElseThrow(() -> new IllegalArgumentException("the record has no header signal"));
@@ -184,7 +206,7 @@ public final class TopicMapping {
         }
     }
 
-    /// Turns a record's value into a request. The record's place identifies the request, so a second submission is
+    /// Turns the values of records into a request. Their place identifies the rows, so a second submission is
     /// stored only once.
     ///
     /// @param timeMillis as in [KafkaRecord#timeMillis]
@@ -201,11 +223,13 @@ public final class TopicMapping {
                 KafkaSource.SOURCE);
     }
 
-    private Optional<String> header(String name, List<KafkaRecord.Header> headers) {
-        return headers.stream()
-                .filter(header -> fromHeader && header.name().equals(name))
-                .reduce((first, last) -> last)
-                .map(header -> new String(header.value(), UTF_8));
+    private Optional<String> header(Predicate<String> isName, List<KafkaRecord.Header> headers) {
+        for (int i = headers.size() - 1; i >= 0 && fromHeader; i--) {
+            if (isName.test(headers.get(i).name())) {
+                return Optional.of(new String(headers.get(i).value(), UTF_8));
+            }
+        }
+        return Optional.empty();
     }
 
     @Override

@@ -27,8 +27,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /// can match alone is looked up in the window of rows. New fingerprints are added to the windows. They are removed
 /// again with [#withdraw] if their batch does not get into the WAL.
 ///
-/// A row that another node has recognised is a duplicate too. Its part enters the window of parts, but the row does not
-/// enter the window of rows: [#learn] cannot tell it from other duplicates, and must fill the windows alike.
+/// A row that another node or the [KafkaRecordWindow] has recognised is a duplicate too. Its part enters the window of
+/// parts, but the row does not enter the window of rows: [#learn] cannot tell it from other duplicates, and must fill
+/// the windows alike.
 final class Deduplicator implements AutoCloseable {
     private static final String ROWS = "rows";
     private static final String REQUESTS = "requests";
@@ -42,6 +43,7 @@ final class Deduplicator implements AutoCloseable {
     private final Telemetry telemetry;
     private final DedupWindow rows;
     private final DedupWindow parts;
+    private final KafkaRecordWindow records;
     private final Gauges rowsGauges;
     private final Gauges partsGauges;
     private long reportedRows;
@@ -79,13 +81,14 @@ final class Deduplicator implements AutoCloseable {
         }
     }
 
-    Deduplicator(IngestConfig config, Telemetry telemetry) {
+    Deduplicator(IngestConfig config, Wal wal, Telemetry telemetry) {
         this.config = config;
         this.telemetry = telemetry;
         rowsGauges = Gauges.of(telemetry.metrics(), ROWS);
         partsGauges = Gauges.of(telemetry.metrics(), REQUESTS);
         rows = new DedupWindow(config.maxRows(), config.rowWindow().toNanos());
         parts = new DedupWindow(config.maxParts(), config.partWindow().toNanos());
+        records = new KafkaRecordWindow(wal, config.partWindow(), telemetry.metrics());
     }
 
     /// Fills the windows from the WAL. This uses the stored verdicts and checks no row again.
@@ -124,6 +127,8 @@ final class Deduplicator implements AutoCloseable {
         }
         salt = saltOf(header);
         moveTo(frame.logAgeNanos());
+        records.add(header);
+        records.written(frame.bookmark().group());
         for (int part = 0; part < header.parts(); part++) {
             if (header.partMatches(part)) {
                 parts.add(header.partHigh(part), partLow(header, part));
@@ -140,7 +145,7 @@ final class Deduplicator implements AutoCloseable {
         BatchHeader header = frame.header();
         touchRows(header, from, to);
         for (int row = from; row < to; row++) {
-            if (header.matchesAlone(row) && !frame.duplicate(row)) {
+            if (header.entersRowWindow(row) && !frame.duplicate(row)) {
                 rows.add(header.fingerprintHigh(row), rowLow(header, row));
             }
         }
@@ -150,6 +155,7 @@ final class Deduplicator implements AutoCloseable {
     void moveTo(long logAgeNanos) {
         rows.moveTo(logAgeNanos);
         parts.moveTo(logAgeNanos);
+        records.moveTo(logAgeNanos);
     }
 
     /// Loads into the CPU cache what [#deduplicate] will read for a small batch. Called for several batches before the
@@ -169,7 +175,7 @@ final class Deduplicator implements AutoCloseable {
 
     private void touchRows(BatchHeader header, int from, int to) {
         for (int row = from; row < to; row++) {
-            if (header.matchesAlone(row)) {
+            if (header.entersRowWindow(row)) {
                 rows.expect(header.fingerprintHigh(row), rowLow(header, row));
             }
         }
@@ -189,6 +195,8 @@ final class Deduplicator implements AutoCloseable {
         if (drafted.length < words) {
             drafted = new long[words];
         }
+        RowMask recognised = batch.storedElsewhere().union(records.find(header));
+        records.add(header);
         long[] mask = drafted;
         long known = rows.mark();
         int duplicates = 0;
@@ -201,7 +209,7 @@ final class Deduplicator implements AutoCloseable {
                 }
                 duplicates += to - from;
             } else {
-                duplicates += markDuplicateRows(header, from, to, batch.storedElsewhere(), mask);
+                duplicates += markDuplicateRows(header, from, to, recognised, mask);
             }
             from = to;
         }
@@ -214,7 +222,7 @@ final class Deduplicator implements AutoCloseable {
         return new Wal.Entry(header, verdict, duplicates, batch.rows());
     }
 
-    private int markDuplicateRows(BatchHeader header, int from, int to, RowMask elsewhere, long[] mask) {
+    private int markDuplicateRows(BatchHeader header, int from, int to, RowMask recognised, long[] mask) {
         int duplicates = 0;
         for (int run = from; run < to; run += RUN) {
             int end = Math.min(run + RUN, to);
@@ -222,7 +230,7 @@ final class Deduplicator implements AutoCloseable {
                 touchRows(header, run, end);
             }
             for (int row = run; row < end; row++) {
-                if (elsewhere.contains(row) || isRepeated(header, row)) {
+                if (recognised.contains(row) || isRepeated(header, row)) {
                     mask[row >>> 6] |= 1L << row;
                     duplicates++;
                 }
@@ -233,7 +241,7 @@ final class Deduplicator implements AutoCloseable {
 
     /// Whether the window has the row. If not, the row is added.
     private boolean isRepeated(BatchHeader header, int row) {
-        return header.matchesAlone(row) && !rows.add(header.fingerprintHigh(row), rowLow(header, row));
+        return header.entersRowWindow(row) && !rows.add(header.fingerprintHigh(row), rowLow(header, row));
     }
 
     /// The rows of a batch that the windows have. Adds nothing to the windows.
@@ -253,12 +261,12 @@ final class Deduplicator implements AutoCloseable {
             }
             from = to;
         }
-        return RowMask.of(known);
+        return RowMask.of(known).union(records.find(header));
     }
 
     private void recogniseRows(BatchHeader header, int from, int to, BitSet known) {
         for (int row = from; row < to; row++) {
-            if (header.matchesAlone(row) && rows.contains(header.fingerprintHigh(row), rowLow(header, row))) {
+            if (header.entersRowWindow(row) && rows.contains(header.fingerprintHigh(row), rowLow(header, row))) {
                 known.set(row);
             }
         }
@@ -291,6 +299,12 @@ final class Deduplicator implements AutoCloseable {
     void withdraw(Mark since) {
         rows.withdraw(since.rows);
         parts.withdraw(since.parts);
+        records.withdraw();
+    }
+
+    /// Notes where the batches since the last call or [#withdraw] stand in the WAL.
+    void written(WalPosition group) {
+        records.written(group);
     }
 
     /// Updates the metrics of the windows and the alarm `dedup-window-full`.

@@ -99,7 +99,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
             Telemetry telemetry,
             Runnable onPoison)
             throws IOException {
-        Deduplicator deduplicator = new Deduplicator(config, telemetry);
+        Deduplicator deduplicator = new Deduplicator(config, wal, telemetry);
         try {
             FingerprintKey key = FingerprintKeyFile.load(disk, config.walDirectory(), random, telemetry.alarms());
             deduplicator.learn(wal);

@@ -200,6 +200,7 @@ final class WriteLoop implements Stepper {
         deduplicator.report();
         try {
             writtenEnd = wal.append(stamp, group.entries()).bytes();
+            deduplicator.written(wal.lastGroup());
         } catch (WalFullException e) {
             deduplicator.withdraw(before);
             refuse(e);

@@ -324,12 +324,20 @@ public abstract sealed class OpenBatchColumns permits LogColumns, PointColumns, 
         return fingerprints.content(from, to, partFingerprint);
     }
 
-    /// Gives each row of the closed part an identity from the request's name and the row's content.
-    ///
-    /// @param all whether that replaces the identity that a row has by its content
-    public final void nameRows(long nameHigh, long nameLow, boolean all) {
-        checkState(partClosed, "no part is closed");
-        fingerprints.name(partFirstRow, nameHigh, nameLow, all);
+    /// Whether a row has an identity.
+    public final boolean matchesAlone(int row) {
+        return fingerprints.matchesAlone(row);
+    }
+
+    /// The Kafka record of a row, as in [RowBlockMetadata#record].
+    public final int record(int row) {
+        return fingerprints.record(row);
+    }
+
+    /// Gives a row of the closed part an identity from a name and the row's content.
+    public final void nameRow(int row, long nameHigh, long nameLow) {
+        checkState(partClosed && row >= partFirstRow, "no closed part has this row");
+        fingerprints.name(row, nameHigh, nameLow);
     }
 
     /// Keeps the next section of the closed part. It is a duplicate of a section with the same content and the same
@@ -415,8 +423,10 @@ public abstract sealed class OpenBatchColumns permits LogColumns, PointColumns, 
         for (int row = 0; row < rows; row++) {
             header.row(fingerprints.high(row), fingerprints.low(row), fingerprints.matchesAlone(row));
         }
+        // Kafka records come in other groups when they are read again, so only their rows match.
+        boolean partsMatch = sources.stream().allMatch(source -> source.topic().isEmpty());
         for (int part = 0; part < parts; part++) {
-            header.part(partHigh[part], partLow[part], partRows[part], true);
+            header.part(partHigh[part], partLow[part], partRows[part], partsMatch);
         }
         return new Batch(header.finish(), memory.slice());
     }

@@ -2,6 +2,11 @@ package io.openwit.wire.columnar;
 
 /// Supplies the columns for the rows of a request. The gateway chooses the open batch and begins a part in it.
 public interface OpenBatchProvider {
+    /// The hash that stands for the next resource in the other methods. Resources with the same one travel together.
+    default long routingHash(long resourceHash) {
+        return resourceHash;
+    }
+
     /// Returns the columns for the rows of a resource. They have an open part of this request.
     ///
     /// Called once for each resource with rows, before its first row. Several resources may share columns.

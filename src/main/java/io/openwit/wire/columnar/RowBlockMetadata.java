@@ -7,6 +7,10 @@ public final class RowBlockMetadata {
 
     public final long[] low;
 
+    /// The Kafka record of the rows that are added next, as the distance of its offset from the request's first one.
+    public int record;
+
+    final int[] records;
     final boolean[] matchesAlone;
     final long[] times;
     final int[] bytes;
@@ -18,6 +22,7 @@ public final class RowBlockMetadata {
         low = new long[capacity];
         matchesAlone = new boolean[capacity];
         times = new long[capacity];
+        records = new int[capacity];
         bytes = new int[capacity];
         entries = new int[capacity];
     }
@@ -38,6 +43,7 @@ public final class RowBlockMetadata {
         low[i] = rowLow;
         matchesAlone[i] = alone;
         times[i] = time;
+        records[i] = record;
         bytes[i] = sourceBytes;
         entries[i] = sharedEntries;
         count = i + 1;
@@ -59,6 +65,7 @@ public final class RowBlockMetadata {
         low[to] = low[from];
         matchesAlone[to] = matchesAlone[from];
         times[to] = times[from];
+        records[to] = records[from];
         bytes[to] = bytes[from];
         entries[to] = entries[from];
     }

@@ -7,6 +7,7 @@ final class RowFingerprints {
     private long[] highs = new long[256];
     private long[] lows = new long[256];
     private boolean[] matchesAlone = new boolean[256];
+    private int[] records = new int[256];
     private int count;
 
     int count() {
@@ -25,17 +26,24 @@ final class RowFingerprints {
         return matchesAlone[row];
     }
 
+    /// As in [RowBlockMetadata#record].
+    int record(int row) {
+        return records[row];
+    }
+
     void add(RowBlockMetadata rows) {
         int end = count + rows.count;
         if (end > highs.length) {
             int capacity = Math.max(end, highs.length * 2);
             highs = Arrays.copyOf(highs, capacity);
             lows = Arrays.copyOf(lows, capacity);
+            records = Arrays.copyOf(records, capacity);
             matchesAlone = Arrays.copyOf(matchesAlone, capacity);
         }
         System.arraycopy(rows.high, 0, highs, count, rows.count);
         System.arraycopy(rows.low, 0, lows, count, rows.count);
         System.arraycopy(rows.matchesAlone, 0, matchesAlone, count, rows.count);
+        System.arraycopy(rows.records, 0, records, count, rows.count);
         count = end;
     }
 
@@ -65,24 +73,18 @@ final class RowFingerprints {
         return true;
     }
 
-    /// Gives each row from `firstRow` on an identity: if it has none, mixes the name into its fingerprint.
-    ///
-    /// @param all whether rows with an identity get the name too
-    void name(int firstRow, long nameHigh, long nameLow, boolean all) {
-        for (int row = firstRow; row < count; row++) {
-            if (all || !matchesAlone[row]) {
-                highs[row] = FingerprintHasher.finish(highs[row] ^ nameHigh);
-                lows[row] = FingerprintHasher.finish(lows[row] ^ nameLow);
-                matchesAlone[row] = true;
-            }
-        }
+    /// Gives a row an identity: mixes the name into its fingerprint.
+    void name(int row, long nameHigh, long nameLow) {
+        highs[row] = FingerprintHasher.finish(highs[row] ^ nameHigh);
+        lows[row] = FingerprintHasher.finish(lows[row] ^ nameLow);
+        matchesAlone[row] = true;
     }
 
     /// Makes the fingerprints of equal rows from `firstRow` on different: mixes in the number of equal rows before. The
-    /// first one does not change.
+    /// first one does not change. Each Kafka record counts for itself.
     void tellApart(int firstRow, EqualRowNumbering ordinals) {
         for (int row = firstRow; row < count; row++) {
-            int ordinal = ordinals.next(highs[row], lows[row]);
+            int ordinal = ordinals.next(highs[row], lows[row] + records[row]);
             if (ordinal > 0) {
                 highs[row] = FingerprintHasher.finish(highs[row] + ordinal);
                 lows[row] = FingerprintHasher.finish(lows[row] ^ (long) ordinal << 32);

@@ -112,7 +112,12 @@ public final class ElasticsearchTranscoder implements Transcoder {
 
     @Override
     public boolean hasId(int rowEnd) {
-        return hasAnyId && !areIdsHashes && !actions.get(actionOf(rowEnd)).id.isEmpty();
+        return hasIds() && !actions.get(actionOf(rowEnd)).id.isEmpty();
+    }
+
+    @Override
+    public boolean hasIds() {
+        return hasAnyId && !areIdsHashes;
     }
 
     @Override

@@ -7,11 +7,32 @@ import io.openwit.wire.encoding.OtlpTags.EntryTag;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
+import io.openwit.wire.otlp.json.TextFormatDetector;
 
 /// Converts plain text to an OTLP request of log records. Each line that is not blank is the body of a record,
 /// without the NULs at its start.
-final class PlainTextLogTranscoder {
+public final class PlainTextLogTranscoder {
     private PlainTextLogTranscoder() {}
+
+    /// Appends a text as one record, without the line breaks at its end. A blank text adds nothing.
+    public static void appendWhole(byte[] text, int start, int end, ByteSink out) throws MalformedRequestException {
+        int from = TextFormatDetector.open(text, start, end);
+        int to = end;
+        while (to > from && (text[to - 1] == '\n' || text[to - 1] == '\r')) {
+            to--;
+        }
+        int content = from;
+        while (content < to && Character.isWhitespace(text[content])) {
+            content++;
+        }
+        if (content < to) {
+            int logs = out.openMessage(RequestTag.RESOURCE_ENTRIES);
+            int scope = out.openMessage(EntryTag.CONTENT);
+            record(text, from, to, out);
+            out.closeMessage(scope);
+            out.closeMessage(logs);
+        }
+    }
 
     /// Appends the lines from `start` to `end` to a request.
     static void append(byte[] text, int start, int end, ByteSink out) throws MalformedRequestException {

@@ -42,8 +42,10 @@ final class OtlpLogRecordReader extends OtlpRowReader {
 
     private final long[] observed = new long[RowBlockCollector.ROWS];
 
-    /// The time for records without one; 0 if there is none.
+    /// The time for records without one; 0 if there is none. The rows of a block may have different ones.
     long recordNanos;
+
+    private final long[] defaultTime = new long[RowBlockCollector.ROWS];
 
     /// As in [OtlpReader#recordIds].
     @Nullable
@@ -101,6 +103,7 @@ final class OtlpLogRecordReader extends OtlpRowReader {
         }
         int i = rows.begin(Slice.length(message));
         messages[i] = message;
+        defaultTime[i] = recordNanos;
         textsFrom = texts.size();
         walk(i, Slice.at(message), Slice.end(message));
         endAttributes(i);
@@ -129,13 +132,14 @@ final class OtlpLogRecordReader extends OtlpRowReader {
     @Override
     void readAgain(int i, int to, int from, int end) throws MalformedRequestException {
         messages[to] = messages[i];
+        defaultTime[to] = defaultTime[i];
         walk(to, Slice.at(messages[to]), Slice.end(messages[to]));
         endAttributes(i, to);
         readBody(to);
     }
 
     private long timeOf(int i) {
-        return recordNanos != 0 && (time[i] | observed[i]) == 0 ? row.inRange(recordNanos) : time[i];
+        return (time[i] | observed[i]) == 0 ? row.inRange(defaultTime[i]) : time[i];
     }
 
     /// Whether a record has no times. Such a record happened at its arrival.
@@ -301,7 +305,7 @@ final class OtlpLogRecordReader extends OtlpRowReader {
         attributes.store(out.attributes, out.attributesTypes, rows.high, rows.low);
 
         // The fingerprints are complete. So a line is recognised whether or not the node that took it knew this time.
-        for (int i = 0; i < count && recordNanos != 0; i++) {
+        for (int i = 0; i < count; i++) {
             time[i] = timeOf(i);
         }
         keepTimes(time, count);

@@ -74,6 +74,7 @@ public final class OtlpReader {
 
     private RowRules rules = RowRules.NONE;
     private @Nullable LogBodyParser bodies;
+    private @Nullable JoinedRecords records;
 
     /// The rules of `parse`, `discard` and `set` that were used last, and for each signal that has any, their compiled
     /// form. They are the same for all tenants.
@@ -145,6 +146,11 @@ public final class OtlpReader {
     /// @param nanos since 1970; 0, the default, leaves them without a time
     public void recordTime(long nanos) {
         logs.recordNanos = nanos;
+    }
+
+    /// Sets the Kafka records of which the next request consists; null if it is one request.
+    public void records(@Nullable JoinedRecords joined) {
+        records = joined;
     }
 
     /// Sets the service of rows that name none, not even after `parse`. It is no part of their fingerprints.
@@ -266,10 +272,10 @@ public final class OtlpReader {
                     : protobuf.append(defaultResource.array(), defaultResource.length());
             RowShaper shaper = shaperOf(signal);
             rows.shapeWith(shaper, rules);
-            long request = Slice.of(offset, length);
-            int tag = RequestTag.RESOURCE_ENTRIES;
-            for (long entry = protobuf.first(tag, request); entry != 0; entry = protobuf.after(entry, tag, request)) {
-                resourceEntry(signal, reader, Slice.at(entry), Slice.end(entry));
+            if (records == null) {
+                request(signal, reader, offset, end);
+            } else {
+                requests(signal, reader, records);
             }
             rows.store();
             if (shaper != null) {
@@ -283,6 +289,22 @@ public final class OtlpReader {
             result.rules().run(null);
             rows.close();
             protobuf.close();
+        }
+    }
+
+    private void requests(Signal signal, OtlpRowReader reader, JoinedRecords joined) throws MalformedRequestException {
+        for (int i = 0; i < joined.count(); i++) {
+            rows.record(joined.distances[i]);
+            logs.recordNanos = joined.nanos[i];
+            request(signal, reader, joined.start(i), joined.ends[i]);
+        }
+    }
+
+    private void request(Signal signal, OtlpRowReader reader, int from, int end) throws MalformedRequestException {
+        long request = Slice.of(from, end - from);
+        int tag = RequestTag.RESOURCE_ENTRIES;
+        for (long entry = protobuf.first(tag, request); entry != 0; entry = protobuf.after(entry, tag, request)) {
+            resourceEntry(signal, reader, Slice.at(entry), Slice.end(entry));
         }
     }
 

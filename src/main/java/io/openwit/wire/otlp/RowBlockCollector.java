@@ -144,6 +144,7 @@ final class RowBlockCollector {
         this.result = result;
         columns = null;
         chargedTo = offset;
+        block.record = 0;
         sharedEntries = 0;
         sharedBytes = 0;
         forget(ROWS);
@@ -179,6 +180,11 @@ final class RowBlockCollector {
         target = null;
         result = null;
         columns = null;
+    }
+
+    /// Sets [RowBlockMetadata#record] for the following rows.
+    void record(int distance) {
+        block.record = distance;
     }
 
     /// Sets the resource of the following rows.
@@ -302,7 +308,7 @@ final class RowBlockCollector {
 
     /// Finds the columns for the rows of the current resource.
     private void route() throws MalformedRequestException {
-        long hash = resourceAndScope.resourceHash();
+        long hash = target().routingHash(resourceAndScope.resourceHash());
         if (!target().hasSections()) {
             OpenBatchColumns chosen = target().columnsFor(hash);
             if (chosen != columns) {
@@ -328,7 +334,7 @@ final class RowBlockCollector {
         if (columns().sectionBytes() == 0) {
             return; // all its rows were rejected
         }
-        moveTo(target().nextPiece(columns(), resourceAndScope.resourceHash()));
+        moveTo(target().nextPiece(columns(), routedHash));
     }
 
     private void moveTo(OpenBatchColumns next) throws MalformedRequestException {

@@ -34,6 +34,11 @@ public interface Transcoder {
         return false;
     }
 
+    /// Whether [#hasId] may hold for a record.
+    default boolean hasIds() {
+        return false;
+    }
+
     /// The size of an answer that grows with the request. The request takes permits for it.
     default long answerBytes() {
         return 0;

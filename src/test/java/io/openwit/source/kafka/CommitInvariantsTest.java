@@ -105,7 +105,7 @@ class CommitInvariantsTest {
             source.assigned(PARTITION);
             source.step();
             PartitionReadState old = readerOf(source);
-            old.submitted(old.next(), 1);
+            old.submitted(old.next());
 
             source.revoked(List.of(PARTITION), false);
 
@@ -119,7 +119,7 @@ class CommitInvariantsTest {
     }
 
     private static void settleTooEarly(PartitionReadState reader, long offset) {
-        reader.submitted(offset, 1);
+        reader.submitted(offset);
         reader.settled(offset);
     }
 

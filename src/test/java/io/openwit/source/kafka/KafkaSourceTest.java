@@ -21,6 +21,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome;
@@ -47,9 +48,11 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -216,12 +219,36 @@ abstract class KafkaSourceTest {
         }
         assertThat((double) missing).as("records that are committed and not kept")
                 .isLessThanOrEqualTo(passed + elsewhere);
+        int stored = storedRecords();
         assertThat((double) settled)
                 .as("records that are committed")
-                .isLessThanOrEqualTo((double) server.parts() / partsOfARecord + letters().size() + passed + elsewhere);
-        assertThat(server.parts() / partsOfARecord)
+                .isLessThanOrEqualTo((double) stored / partsOfARecord + letters().size() + passed + elsewhere);
+        assertThat(stored / partsOfARecord)
                 .as("different records that the node was given")
                 .isLessThanOrEqualTo((int) written + elsewhere);
+    }
+
+    /// The number of different records that the node has accepted, by the fingerprints of their last rows. The records
+    /// of a run all end with the same body.
+    private int storedRecords() throws IOException {
+        return storedRecords(_ -> true);
+    }
+
+    private int storedRecords(Predicate<String> lastBody) throws IOException {
+        Set<Long> lastRows = new HashSet<>();
+        for (Batch batch : server.accepted) {
+            BatchHeader header = batch.header();
+            List<String> bodies = OpenedRows.of(header.signal(), batch.rows()).stream()
+                    .map(row -> String.valueOf(row.get("body"))).toList();
+            for (int part = 0, row = 0; part < header.parts(); part++) {
+                for (int last = row + header.partRows(part) - 1; row <= last; row++) {
+                    if (bodies.get(row).equals(bodies.get(last)) && lastBody.test(bodies.get(last))) {
+                        lastRows.add(header.fingerprintLow(row));
+                    }
+                }
+            }
+        }
+        return lastRows.size();
     }
 
     private static final class Time implements Clocks {
@@ -528,7 +555,7 @@ abstract class KafkaSourceTest {
         assertThat(committed(0)).isLessThanOrEqualTo(0);
         hasRoom.set(true);
         await().atMost(LIMIT).until(() -> committed(0) == 20);
-        assertThat(server.parts()).isEqualTo(60);
+        assertThat(storedRecords()).isEqualTo(60);
         assertThat(server.telemetry.metrics().kafkaRebalances.get()).as("the one that begins").isEqualTo(1);
         assertThat(server.batches).extracting(batch -> batch.header().tenant().value()).containsOnly("slow", "fast");
     }
@@ -548,7 +575,7 @@ abstract class KafkaSourceTest {
         await().atMost(LIMIT).until(() -> committed(0) == 20 && committed(1) == 20);
         // 95 rows at 20 a second, of which 20 and those of one record may come at once.
         assertThat(System.nanoTime() - began).isGreaterThan(3_000_000_000L);
-        assertThat(server.parts()).isEqualTo(40);
+        assertThat(storedRecords()).isEqualTo(40);
         assertThat(server.batches.subList(0, server.batches.size() / 2))
                 .extracting(batch -> batch.header().tenant().value())
                 .contains("fast");
@@ -978,7 +1005,9 @@ abstract class KafkaSourceTest {
         broker.admin().deleteTopics(List.of(topic)).all().get();
         elsewhere = 20;
         await().atMost(LIMIT).until(() -> !broker.admin().listTopics().names().get().contains(topic));
-        server.node = batch -> new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+        server.node = batch -> batch.header().sources().getFirst().last() >= 20
+                ? new Outcome.Throttled(false, Duration.ofMillis(1), "busy")
+                : new Outcome.Accepted(batch.header().rows(), 0, 0, "");
         broker.create(topic, 1);
         broker.send(topic, 0, Collections.nCopies(3, SourceFixture.request(Signal.LOGS, 1)));
 
@@ -1014,8 +1043,9 @@ abstract class KafkaSourceTest {
         broker.create(topic, 1);
         broker.send(topic, 0, Collections.nCopies(20, SourceFixture.request(Signal.LOGS, 2)));
         server.node = batch -> new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+        elsewhere = 4 + 2; // the source may still have the two throttled records
 
-        await().atMost(LIMIT).until(() -> server.parts() == 4 + 20 && committed(0) == 20);
+        await().atMost(LIMIT).until(() -> storedRecords("row 1"::equals) == 20 && committed(0) == 20);
     }
 
     /// The member that has read the old topic commits its offset too late.
@@ -1038,7 +1068,7 @@ abstract class KafkaSourceTest {
                 .get();
         run();
 
-        await().atMost(LIMIT).until(() -> server.parts() == 4 + 20 && committed(0) == 20);
+        await().atMost(LIMIT).until(() -> storedRecords() == 4 + 20 && committed(0) == 20);
     }
 
     /// A restart raises the leader epochs, and the partitions of the new topic begin with lower ones.
@@ -1066,7 +1096,7 @@ abstract class KafkaSourceTest {
             broker.send(topic, partition, List.of(SourceFixture.request(Signal.LOGS, 2)));
         }
 
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(server.parts()).isEqualTo(1 + 6));
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(storedRecords()).isEqualTo(1 + 6));
     }
 
     /// The group's committed offset and metadata of the first partition.
@@ -1330,7 +1360,7 @@ abstract class KafkaSourceTest {
         broker.send(topic, 0, Collections.nCopies(50, SourceFixture.request(Signal.LOGS, 1)));
 
         await().atMost(LIMIT).ignoreExceptions().until(() -> committed(0) == 100);
-        assertThat(server.parts()).isEqualTo(100);
+        assertThat(storedRecords()).isEqualTo(100);
     }
 
     /// If the node lost the partition in the meantime, its records would be read again.
@@ -1384,7 +1414,7 @@ abstract class KafkaSourceTest {
 
         await().atMost(LIMIT).until(() -> committed(0) + committed(1) + committed(2) + committed(3) == sent.get());
         // The name of a record contains its position, so a record that was read twice cannot hide a missing one.
-        assertThat(server.parts()).isEqualTo(sent.get());
+        assertThat(storedRecords()).isEqualTo(sent.get());
         // Each new member received partitions, and each time another member lost some.
         assertThat(server.telemetry.metrics().kafkaRebalances.get()).isGreaterThanOrEqualTo(2 * changes);
     }
@@ -1420,7 +1450,7 @@ abstract class KafkaSourceTest {
         sendToEach(4);
 
         await().atMost(LIMIT).until(() -> committed(0) + committed(1) + committed(2) + committed(3) == 16);
-        assertThat(server.parts()).isEqualTo(16);
+        assertThat(storedRecords()).isEqualTo(16);
     }
 
     private void sendToEach(int partitions) {
@@ -2028,9 +2058,28 @@ abstract class KafkaSourceTest {
     }
 
     @Test
-    void aWaitingRecordThatRetentionRemovesIsNamedAsLost() throws Exception {
-        broker.create(topic, 1);
+    void aRecordThatRetentionRemovesBeforeItIsFetchedAgainIsNamedAsLost() throws Exception {
+        server.reading = () -> {
+            throw new IllegalStateException("a mistake of ours");
+        };
+
+        deleteThreeOfFiveWaitingRecords();
+
+        assertThat(server.telemetry.alarms().standing().get("kafka-records-lost")).contains("offsets 0 to 2 are lost");
+    }
+
+    @Test
+    void aThrottledRecordThatRetentionRemovesIsStoredFromMemory() throws Exception {
         server.node = _ -> new Outcome.Throttled(false, Duration.ofMillis(1), "busy");
+
+        deleteThreeOfFiveWaitingRecords();
+
+        assertThat(storedRecords()).isEqualTo(5);
+        assertThat(server.telemetry.alarms().standing()).isEmpty();
+    }
+
+    private void deleteThreeOfFiveWaitingRecords() throws Exception {
+        broker.create(topic, 1);
         broker.send(topic, 0, Collections.nCopies(5, SourceFixture.request(Signal.LOGS, 1)));
         time.stop();
         run();
@@ -2040,9 +2089,8 @@ abstract class KafkaSourceTest {
                 .all()
                 .get();
         server.node = batch -> new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+        server.reading = () -> {};
         time.goOn();
-
         await().atMost(LIMIT).until(() -> committed(0) == 5);
-        assertThat(server.telemetry.alarms().standing().get("kafka-records-lost")).contains("offsets 0 to 2 are lost");
     }
 }

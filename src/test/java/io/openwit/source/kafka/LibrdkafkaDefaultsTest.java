@@ -7,7 +7,13 @@ import org.junit.jupiter.api.Test;
 class LibrdkafkaDefaultsTest {
     @Test
     void onlyAVersionThatKnowsThePropertyGetsAShortBackoff() {
-        assertThat(Librdkafka.defaults(0x020101ff)).isEmpty();
-        assertThat(Librdkafka.defaults(0x020200ff)).containsEntry("fetch.queue.backoff.ms", "10");
+        assertThat(Librdkafka.defaults(0x020101ff)).doesNotContainKey("fetch.queue.backoff.ms");
+        assertThat(Librdkafka.defaults(0x020200ff)).containsEntry("fetch.queue.backoff.ms", "2");
+    }
+
+    @Test
+    void onlyAVersionThatFetchesAgainPromptlyGetsAShortQueue() {
+        assertThat(Librdkafka.defaults(0x010902ff)).doesNotContainKey("queued.min.messages");
+        assertThat(Librdkafka.defaults(0x020002ff)).containsEntry("queued.min.messages", "1");
     }
 }

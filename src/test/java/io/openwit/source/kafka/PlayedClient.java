@@ -26,6 +26,8 @@ class PlayedClient implements KafkaClient {
 
     BrokerTopicMetadata survey = BrokerTopicMetadata.NONE;
     boolean isMember = true;
+    int partitions = 1;
+    int rejoins;
 
     /// Maximum length of a commit's metadata; a longer text is refused.
     int maxChars = Integer.MAX_VALUE;
@@ -61,6 +63,16 @@ class PlayedClient implements KafkaClient {
     }
 
     @Override
+    public void rejoin() {
+        rejoins++;
+    }
+
+    @Override
+    public int partitionCount(String topic) {
+        return partitions;
+    }
+
+    @Override
     public void poll(Duration limit, Receiver to) {}
 
     @Override
@@ -72,7 +84,7 @@ class PlayedClient implements KafkaClient {
     @Override
     public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
         if (progress.values().stream().anyMatch(each -> each.behind().length() > maxChars)) {
-            throw new KafkaFailure("too long", null, true);
+            throw new KafkaFailure("too long", null, KafkaFailure.Kind.TOO_LONG);
         }
         told.add(progress);
         committed.putAll(progress);

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class SettledOffsetTrackerTest {
-    private static final List<State> STATES = List.of(State.IN_FLIGHT, State.WAITING, State.REJECTED, State.SETTLED);
+    private static final List<State> STATES = List.of(State.IN_FLIGHT, State.WAITING, State.SETTLED);
 
     private final SettledOffsetTracker offsets = new SettledOffsetTracker(0, new CommittedPartitionProgress(0, ""));
 
@@ -89,6 +89,6 @@ class SettledOffsetTrackerTest {
     }
 
     private static boolean isReadAgain(State state) {
-        return state == State.WAITING || state == State.REJECTED;
+        return state == State.WAITING;
     }
 }

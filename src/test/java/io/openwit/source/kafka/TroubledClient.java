@@ -50,6 +50,16 @@ class TroubledClient implements KafkaClient {
     }
 
     @Override
+    public void rejoin() {
+        inner.rejoin();
+    }
+
+    @Override
+    public int partitionCount(String topic) throws KafkaFailure {
+        return inner.partitionCount(topic);
+    }
+
+    @Override
     public void poll(Duration limit, Receiver to) throws KafkaFailure {
         inner.poll(limit, proxy(Receiver.class, to, (method, arguments) -> {
             if (method.equals("reached")) {

@@ -64,11 +64,16 @@ public final class BinaryBodyDetector {
                     ? "the body is OTLP in protobuf, not text: send it as application/x-protobuf"
                     : "";
         }
+        return findMagic(body, 0, length);
+    }
+
+    /// As [#findFormat], by the magic bytes alone, for a body anywhere in an array.
+    public static String findMagic(byte[] body, int from, int end) {
         for (Format format : FORMATS) {
-            int end = format.at + format.magic.length;
-            if (end <= length
-                    && body[format.at] == format.magic[0]
-                    && Arrays.equals(body, format.at, end, format.magic, 0, format.magic.length)) {
+            int at = from + format.at;
+            if (at + format.magic.length <= end
+                    && body[at] == format.magic[0]
+                    && Arrays.equals(body, at, at + format.magic.length, format.magic, 0, format.magic.length)) {
                 return "the body has the format " + format.name + ": send logs or OTLP, plain or in gzip or zstd";
             }
         }

@@ -13,6 +13,7 @@ import io.openwit.wire.encoding.OtlpTags.SpanTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.encoding.ProtobufValidator;
 import io.openwit.wire.rules.RowContentLimits;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,30 @@ public final class EmptyRequestExplainer {
             return "no rows were found in this request of " + signal.label()
                     + (other == null ? "" : ", because it contains " + other.label())
                     + (unknown.isEmpty() ? "" : "; fields that were not understood: " + unknown);
+        } finally {
+            protobuf.close();
+        }
+    }
+
+    /// Whether a request has a row, and its first row is of this signal. Such a request needs no explanation.
+    public boolean beginsAs(Signal signal, byte[] body, int from, int end) {
+        protobuf.open(body, end, end - from);
+        try {
+            long row = firstRow(0, Slice.of(from, end - from));
+            // A log needs none of the fields that tell the signal.
+            return row != 0
+                    && Objects.requireNonNullElse(signalOfRow(Slice.at(row), Slice.end(row)), Signal.LOGS) == signal;
+        } catch (MalformedRequestException _) {
+            return false;
+        } finally {
+            protobuf.close();
+        }
+    }
+
+    public boolean isWellFormed(Signal signal, byte[] body, int from, int end) {
+        protobuf.open(body, end, end - from);
+        try {
+            return check.isRequest(signal, from, end);
         } finally {
             protobuf.close();
         }

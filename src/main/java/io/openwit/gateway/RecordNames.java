@@ -1,0 +1,48 @@
+package io.openwit.gateway;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.wire.columnar.OpenBatchColumns;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+
+/// Gives rows the name of their Kafka record: the SHA-256 of its topic, partition and offset. The name is a part of the
+/// stored fingerprints, so it is the same in all releases. Owned by one worker.
+final class RecordNames {
+    private final MessageDigest sha256;
+
+    RecordNames() {
+        try {
+            sha256 = MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+    }
+
+    /// Names the rows of a closed part, from `firstRow` on.
+    ///
+    /// @param records those of the request
+    /// @param all whether rows that their content identifies get the name too
+    void nameRows(OpenBatchColumns columns, int firstRow, SourceRange records, boolean all) {
+        // A header value cannot contain NUL, so no client's key equals the name of a record.
+        byte[] prefix = ("\0" + records.topic() + '\0' + records.partition() + '\0').getBytes(UTF_8);
+        int named = -1;
+        long high = 0;
+        long low = 0;
+        for (int row = firstRow; row < columns.rows(); row++) {
+            if (columns.matchesAlone(row) && !all) {
+                continue;
+            }
+            if (columns.record(row) != named) {
+                named = columns.record(row);
+                sha256.update(prefix);
+                byte[] name = sha256.digest(Long.toString(records.first() + named).getBytes(UTF_8));
+                high = Long.reverseBytes(LittleEndian.getLong(name, 0));
+                low = Long.reverseBytes(LittleEndian.getLong(name, Long.BYTES));
+            }
+            columns.nameRow(row, high, low);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Signal;
+import io.openwit.gateway.limits.BodyRejectedException;
+import io.openwit.gateway.limits.RequestBody;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.JoinedRecords;
+import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
+import io.openwit.wire.otlp.answer.RejectedPositions;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
+import java.util.BitSet;
+import java.util.concurrent.TimeUnit;
+
+/// Reads a [RecordRun] in the order of its records. Owned by one worker.
+///
+/// Ordinary records are joined and read as one request. A record with any flaw is *odd*, and is read as a request of
+/// its own, so that its verdict and its dead letter do not depend on its neighbours. Most flaws show while the records
+/// are joined. If one shows only in the rows, the records around it are read again.
+final class RecordRunReader {
+    private static final Accepted NO_ROWS = new Accepted(0, 0, 0, "");
+
+    private final RequestDecoder decoder;
+    private final RequestTranscoder transcoder;
+    private final RequestRowOutcomes result;
+    private final EmptyRequestExplainer explainer = new EmptyRequestExplainer();
+    private final JoinedRecords joined = new JoinedRecords();
+    private final BitSet odd = new BitSet();
+
+    /// The rows that the run has had so far.
+    private long rows;
+
+    /// @param result gets the counts of `decoder`
+    RecordRunReader(RequestDecoder decoder, RequestTranscoder transcoder, RequestRowOutcomes result) {
+        this.decoder = decoder;
+        this.transcoder = transcoder;
+        this.result = result;
+    }
+
+    /// Gives the request one part for each stretch of records. Its outcome is that of reading the run.
+    Outcome read(PendingRequest whole, RecordRun run) {
+        odd.clear();
+        rows = 0;
+        int from = run.next(0);
+        while (from < run.size()) {
+            boolean isAlone = odd.get(from) || run.size() == 1;
+            from = run.next(isAlone ? readAlone(whole, run, from) : readTogether(whole, run, from));
+        }
+        whole.decoded(rows);
+        return NO_ROWS;
+    }
+
+    /// @return the next record to read
+    private int readAlone(PendingRequest whole, RecordRun run, int record) {
+        try (RequestBody copy = run.size() == 1 ? null : run.body().copy(run.start(record), run.start(record + 1))) {
+            PendingRequest part = whole.part(run, record, record + 1, copy == null ? run.body() : copy);
+            keep(whole, part, run, record, record + 1, decoder.decode(part));
+        } catch (BodyRejectedException e) {
+            run.setOutcome(record, record + 1, e.outcome());
+        }
+        return record + 1;
+    }
+
+    /// Reads the records up to the next odd one, or finds that some of them are odd.
+    ///
+    /// @return the next record to read
+    private int readTogether(PendingRequest whole, RecordRun run, int from) {
+        try {
+            int to = join(whole.request(), run, from);
+            if (to == from) {
+                return from;
+            }
+            PendingRequest part = whole.part(run, from, to, run.body());
+            Outcome outcome = decoder.decodeJoined(part, joined);
+            if (outcome instanceof Rejected) {
+                findOdd(whole.request().signal(), from, to);
+                return from;
+            }
+            keep(whole, part, run, from, to, outcome);
+            return to;
+        } finally {
+            transcoder.release();
+        }
+    }
+
+    /// Converts records to protobuf, one behind the other.
+    ///
+    /// @return the record at which it stopped
+    private int join(ExportRequest request, RecordRun run, int from) {
+        decoder.applyRules(request);
+        result.clear();
+        joined.clear();
+        boolean hasTimes = request.encoding().isLines();
+        int record = from;
+        for (; record < run.size() && !odd.get(record) && run.next(record) == record; record++) {
+            if (!appendOrdinary(request, run.start(record), run.start(record + 1))) {
+                odd.set(record);
+                break;
+            }
+            joined.add(transcoder.length(), Math.toIntExact(run.offset(record) - run.offset(from)),
+                    hasTimes ? TimeUnit.MILLISECONDS.toNanos(run.timeMillis(record)) : 0);
+        }
+        return record;
+    }
+
+    private boolean appendOrdinary(ExportRequest request, int from, int end) {
+        int start = transcoder.length();
+        try {
+            return transcoder.appendRecord(request, from, end) && result.rejected() == 0
+                    && transcoder.length() > start
+                    && (request.encoding().isLines()
+                            || explainer.beginsAs(request.signal(), transcoder.bytes(), start, transcoder.length()));
+        } catch (MalformedRequestException | RuntimeException _) {
+            return false; // the record fails again when it is read alone, and that attempt reports the cause
+        }
+    }
+
+    /// Marks the joined records that have rejected rows or are malformed. If none shows a flaw, marks all.
+    private void findOdd(Signal signal, int from, int to) {
+        RejectedPositions rejected = result.rejectedRows();
+        for (int i = 0; i < rejected.count(); i++) {
+            odd.set(from + joined.recordAt(Slice.at(rejected.slice(i)) - 1));
+        }
+        for (int i = 0; i < joined.count() && rejected.count() == 0; i++) {
+            if (!explainer.isWellFormed(signal, transcoder.bytes(), joined.start(i), joined.start(i + 1))) {
+                odd.set(from + i);
+            }
+        }
+        if (odd.get(from, to).isEmpty()) {
+            odd.set(from, to);
+        }
+    }
+
+    private void keep(PendingRequest whole, PendingRequest part, RecordRun run, int from, int to, Outcome ofReading) {
+        rows += result.received();
+        whole.addPart();
+        part.outcome().thenAccept(outcome -> {
+            run.setOutcome(from, to, outcome);
+            whole.done(outcome instanceof Rejected ? NO_ROWS : outcome);
+        });
+        part.done(ofReading);
+    }
+}

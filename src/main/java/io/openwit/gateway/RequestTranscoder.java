@@ -1,0 +1,137 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.Signal;
+import io.openwit.gateway.limits.ArrowMemoryPermits;
+import io.openwit.gateway.limits.TranscodingBuffers;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.NoBufferMemoryException;
+import io.openwit.wire.loglines.NdjsonTranscoder;
+import io.openwit.wire.loglines.PlainTextLogTranscoder;
+import io.openwit.wire.otlp.answer.BinaryBodyDetector;
+import io.openwit.wire.otlp.answer.RequestRowOutcomes;
+import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
+import io.openwit.wire.otlp.json.TextFormatDetector;
+import io.openwit.wire.otlp.json.TextFormatDetector.Content;
+import io.openwit.wire.otlp.write.ArrowToOtlpTranscoder;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.transcode.Transcoder;
+
+/// Converts requests of any encoding to OTLP in protobuf. It holds permits for the result until [#release]. Owned by one
+/// worker.
+final class RequestTranscoder {
+    private final OtlpJsonTranscoder json = new OtlpJsonTranscoder();
+    private final NdjsonTranscoder lines = new NdjsonTranscoder();
+    private final TranscodingBuffers memory;
+    private final ArrowMemoryPermits arrowMemory;
+    private final ByteSink out;
+    private final RequestRowOutcomes result;
+    private RowRules rules = RowRules.NONE;
+
+    /// @param result receives the lines that cannot be converted
+    RequestTranscoder(GatewayDependencies shared, RequestRowOutcomes result) {
+        this.result = result;
+        memory = new TranscodingBuffers(shared.permits(), shared.buffers());
+        arrowMemory = new ArrowMemoryPermits(shared.permits());
+        out = new ByteSink(Math.min(shared.config().maxRequestBytes(), ByteSink.MAX_BYTES), memory);
+    }
+
+    void rules(RowRules next) {
+        rules = next;
+        lines.rules(next);
+    }
+
+    static void rejectBinary(RequestEncoding encoding, byte[] body, int length) throws MalformedRequestException {
+        if (encoding == RequestEncoding.ARROW || encoding == RequestEncoding.FOREIGN) {
+            return;
+        }
+        String cause = BinaryBodyDetector.findFormat(body, length, encoding.isText());
+        if (cause.isEmpty() && encoding.isText()) {
+            cause = findNoise(encoding, body, 0, length);
+        }
+        if (!cause.isEmpty()) {
+            throw new MalformedRequestException(cause);
+        }
+    }
+
+    private static String findNoise(RequestEncoding encoding, byte[] text, int from, int end)
+            throws MalformedRequestException {
+        int start = TextFormatDetector.open(text, from, end);
+        // The parser of JSON finds other faults itself.
+        return encoding.isPlainText() || !TextFormatDetector.beginsJson(text, start, end)
+                ? BinaryBodyDetector.findNoise(text, start, end, true)
+                : "";
+    }
+
+    /// Appends the value of a Kafka record, which is a part of the request's body.
+    ///
+    /// @return false if the value may have another format than its topic says
+    boolean appendRecord(ExportRequest request, int from, int end) throws MalformedRequestException {
+        byte[] bytes = request.body().array();
+        RequestEncoding encoding = request.encoding();
+        // Protobuf writes the first field of a request as a line feed. No binary format is valid JSON.
+        boolean isPlausible = encoding.isProtobuf()
+                ? bytes[from] == '\n'
+                : bytes[from] != '\n' && findNoise(encoding, bytes, from, end).isEmpty()
+                        && (!encoding.isPlainText() || BinaryBodyDetector.findMagic(bytes, from, end).isEmpty());
+        if (!isPlausible || contentOf(request, from, end - from) != Content.REQUEST) {
+            return false;
+        }
+        append(request, from, end - from);
+        return true;
+    }
+
+    /// Log shippers and scripts post their lines as application/json.
+    static Content contentOf(ExportRequest request, int from, int length) {
+        return request.encoding() == RequestEncoding.JSON && request.signal() == Signal.LOGS
+                ? TextFormatDetector.content(request.body().array(), from, length)
+                : Content.REQUEST;
+    }
+
+    /// Appends a part of the request's body. For Arrow and other protocols it must be the whole body.
+    void append(ExportRequest request, int from, int length) throws MalformedRequestException {
+        byte[] bytes = request.body().array();
+        switch (request.encoding()) {
+            case PROTOBUF, PROTOBUF_REDACTED -> out.put(bytes, from, length);
+            case JSON -> json.toProtobuf(request.signal(), bytes, from, length, out);
+            case NDJSON, NDJSON_REDACTED -> lines.toProtobuf(bytes, from, length, out, result);
+            case TEXT, TEXT_REDACTED -> lines.plainToProtobuf(bytes, from, length, out);
+            case MULTILINE, MULTILINE_REDACTED -> PlainTextLogTranscoder.appendWhole(bytes, from, from + length, out);
+            case ARROW -> {
+                ArrowToOtlpTranscoder.toProtobuf(
+                        request.signal(), request.caller().tenant(), bytes, length, out, arrowMemory);
+                arrowMemory.release();
+            }
+            case FOREIGN -> {
+                if (!(request.transcoder() instanceof Transcoder foreign)) {
+                    throw new MalformedRequestException("the dead letter is not OTLP: post it to its protocol's path");
+                }
+                foreign.toProtobuf(bytes, length, rules, out, result);
+            }
+        }
+    }
+
+    /// The protobuf, from 0 to [#length].
+    byte[] bytes() {
+        return out.array();
+    }
+
+    int length() {
+        return out.length();
+    }
+
+    /// The names in the last request in JSON that OTLP does not have.
+    String unknownNames() {
+        return json.unknownNames().toString();
+    }
+
+    /// The permits that a request and its conversion would have needed together.
+    long neededBytes(ExportRequest request, NoBufferMemoryException e) {
+        return memory.permitsFor(request.body().length(), e.bytes()) + arrowMemory.neededBytes();
+    }
+
+    void release() {
+        arrowMemory.release();
+        out.release();
+    }
+}

@@ -1,0 +1,98 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.model.TenantId;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/// Limits the memory for fetched records, and decides when the source polls, pauses and resumes. Not thread-safe.
+///
+/// One half of the limit is split evenly among the partitions, and any partition may use the other half. While a
+/// partition is full, the source does not poll, so the client stops fetching and keeps what it has. A pause makes
+/// librdkafka drop its last fetch, so only a partition that stays full is paused. Then the others go on.
+final class FetchLimiter {
+    /// How long the source may do without a poll.
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+    private static final String FULL = "the limit of bytes in flight is reached";
+
+    private final AssignedPartitions partitions;
+    private final long maxBytes;
+
+    /// The partitions of these tenants get no share of their own, because their records would only wait too.
+    private final Set<TenantId> throttled = new HashSet<>();
+
+    private long bytes;
+    private long polledNanos;
+
+    /// @param maxBytes the last record may exceed it
+    FetchLimiter(AssignedPartitions partitions, long maxBytes) {
+        this.partitions = partitions;
+        this.maxBytes = maxBytes;
+    }
+
+    /// @param more negative if runs have ended
+    void hold(PartitionReadState reader, long more) {
+        bytes += more;
+        reader.hold(more);
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    /// Whether the partition may get no further record.
+    boolean isFull(PartitionReadState reader) {
+        if (reader.isTooFar(reader.position())) {
+            return true;
+        }
+        if (bytes < maxBytes / 2) {
+            return false;
+        }
+        long share = maxBytes / 2 / Math.max(1, partitions.all().size());
+        return bytes >= maxBytes || isThrottled(reader) || reader.heldBytes() >= share && bytes >= maxBytes / 2 + share;
+    }
+
+    private boolean isThrottled(PartitionReadState reader) {
+        return !throttled.isEmpty() && reader.stream() instanceof TopicMapping.Stream its
+                && throttled.contains(its.tenant());
+    }
+
+    /// Pauses the partitions that are full and stuck, and resumes those that have room again.
+    ///
+    /// @param evict drops the unsent runs of a partition
+    /// @return whether the source may poll
+    boolean update(long now, Consumer<PartitionReadState> evict) {
+        throttled.clear();
+        for (PartitionReadState reader : partitions.all()) {
+            if (reader.runs().throttledTenant() instanceof TenantId tenant) {
+                throttled.add(tenant);
+            }
+        }
+        boolean mayPoll = true;
+        for (PartitionReadState reader : partitions.all()) {
+            boolean isRefused = reader.runs().isRefused();
+            if (isRefused && bytes >= maxBytes && partitions.all().size() > 1) {
+                evict.accept(reader); // large records have taken the shares of other partitions
+            } else if (!reader.paused() && isFull(reader)) {
+                if (isRefused || isThrottled(reader) || now - polledNanos >= MAX_WAIT.toNanos()) {
+                    partitions.pause(reader, Duration.ZERO, FULL);
+                }
+                mayPoll &= reader.paused();
+            }
+        }
+        partitions.resumeDue(this::hasRoom);
+        polledNanos = mayPoll ? now : polledNanos;
+        return mayPoll;
+    }
+
+    /// Its limits are lower than those of [#isFull], because each resume costs a fetch.
+    private boolean hasRoom(PartitionReadState reader) {
+        if (reader.isTooFar(reader.toRead() + CommittedPartitionProgress.MAX_BEHIND / 2) && reader.heldBytes() > 0) {
+            return false;
+        }
+        return bytes < maxBytes / 4 || bytes < maxBytes && !isThrottled(reader)
+                && reader.heldBytes() < maxBytes / 4 / partitions.all().size();
+    }
+}

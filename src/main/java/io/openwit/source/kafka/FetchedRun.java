@@ -1,0 +1,152 @@
+package io.openwit.source.kafka;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.Gateway;
+import io.openwit.gateway.RecordRun;
+import io.openwit.gateway.limits.BodyRejectedException;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// A [RecordRun] together with what only a dead letter needs: the keys and headers of its records. Owned by the thread
+/// that polls Kafka.
+final class FetchedRun {
+    /// The memory for a record's offset, time, end and outcome.
+    private static final int RECORD_BYTES = 24;
+
+    private final KafkaPartition partition;
+    private final TopicMapping.Stream stream;
+    private final RecordRun records;
+    private final boolean isApart;
+
+    /// For each record with a key, headers or a compressed value: its number, the length of these fields, and each
+    /// field behind its own length.
+    private final Bytes extras = new Bytes(0);
+
+    /// A copy of a record.
+    private record Kept(KafkaPartition partition, long offset, long timeMillis, @Nullable ByteBuffer key,
+            ByteBuffer value, List<KafkaRecord.Header> headers) implements KafkaRecord {}
+
+    /// @param isApart as in [ExportRequest#apart]; such a run has one record
+    FetchedRun(KafkaPartition partition, TopicMapping.Stream stream, RecordRun records, boolean isApart) {
+        this.partition = partition;
+        this.stream = stream;
+        this.records = records;
+        this.isApart = isApart;
+    }
+
+    RecordRun records() {
+        return records;
+    }
+
+    TopicMapping.Stream stream() {
+        return stream;
+    }
+
+    long bytes() {
+        return records.body().length() + (long) extras.size() + RECORD_BYTES * records.size();
+    }
+
+    boolean hasRoomFor(long offset, ByteBuffer value) {
+        return !isApart && offset > records.offset(records.size() - 1) && records.hasRoomFor(value.remaining());
+    }
+
+    /// Copies a record. If this throws, the run is unchanged.
+    ///
+    /// @param value without compression
+    /// @param packed the value as it was sent; null if it was not compressed
+    void add(KafkaRecord record, List<KafkaRecord.Header> headers, ByteBuffer value, @Nullable ByteBuffer packed)
+            throws BodyRejectedException {
+        ByteBuffer key = record.key();
+        long timeMillis = record.timeMillis();
+        records.body().write(value);
+        if (key != null || packed != null || !headers.isEmpty()) {
+            extras.putInt(records.size());
+            int lengthAt = extras.room(Integer.BYTES);
+            put(key);
+            put(packed);
+            for (KafkaRecord.Header header : headers) {
+                put(ByteBuffer.wrap(header.name().getBytes(UTF_8)));
+                put(ByteBuffer.wrap(header.value()));
+            }
+            LittleEndian.putInt(extras.array(), lengthAt, extras.size() - lengthAt - Integer.BYTES);
+        }
+        records.add(record.offset(), timeMillis);
+    }
+
+    /// A dead letter keeps no longer field, and a longer key or header must not fill the heap.
+    private void put(@Nullable ByteBuffer field) {
+        if (field == null) {
+            extras.putInt(-1);
+            return;
+        }
+        int length = Math.min(field.remaining(), KafkaDeadLetterConverter.MAX_VALUE_BYTES + 1);
+        extras.putInt(length);
+        int at = extras.room(length);
+        field.get(field.position(), extras.array(), at, length);
+    }
+
+    /// A record as it was fetched. It is valid until the body is closed.
+    KafkaRecord record(int number) {
+        int from = records.start(number);
+        ByteBuffer value = ByteBuffer.wrap(records.body().array(), from, records.start(number + 1) - from);
+        ByteBuffer key = null;
+        List<KafkaRecord.Header> headers = new ArrayList<>();
+        if (findExtras(number) instanceof ByteBuffer fields) {
+            key = take(fields);
+            value = Objects.requireNonNullElse(take(fields), value);
+            while (fields.hasRemaining()) {
+                headers.add(new KafkaRecord.Header(new String(takeBytes(fields), UTF_8), takeBytes(fields)));
+            }
+        }
+        return new Kept(partition, records.offset(number), records.timeMillis(number), key, value, headers);
+    }
+
+    private @Nullable ByteBuffer findExtras(int number) {
+        ByteBuffer all = ByteBuffer.wrap(extras.array(), 0, extras.size()).order(LITTLE_ENDIAN);
+        while (all.hasRemaining()) {
+            if (all.getInt() == number) {
+                return take(all);
+            }
+            int length = all.getInt();
+            all.position(all.position() + length);
+        }
+        return null;
+    }
+
+    private static @Nullable ByteBuffer take(ByteBuffer fields) {
+        int length = fields.getInt();
+        int at = fields.position();
+        return length < 0 ? null : fields.position(at + length).slice(at, length).order(LITTLE_ENDIAN);
+    }
+
+    private static byte[] takeBytes(ByteBuffer fields) {
+        byte[] bytes = new byte[fields.getInt()];
+        fields.get(bytes);
+        return bytes;
+    }
+
+    /// The request for the gateway. It continues the trace in the headers of the first record.
+    ExportRequest request(TopicMapping rule, Gateway gateway) {
+        SourceRange offsets = new SourceRange(
+                partition.topic(), partition.number(), records.offset(0), records.offset(records.size() - 1));
+        return rule.request(stream, records.body(), offsets, 0, isApart)
+                .traced(gateway.trace(KafkaSource.SOURCE, name -> record(0).header(name)));
+    }
+
+    /// Visits the offsets of the records that have no verdict yet.
+    void forEachOffset(LongConsumer visitor) {
+        for (int i = records.next(0); i < records.size(); i = records.next(i + 1)) {
+            visitor.accept(records.offset(i));
+        }
+    }
+}

@@ -1,0 +1,114 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// The runs of one partition, from the fetch to the verdict. A run is open, then queued, then in flight. If the gateway
+/// refuses it, it is queued again, so nothing is fetched twice. Not thread-safe.
+final class PartitionRuns {
+    private final Map<TopicMapping.Stream, FetchedRun> open = new HashMap<>();
+    private final Queue<FetchedRun> queued =
+            new PriorityQueue<>(Comparator.comparingLong(run -> run.records().offset(0)));
+    private final List<FetchedRun> inFlight = new ArrayList<>();
+
+    /// Whether the gateway's last answer was a refusal. Then one run at a time is tried, from [#retryNanos] on.
+    private boolean isRefused;
+
+    private long retryNanos;
+
+    /// The tenant of a throttled run, until no run is queued.
+    private @Nullable TenantId throttled;
+
+    @Nullable
+    FetchedRun findOpen(TopicMapping.Stream stream) {
+        return open.get(stream);
+    }
+
+    /// Adds an open run, and queues the one that its stream had before.
+    void open(FetchedRun run) {
+        if (open.put(run.stream(), run) instanceof FetchedRun full) {
+            queued.add(full);
+        }
+    }
+
+    void queueOpen() {
+        if (!open.isEmpty()) {
+            queued.addAll(open.values());
+            open.clear();
+        }
+    }
+
+    /// The next run to submit, which is in flight from then on; null if none is due.
+    ///
+    /// Points wait for the answer to the run before them. Workers, connections and retries could change their order
+    /// otherwise, and backends reject a point that follows a newer one.
+    @Nullable
+    FetchedRun takeDue(long now) {
+        FetchedRun next = queued.peek();
+        if (next == null || isRefused && now - retryNanos < 0) {
+            return null;
+        }
+        boolean waits = isRefused ? !inFlight.isEmpty()
+                : next.stream().signal() == Signal.METRICS
+                        && inFlight.stream().anyMatch(earlier -> earlier.stream().equals(next.stream()));
+        if (waits) {
+            return null;
+        }
+        inFlight.add(queued.remove());
+        return next;
+    }
+
+    /// Removes a run whose records all have their verdicts.
+    void finish(FetchedRun run) {
+        inFlight.remove(run);
+        // An answer to a run that was submitted before the refusal says nothing about the room.
+        isRefused &= !queued.isEmpty() && queued.element().records().offset(0) < run.records().offset(0);
+        throttled = queued.isEmpty() ? null : throttled;
+    }
+
+    /// Queues a run again that the gateway has refused.
+    void retry(FetchedRun run, long atNanos, boolean isThrottled) {
+        inFlight.remove(run);
+        queued.add(run);
+        isRefused = true;
+        retryNanos = atNanos;
+        throttled = isThrottled ? run.stream().tenant() : throttled;
+    }
+
+    /// Removes the runs that are not in flight.
+    List<FetchedRun> takeUnsent() {
+        queueOpen();
+        List<FetchedRun> unsent = List.copyOf(queued);
+        queued.clear();
+        isRefused = false;
+        throttled = null;
+        return unsent;
+    }
+
+    boolean isRefused() {
+        return isRefused;
+    }
+
+    @Nullable
+    TenantId throttledTenant() {
+        return throttled;
+    }
+
+    boolean hasInFlight() {
+        return !inFlight.isEmpty();
+    }
+
+    /// Visits the offsets of all records that have no verdict yet.
+    void forEachOffset(LongConsumer visitor) {
+        List.of(open.values(), queued, inFlight).forEach(runs -> runs.forEach(run -> run.forEachOffset(visitor)));
+    }
+}
