@@ -19,7 +19,9 @@ import io.openwit.cli.bench.ProtocolsBench;
 import io.openwit.cli.bench.StagesBench;
 import io.openwit.cli.bench.SustainedLoadTarget;
 import io.openwit.cli.bench.WalBench;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -137,6 +139,13 @@ final class BenchCommand extends Subcommand {
                 progress("OpenWit runs without an AOT cache; `" + script + " prepare` says why");
             }
             return script;
+        }
+
+        static Path program(String option, Path file) throws CommandException {
+            if (!Files.isRegularFile(file) || !Files.isExecutable(file)) {
+                throw CommandException.usage(option + " " + file + " is not an executable file");
+            }
+            return file.toAbsolutePath();
         }
 
         /// Benchmarks overflow windows and leave segments unread on purpose, so warnings would only disturb.
@@ -328,23 +337,68 @@ final class BenchCommand extends Subcommand {
     @Command(
             name = "kafka",
             description = {
-                "Measures a node's cost per row over HTTP, and with each of the two Kafka clients.",
-                "Only the CPU time and heap of the node count, because the load and a Kafka broker have their own"
-                        + " processes.",
-                "Takes about two minutes. Needs librdkafka1 and 5 GiB of the disk. --seconds applies to the load over"
-                        + " HTTP."
+                "Measures a node that reads Kafka, beside a Collector or another build, and prints a table in"
+                        + " Markdown.",
+                "A record is one JSON line of about 350 bytes, in batches of up to 64 KiB with LZ4. A new process reads"
+                        + " each backlog, and forwards the rows with gzip to a sink. The command fails if the sink gets"
+                        + " too few or too many rows.",
+                "Time counts from the assignment of the partitions. CPU time and memory include Postgres. Fetched bytes"
+                        + " are all that the broker's process writes, apart from the topic itself.",
+                "Needs Linux, librdkafka1 and about 11 GiB of the disk. All cases can take more than an hour. --seconds"
+                        + " applies to the case paced."
             })
     static final class Kafka extends DiskBench {
-        private static final long BYTES = 5L << 30;
+        /// For all topics and the files of one node.
+        private static final long DISK_BYTES_PER_RECORD = 3_000;
+
+        /// The producer warns of each retry while the broker creates the partitions of a topic.
+        private static final Logger PRODUCER_LOG = Logger.getLogger("org.apache.kafka.clients.producer");
+
+        @Option(names = "--cases", paramLabel = "CASE", split = ",",
+                description = "Any of: p1, p12, p200 (that many partitions; the other cases have 12), java (the Java"
+                        + " client), parquet (the node stores the rows), paced (5,000 records a second instead of a"
+                        + " backlog), bad (one record in 100 is cut off), spans (one OTLP span in a record), large"
+                        + " (1,000 OTLP logs in a record). Default: all")
+        private List<KafkaBench.Case> cases = List.of(KafkaBench.Case.values());
+
+        @Option(names = "--records", paramLabel = "N", defaultValue = "3000000",
+                description = "Records in a backlog; large has a thousandth of them. Default: ${DEFAULT-VALUE}")
+        private int records;
+
+        @Option(names = "--rounds", paramLabel = "N", defaultValue = "3",
+                description = "Runs of each program and case. The table has their medians. Default: ${DEFAULT-VALUE}")
+        private int rounds;
+
+        @Option(names = "--collector", paramLabel = "PROGRAM",
+                description = "A recent Collector with the Kafka receiver, the batch processor and the OTLP exporter."
+                        + " It gets batches of 4,000 rows and a queue in memory, and skips java and parquet.")
+        private @Nullable Path collector;
+
+        @Option(names = "--against", paramLabel = "SCRIPT",
+                description = "The script openwit of another build, which runs with the same settings.")
+        private @Nullable Path against;
 
         Kafka() {
-            super(5);
+            super(30);
         }
 
         @Override
-        void measure(Setup setup) throws CommandException, ConfigException, IOException, InterruptedException {
-            setup.directory().require(BYTES);
-            print(new KafkaBench(setup, Main.class).run());
+        void measure(Setup setup) throws CommandException, IOException, InterruptedException {
+            if (records < 1 || rounds < 1) {
+                throw CommandException.usage("--records and --rounds must be 1 or more");
+            }
+            setup.directory().require(records * DISK_BYTES_PER_RECORD);
+            Optional<Path> peer = collector == null ? Optional.empty() : Optional.of(program("--collector", collector));
+            Optional<Path> other =
+                    against == null ? Optional.empty() : Optional.of(prepared(program("--against", against)));
+            KafkaBench.Plan plan = new KafkaBench.Plan(
+                    cases.stream().distinct().toList(), records, rounds, preparedScript(), other, peer);
+            PRODUCER_LOG.setLevel(Level.SEVERE);
+            progress("starting a Kafka broker");
+            Path brokerDirectory = Files.createDirectory(setup.directory().resolve("broker"));
+            try (KafkaBrokerProcess broker = new KafkaBrokerProcess(brokerDirectory, "")) {
+                new KafkaBench(setup, plan, broker).run(out());
+            }
         }
     }
 }

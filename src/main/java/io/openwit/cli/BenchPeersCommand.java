@@ -213,11 +213,4 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
         }
         return peers;
     }
-
-    private static Path program(String option, Path file) throws CommandException {
-        if (!Files.isRegularFile(file) || !Files.isExecutable(file)) {
-            throw CommandException.usage(option + " " + file + " is not an executable file");
-        }
-        return file.toAbsolutePath();
-    }
 }

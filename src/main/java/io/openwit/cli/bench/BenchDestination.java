@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Where the programs of `bench peers` put their rows.
+/// Where the programs of a benchmark put their rows.
 ///
 /// @param latency how long the sink delays each answer
 /// @param otlpKeys further keys below `otlp` of OpenWit's output, as `KEY=VALUE`
@@ -15,6 +15,8 @@ public record BenchDestination(Kind kind, boolean isGzip, Duration latency, List
     public static final int MAX_LATENCY_MILLIS = 2_000;
 
     static final BenchDestination FLIGHT = new BenchDestination(Kind.FLIGHT, false, Duration.ZERO, List.of());
+    static final BenchDestination GZIP = new BenchDestination(Kind.OTLP, true, Duration.ZERO, List.of());
+    static final BenchDestination STORAGE = new BenchDestination(Kind.STORAGE, false, Duration.ZERO, List.of());
 
     public enum Kind {
         /// OpenWit hands off to the sink, and a Collector sends OTLP to it.

@@ -49,7 +49,7 @@ public final class BenchDirectory implements AutoCloseable {
     }
 
     /// The path of a file or directory below this one.
-    Path resolve(String name) {
+    public Path resolve(String name) {
         return path.resolve(name);
     }
 

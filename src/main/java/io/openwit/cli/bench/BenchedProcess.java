@@ -5,21 +5,27 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.system.OperatingSystem;
 import io.openwit.cli.bench.BenchedProgram.Ports;
+import io.openwit.cli.bench.BenchedProgram.RowCounter;
 import io.openwit.cli.bench.LinuxProcessStats.ThreadTime;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.config.EnvironmentSettings;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
+import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /// One process of a [BenchedProgram], on free ports. Closing it ends the process, its children and its Postgres, and
@@ -29,6 +35,18 @@ final class BenchedProcess implements AutoCloseable {
     private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
     private static final Duration LOOK = Duration.ofMillis(5);
     private static final int LOG_TAIL_CHARS = 600;
+
+    /// The process is at rest while it uses less than this share of a core.
+    private static final double RESTING_CORES = 0.1;
+
+    private static final Duration REST_LOOK = Duration.ofMillis(500);
+    private static final int CALM_LOOKS = 1;
+
+    /// Storage starts its merges by timers, so it has to be calm for longer.
+    private static final int CALM_LOOKS_OF_STORAGE = 8;
+
+    private static final Duration REST_LIMIT = Duration.ofMinutes(5);
+    private static final Duration METRICS_LIMIT = Duration.ofSeconds(30);
 
     private final BenchedProgram program;
     private final Path directory;
@@ -42,6 +60,10 @@ final class BenchedProcess implements AutoCloseable {
     /// @param nanos of the process, its children and its Postgres
     /// @param postgresNanos the part of Postgres
     record CpuTime(long nanos, long postgresNanos) {}
+
+    interface RowCount {
+        long read() throws CommandException, IOException, InterruptedException;
+    }
 
     /// Starts the process, and does not wait for it.
     ///
@@ -72,13 +94,64 @@ final class BenchedProcess implements AutoCloseable {
         return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     }
 
-    Optional<BenchedProgram.RowCounter> storedRows() {
-        return program.storedRows(ports);
+    /// The rows that a node's output has sent.
+    long outputRows() throws IOException {
+        return read(new RowCounter(ports.admin(), "openwit_output_rows_total"));
     }
 
-    /// Where a node counts the rows that its output has sent.
-    BenchedProgram.RowCounter outputRows() {
-        return new BenchedProgram.RowCounter(ports.admin(), "openwit_output_rows_total");
+    /// The rows that the program has stored, or else those that have reached the sink.
+    long arrivedRows(LongSupplier sinkRows) throws IOException {
+        Optional<RowCounter> counter = program.storedRows(ports);
+        return counter.isPresent() ? read(counter.get()) : sinkRows.getAsLong();
+    }
+
+    /// The sum over all labels.
+    private static long read(RowCounter counter) throws IOException {
+        URLConnection page =
+                URI.create("http://127.0.0.1:" + counter.port() + "/metrics").toURL().openConnection(Proxy.NO_PROXY);
+        page.setReadTimeout((int) METRICS_LIMIT.toMillis());
+        try (InputStream in = page.getInputStream()) {
+            return new String(in.readAllBytes(), UTF_8)
+                    .lines()
+                    .filter(line -> line.startsWith(counter.metric() + "{"))
+                    .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+                    .sum();
+        }
+    }
+
+    /// Returns the CPU time of the process when it has come to rest.
+    CpuTime awaitRest() throws CommandException, IOException, InterruptedException {
+        long began = System.nanoTime();
+        CpuTime used = cpuTime();
+        int calmLooks = 0;
+        while (calmLooks < (program.storedRows(ports).isPresent() ? CALM_LOOKS_OF_STORAGE : CALM_LOOKS)) {
+            if (System.nanoTime() - began > REST_LIMIT.toNanos()) {
+                throw failure("did not come to rest within " + REST_LIMIT.toSeconds() + " s");
+            }
+            Thread.sleep(REST_LOOK);
+            long before = used.nanos();
+            used = cpuTime();
+            requireAlive();
+            calmLooks = used.nanos() - before < RESTING_CORES * REST_LOOK.toNanos() ? calmLooks + 1 : 0;
+        }
+        return used;
+    }
+
+    /// Returns the count when it is `due` or more, or when it has not grown for `stallLimit`.
+    long awaitCount(RowCount count, long due, Duration period, Duration stallLimit)
+            throws CommandException, IOException, InterruptedException {
+        long arrived = count.read();
+        long lastProgress = System.nanoTime();
+        while (arrived < due && System.nanoTime() - lastProgress <= stallLimit.toNanos()) {
+            requireAlive();
+            Thread.sleep(period);
+            long before = arrived;
+            arrived = count.read();
+            if (arrived > before) {
+                lastProgress = System.nanoTime();
+            }
+        }
+        return arrived;
     }
 
     /// Waits until the port of this protocol accepts a connection.
@@ -89,13 +162,20 @@ final class BenchedProcess implements AutoCloseable {
             try (var _ = new Socket(InetAddress.getLoopbackAddress(), port(protocol))) {
                 return Duration.ofNanos(System.nanoTime() - startedNanos);
             } catch (ConnectException _) {
-                requireAlive();
-                if (System.nanoTime() - startedNanos > START_LIMIT.toNanos()) {
-                    throw failure("did not open its port within " + START_LIMIT.toSeconds() + " s");
-                }
-                Thread.sleep(LOOK);
+                pauseDuringStart("did not open its port");
             }
         }
+    }
+
+    /// Sleeps between two checks of a starting process.
+    ///
+    /// @param problem reported after [#START_LIMIT]
+    void pauseDuringStart(String problem) throws CommandException, IOException, InterruptedException {
+        requireAlive();
+        if (System.nanoTime() - startedNanos > START_LIMIT.toNanos()) {
+            throw failure(problem + " within " + START_LIMIT.toSeconds() + " s");
+        }
+        Thread.sleep(LOOK);
     }
 
     /// Begins the options of a load to the HTTP or gRPC source.

@@ -1,5 +1,6 @@
 package io.openwit.cli.bench;
 
+import io.openwit.cli.load.KafkaTopicWriter.Content;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -7,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// A program that `bench peers` measures, and how it is started.
+/// A program that a benchmark measures, and how it is started.
 public interface BenchedProgram {
     /// The ports of one process, all on loopback.
     ///
@@ -139,6 +140,45 @@ public interface BenchedProgram {
             String queue = directory.resolve("queue").toString().replace("'", "''");
             Path more = Files.writeString(directory.resolve("queue.yaml"), BenchTable.format(FILE_QUEUE, queue));
             return List.of(program.toString(), "--config=" + file, "--config=" + more);
+        }
+    }
+
+    /// A Collector that reads a topic and forwards with gzip. A full queue in memory blocks the receiver.
+    record KafkaCollector(Path program, String broker, String group, String topic, Content content)
+            implements
+                BenchedProgram {
+        private static final String CONFIGURATION = """
+                receivers:
+                  kafka:
+                    brokers: ['%1$s']
+                    group_id: %2$s
+                    initial_offset: earliest
+                    %3$s: {topics: [%4$s], encoding: %5$s}
+                processors:
+                  batch: {send_batch_size: 4000, timeout: 200ms}
+                exporters:
+                  otlp:
+                    endpoint: 127.0.0.1:%6$d
+                    compression: gzip
+                    tls: {insecure: true}
+                    sending_queue: {block_on_overflow: true, sizer: items, queue_size: 100000}
+                service:
+                  telemetry: {logs: {level: warn}, metrics: {level: none}}
+                  pipelines:
+                    %3$s: {receivers: [kafka], processors: [batch], exporters: [otlp]}
+                """;
+
+        @Override
+        public String name() {
+            return "Collector";
+        }
+
+        @Override
+        public List<String> prepare(Path directory, Ports ports) throws IOException {
+            String yaml = BenchTable.format(CONFIGURATION, broker, group, content.signal().label(), topic,
+                    content.isOtlp() ? "otlp_proto" : "json", ports.sink());
+            Path file = Files.writeString(directory.resolve("collector.yaml"), yaml);
+            return List.of(program.toString(), "--config=" + file);
         }
     }
 

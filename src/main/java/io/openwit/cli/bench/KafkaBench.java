@@ -1,221 +1,219 @@
 package io.openwit.cli.bench;
 
 import static io.openwit.cli.bench.BenchTable.format;
-import static java.util.Objects.requireNonNull;
+import static io.openwit.cli.bench.ComparisonBench.STALL_LIMIT;
+import static io.openwit.cli.bench.ComparisonBenchReport.line;
+import static io.openwit.cli.bench.ComparisonBenchReport.number;
 
-import com.sun.management.ThreadMXBean;
-import io.openwit.base.keys.ConfigException;
-import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
+import com.google.common.math.Quantiles;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.telemetry.JvmMetrics;
-import io.openwit.cli.demo.DemoLoadStarter;
 import io.openwit.cli.demo.KafkaBrokerProcess;
-import io.openwit.cli.load.LoadOptions;
-import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.cli.load.LoadRun;
+import io.openwit.cli.load.KafkaTopicWriter;
+import io.openwit.cli.load.KafkaTopicWriter.Content;
 import io.openwit.node.KafkaComponent;
-import io.openwit.node.NodeRuntime;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
+import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToDoubleFunction;
 
-/// The benchmark of `bench kafka`: the cost of a row for a node that gets it over HTTP, or from a topic through one of
-/// the two clients.
+/// The benchmark of `bench kafka`: OpenWit and other programs read the same topics, in rounds that alternate.
 ///
-/// Only the node runs in this process while it is measured. The topics are filled before, and the load over HTTP comes
-/// from another process. The endpoint answers every batch and forgets it. Each source has a new node in each round, and
-/// the cheapest round counts, because other processes and the compiler can only add to the cost.
+/// Each run has a new process in a new consumer group. The measurement begins when the group has its partitions. The
+/// rate counts until the last row has arrived, and the CPU time until the process is at rest.
 public final class KafkaBench extends DiskWritingBench {
-    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    private static final int PACED_RECORDS_PER_SECOND = 5_000;
+    private static final Duration LOOK = Duration.ofMillis(10);
 
-    private static final int ROWS_PER_REQUEST = 1_000;
-    private static final int CONNECTIONS = 8;
-    private static final int PARTITIONS = 4;
-    private static final int ROUNDS = 3;
-    private static final long ROWS_IN_TOPIC = 1_000_000;
+    /// For the threads' times and the page of metrics, which are costly to read.
+    private static final Duration RARE_LOOK = Duration.ofMillis(250);
 
-    /// The first rows of a topic do not count, because the node still allocates its buffers.
-    private static final long FIRST_ROWS = 200_000;
+    private static final String HEAD = """
+            | case | program | CPU time for a row, µs | rows/s | fetches of each byte | peak memory, MiB \
+            | consumer's thread, µs a record |
+            |---|---|---:|---:|---:|---:|---:|
+            """;
+    private static final List<ToDoubleFunction<Sample>> COLUMNS = List.of(
+            Sample::cpuMicros, Sample::rowsPerSecond, Sample::fetches, Sample::residentMib, Sample::consumerMicros);
 
-    private static final double SHARE_OF_HTTP = 0.8;
-    private static final int BYTES_A_ROW = 50;
-    private static final Duration LIMIT = Duration.ofMinutes(2);
-    private static final long LOOK_MILLIS = 50;
+    private final Plan plan;
+    private final KafkaBrokerProcess broker;
+    private final Set<String> filledTopics = new HashSet<>();
 
-    private final Class<?> program;
+    /// The option `--cases` describes each case.
+    public enum Case {
+        P1(Content.LINE, 1),
+        P12(Content.LINE, 12),
+        P200(Content.LINE, 200),
+        JAVA(Content.LINE, 12),
+        PARQUET(Content.LINE, 12),
+        PACED(Content.LINE, 12),
+        BAD(Content.LINE_OR_BAD, 12),
+        SPANS(Content.OTLP_SPAN, 12),
+        LARGE(Content.OTLP_LOGS, 12);
 
-    private enum Source {
-        HTTP("OTLP/HTTP"),
-        LIBRDKAFKA("Kafka, librdkafka"),
-        JAVA("Kafka, Java client");
+        private final Content content;
+        private final int partitions;
 
-        private final String label;
+        Case(Content content, int partitions) {
+            this.content = content;
+            this.partitions = partitions;
+        }
 
-        Source(String label) {
-            this.label = label;
+        String label() {
+            return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /// Counters at one moment, or their difference between two.
-    ///
-    /// @param nanos when the last of the rows was forced
-    /// @param cpuNanos of this process
-    /// @param bytes allocated on the heap
-    /// @param sourceBytes the part of `bytes` that the thread that reads Kafka has allocated
-    private record Reading(long rows, long nanos, long cpuNanos, long bytes, long sourceBytes) {
-        static Reading now(long rows, long nanos) {
-            return new Reading(
-                    rows, nanos, (long) JvmMetrics.cpuNanos(), THREADS.getTotalThreadAllocatedBytes(),
-                    LinuxProcessStats.allocatedBy(KafkaComponent.LOOP));
-        }
+    /// @param rows in each backlog
+    /// @param script the script `openwit` of this build
+    /// @param against the script of another build
+    public record Plan(
+            List<Case> cases, int rows, int rounds, Path script, Optional<Path> against, Optional<Path> collector) {}
 
-        Reading since(Reading begin) {
-            return new Reading(
-                    rows - begin.rows,
-                    nanos - begin.nanos,
-                    cpuNanos - begin.cpuNanos,
-                    bytes - begin.bytes,
-                    sourceBytes - begin.sourceBytes);
-        }
+    private record Run(Case benchCase, String group, BenchedProgram program) {}
 
-        double rowsPerCpuSecond() {
-            return rows * 1e9 / cpuNanos;
-        }
-    }
+    /// @param fetches the bytes that the broker's process wrote, divided by the size of the topic
+    /// @param consumerMicros for a record; NaN for a Collector
+    private record Sample(
+            double cpuMicros, double rowsPerSecond, double fetches, double residentMib, double consumerMicros) {}
 
-    /// @param program the class with the command `load`
-    public KafkaBench(Setup setup, Class<?> program) {
+    /// @param broker without topics or other clients
+    public KafkaBench(Setup setup, Plan plan, KafkaBrokerProcess broker) {
         super(setup);
-        this.program = program;
+        this.plan = plan;
+        this.broker = broker;
     }
 
-    public BenchTable run() throws CommandException, ConfigException, IOException, InterruptedException {
-        progress("starting a Kafka broker");
-        Map<Source, Reading> costs = new EnumMap<>(Source.class);
-        try (KafkaBrokerProcess broker = new KafkaBrokerProcess(Files.createDirectory(directory.resolve("broker")), "");
-                DiscardingFlightServer storage = new DiscardingFlightServer()) {
-            for (int round = 1; round <= ROUNDS; round++) {
-                for (Source source : Source.values()) {
-                    progress(source.label + ", round " + round + " of " + ROUNDS);
-                    Reading cost = measure(source, round, broker, storage);
-                    costs.merge(source, cost,
-                            (one, other) -> one.rowsPerCpuSecond() > other.rowsPerCpuSecond() ? one : other);
+    /// Prints a table in Markdown case by case, so that a failure keeps the earlier results.
+    public void run(PrintWriter out) throws CommandException, IOException, InterruptedException {
+        out.print(format("Measured with backlogs of %,d rows and %d cores; rounds for each median: %d.\n\n",
+                plan.rows, Runtime.getRuntime().availableProcessors(), plan.rounds) + HEAD);
+        for (Case benchCase : plan.cases) {
+            Map<String, List<Sample>> samplesByProgram = new LinkedHashMap<>();
+            for (int round = 1; round <= plan.rounds; round++) {
+                for (Run run : runs(benchCase, round)) {
+                    Sample sample = measure(run);
+                    samplesByProgram.computeIfAbsent(run.program.name(), _ -> new ArrayList<>()).add(sample);
+                    progress(format("round %d of %d, %s, %s: %s us a row, %s rows/s", round, plan.rounds,
+                            run.program.name(), benchCase.label(), number(sample.cpuMicros),
+                            number(sample.rowsPerSecond)));
                 }
             }
-        }
-        return table(costs);
-    }
-
-    private static BenchTable table(Map<Source, Reading> costs) {
-        BenchTable table = new BenchTable(format(
-                "a node that sends to a Flight server that only answers; logs, %,d per request", ROWS_PER_REQUEST));
-        double http = requireNonNull(costs.get(Source.HTTP)).rowsPerCpuSecond();
-        costs.forEach((source, cost) -> {
-            table.add(source.label, "%,.0f rows/s", cost.rows * 1e9 / cost.nanos);
-            String cpu = format(
-                    "%,.0f rows per CPU second, %.2f µs a row",
-                    cost.rowsPerCpuSecond(), cost.cpuNanos / 1e3 / cost.rows);
-            long bytes = cost.bytes / cost.rows;
-            if (source == Source.HTTP) {
-                table.add("  CPU of the node", cpu);
-                table.add("  allocated on its heap", "%d B a row", bytes);
-                return;
-            }
-            double share = cost.rowsPerCpuSecond() / http;
-            table.add("  CPU of the node", cpu + format(", %.0f %% of HTTP's", share * 100))
-                    .target(format("%.0f %%", SHARE_OF_HTTP * 100), share >= SHARE_OF_HTTP);
-            table.add("  allocated on its heap", "%d B a row, %d of them by the consumer",
-                    bytes, cost.sourceBytes / cost.rows);
-            if (source == Source.LIBRDKAFKA) {
-                table.target(BYTES_A_ROW + " B", bytes <= BYTES_A_ROW);
-            }
-        });
-        return table;
-    }
-
-    private Reading measure(Source source, int round, KafkaBrokerProcess broker, DiscardingFlightServer storage)
-            throws CommandException, ConfigException, IOException, InterruptedException {
-        String name = source.name().toLowerCase(Locale.ROOT) + "-" + round;
-        List<String> settings = new ArrayList<>(List.of(DiscardingFlightServer.asStorage(storage.port())));
-        if (source != Source.HTTP) {
-            fill(broker, new TenantId(name));
-            settings.addAll(broker.asSource(name, "otlp_{signal}_" + name));
-            settings.add("ingestion.kafka.client=" + source.name().toLowerCase(Locale.ROOT));
-        }
-        try (BenchNode node = new BenchNode(directory.resolve(name), settings)) {
-            node.start();
-            if (source != Source.HTTP) {
-                return watch(node.runtime(), null);
-            }
-            Process load = node.loadFromProcess(
-                    program,
-                    Protocol.HTTP,
-                    "--rows-per-request=" + ROWS_PER_REQUEST,
-                    "--connections=" + CONNECTIONS,
-                    "--duration=" + time.toSeconds() + "s");
-            try {
-                return watch(node.runtime(), load);
-            } finally {
-                load.destroyForcibly();
-            }
-        } finally {
-            BenchDirectory.remove(directory.resolve(name));
+            samplesByProgram.forEach((program, samples) -> out.print(medians(benchCase, program, samples)));
+            out.flush();
         }
     }
 
-    private static void fill(KafkaBrokerProcess broker, TenantId tenant) throws IOException, InterruptedException {
-        broker.create("otlp_logs_" + tenant, PARTITIONS);
-        LoadOptions options = LoadOptions.to(broker.address(), Protocol.KAFKA)
-                .signals(Signal.LOGS)
-                .tenant(tenant)
-                .rowsPerRequest(ROWS_PER_REQUEST)
-                .connections(CONNECTIONS)
-                .maxRequests(ROWS_IN_TOPIC / ROWS_PER_REQUEST)
-                .duration(LIMIT);
-        try (LoadRun load = DemoLoadStarter.start(options)) {
-            load.await(LIMIT);
+    private List<Run> runs(Case benchCase, int round) {
+        String prefix = benchCase.label() + "-" + round;
+        List<Run> runs = new ArrayList<>(List.of(nodeRun(benchCase, prefix + "-own", "OpenWit", plan.script)));
+        plan.against.ifPresent(script -> runs.add(nodeRun(benchCase, prefix + "-other", "other build", script)));
+        if (plan.collector.isPresent() && benchCase != Case.JAVA && benchCase != Case.PARQUET) {
+            String group = prefix + "-collector";
+            runs.add(new Run(benchCase, group, new BenchedProgram.KafkaCollector(
+                    plan.collector.get(), broker.address(), group, topic(benchCase, group), benchCase.content)));
+        }
+        return runs;
+    }
+
+    private Run nodeRun(Case benchCase, String group, String name, Path script) {
+        List<String> settings = List.of(
+                "ingestion.sources.kafka.enabled=true",
+                "ingestion.kafka.brokers=" + broker.address(),
+                "ingestion.kafka.group_id=" + group,
+                "ingestion.kafka.client=" + (benchCase == Case.JAVA ? "java" : "librdkafka"),
+                format("ingestion.kafka.topics=[{pattern: %s, signal: %s, format: %s}]", topic(benchCase, group),
+                        benchCase.content.signal().label(), benchCase.content.isOtlp() ? "otlp_proto" : "ndjson"));
+        BenchDestination destination = benchCase == Case.PARQUET ? BenchDestination.STORAGE : BenchDestination.GZIP;
+        return new Run(benchCase, group, new BenchedProgram.OpenWit(name, script, destination, settings));
+    }
+
+    /// Cases with the same backlog share a topic. Each paced run needs an empty one.
+    private static String topic(Case benchCase, String group) {
+        return benchCase == Case.PACED ? group : benchCase.content + "-" + benchCase.partitions;
+    }
+
+    private Sample measure(Run run) throws CommandException, IOException, InterruptedException {
+        Content content = run.benchCase.content;
+        String topic = topic(run.benchCase, run.group);
+        boolean isPaced = run.benchCase == Case.PACED;
+        long records = isPaced
+                ? PACED_RECORDS_PER_SECOND * time.toSeconds()
+                : Math.ceilDiv(plan.rows, content.rowsPerRecord());
+        long rows = content.validRowsIn(records);
+        fillOnce(topic, run.benchCase, isPaced ? 0 : records);
+        long bytesBefore = LinuxProcessStats.outputBytes(broker.process());
+        try (DiscardingFlightServer sink = new DiscardingFlightServer();
+                BenchedProcess process = new BenchedProcess(run.program, directory.resolve(run.group), sink.port())) {
+            while (!broker.hasAssigned(run.group)) {
+                process.pauseDuringStart("did not join its consumer group");
+            }
+            long cpuBefore = (isPaced ? process.awaitRest() : process.cpuTime()).nanos();
+            long began = System.nanoTime();
+            try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, RARE_LOOK)) {
+                if (isPaced) {
+                    writePaced(topic, records);
+                }
+                process.awaitCount(() -> process.arrivedRows(sink::rows), rows,
+                        run.benchCase == Case.PARQUET ? RARE_LOOK : LOOK, STALL_LIMIT);
+                long nanos = System.nanoTime() - began;
+                long cpuNanos = process.awaitRest().nanos() - cpuBefore;
+                long arrived = process.arrivedRows(sink::rows);
+                if (arrived != rows) {
+                    throw process.failure(format("delivered %,d rows instead of %,d in the case %s", arrived, rows,
+                            run.benchCase.label()));
+                }
+                double bytes = LinuxProcessStats.outputBytes(broker.process()) - bytesBefore;
+                // During a paced run, the broker also writes each byte to its own log.
+                double fetches = bytes / broker.sizeBytes(topic) - (isPaced ? 1 : 0);
+                return new Sample(cpuNanos / 1e3 / rows, rows * 1e9 / nanos, fetches,
+                        process.peakResidentBytes() / (double) (1 << 20),
+                        threads.microsPerRow(records).getOrDefault(KafkaComponent.LOOP, Double.NaN));
+            }
         }
     }
 
-    /// Waits until all rows are in the WAL and sent on.
-    ///
-    /// @param load the process that sends the rows; null if they are in a topic
-    private static Reading watch(NodeRuntime node, @Nullable Process load)
-            throws CommandException, InterruptedException {
-        long begun = System.nanoTime();
-        Reading begin = null;
-        long rows = 0;
-        long last = begun;
-        boolean whole = false;
-        while (!whole || node.followerLagBytes() > 0) {
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-            whole = load == null ? rows >= ROWS_IN_TOPIC : !load.isAlive();
-            long now = System.nanoTime();
-            long accepted = node.acceptedRows(Signal.LOGS);
-            if (accepted > rows) {
-                rows = accepted;
-                last = now;
-            }
-            if (begin == null && rows >= (load == null ? FIRST_ROWS : 1)) {
-                begin = Reading.now(rows, now);
-            }
-            if (now - begun > LIMIT.toNanos()) {
-                break;
+    private void fillOnce(String topic, Case benchCase, long records) throws IOException, InterruptedException {
+        if (filledTopics.add(topic)) {
+            progress("preparing the topic for " + benchCase.label());
+            broker.create(topic, benchCase.partitions);
+            try (KafkaTopicWriter writer = writer(topic, benchCase.content)) {
+                writer.writeUpTo(records);
             }
         }
-        if (begin == null || rows == begin.rows || !whole) {
-            long millis = (System.nanoTime() - begun) / 1_000_000;
-            throw CommandException.failed("the node got only " + rows + " rows within " + millis + " ms");
+    }
+
+    private void writePaced(String topic, long records) throws IOException, InterruptedException {
+        try (KafkaTopicWriter writer = writer(topic, Content.LINE)) {
+            long began = System.nanoTime();
+            long due = 0;
+            while (due < records) {
+                Thread.sleep(LOOK);
+                due = Math.min(records, (System.nanoTime() - began) * PACED_RECORDS_PER_SECOND / 1_000_000_000);
+                writer.writeUpTo(due);
+            }
         }
-        return Reading.now(rows, last).since(begin);
+    }
+
+    private KafkaTopicWriter writer(String topic, Content content) {
+        return new KafkaTopicWriter(broker.address(), topic, content, Instant.ofEpochMilli(System.currentTimeMillis()));
+    }
+
+    private static String medians(Case benchCase, String program, List<Sample> samples) {
+        List<String> cells = new ArrayList<>(List.of("`" + benchCase.label() + "`", program));
+        for (ToDoubleFunction<Sample> column : COLUMNS) {
+            cells.add(number(Quantiles.median().compute(samples.stream().mapToDouble(column).toArray())));
+        }
+        return line(cells);
     }
 }

@@ -69,6 +69,11 @@ final class LinuxProcessStats {
         return number("self/io", "write_bytes:");
     }
 
+    /// Bytes that a process has written to files and sockets, also with `sendfile`.
+    static long outputBytes(ProcessHandle process) {
+        return number(process.pid() + "/io", "wchar:");
+    }
+
     /// Bytes that the live threads with this name have allocated on the heap, as the JVM counts them.
     static long allocatedBy(String name) {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();

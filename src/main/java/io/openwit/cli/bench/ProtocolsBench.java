@@ -69,7 +69,7 @@ public final class ProtocolsBench extends DiskWritingBench {
                     long before = node.cpuTime().nanos();
                     long rows = send(client, node, load);
                     meter.awaitArrival(BenchClientKind.LARGE, rows);
-                    load.micros.add((meter.awaitRest().nanos() - before) / 1e3 / rows);
+                    load.micros.add((node.awaitRest().nanos() - before) / 1e3 / rows);
                     progress(BenchTable.format("round %d of %d, %s: %,d rows, %.2f us each",
                             round, WARM_ROUNDS + ROUNDS, load.format.label, rows, load.micros.getLast()));
                 }

@@ -21,10 +21,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 
@@ -166,6 +168,10 @@ public class KafkaBrokerProcess implements AutoCloseable {
                 "ingestion.kafka.topics=[{pattern: \"" + topicPattern + "\"}]");
     }
 
+    public ProcessHandle process() {
+        return process.toHandle();
+    }
+
     public Admin admin() {
         return admin;
     }
@@ -173,6 +179,22 @@ public class KafkaBrokerProcess implements AutoCloseable {
     public void create(String topic, int partitionCount) throws IOException, InterruptedException {
         answer(admin.createTopics(List.of(new NewTopic(topic, partitionCount, (short) 1))).all());
         IntStream.range(0, partitionCount).forEach(number -> partitions.add(new TopicPartition(topic, number)));
+    }
+
+    /// The size of a topic's compressed batches.
+    public long sizeBytes(String topic) throws IOException, InterruptedException {
+        return answer(admin.describeLogDirs(List.of(1)).allDescriptions()).values().stream()
+                .flatMap(directories -> directories.values().stream())
+                .flatMap(logs -> logs.replicaInfos().entrySet().stream())
+                .filter(replica -> replica.getKey().topic().equals(topic))
+                .mapToLong(replica -> replica.getValue().size())
+                .sum();
+    }
+
+    /// Whether a group has members, and has assigned its partitions to them.
+    public boolean hasAssigned(String group) throws IOException, InterruptedException {
+        ListGroupsOptions stable = new ListGroupsOptions().inGroupStates(Set.of(GroupState.STABLE));
+        return answer(admin.listGroups(stable).valid()).stream().anyMatch(each -> each.groupId().equals(group));
     }
 
     /// Whether a group has committed everything in the topics that were created here.
