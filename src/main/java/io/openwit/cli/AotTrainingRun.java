@@ -6,17 +6,25 @@ import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.BenchNode;
 import io.openwit.cli.bench.DiscardingFlightServer;
 import io.openwit.cli.demo.DemoLoadStarter;
+import io.openwit.cli.load.KafkaTopicWriter;
 import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.logging.Logger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -45,6 +53,9 @@ final class AotTrainingRun {
             new Round(1_000, 30, 4, options -> options),
             new Round(50, 60, 8, options -> options.duplicates(0.05)));
 
+    private static final int LINE_REQUESTS = 60;
+    private static final int LINES_PER_REQUEST = 500;
+
     /// @param requests for each source
     private record Round(int rowsPerRequest, int requests, int connections, UnaryOperator<LoadOptions> more) {}
 
@@ -63,6 +74,7 @@ final class AotTrainingRun {
                         DiscardingFlightServer.asStorage(endpoint.port()),
                         DiscardingFlightServer.asOutput(endpoint.port()))) {
             train(node, TO_FLIGHT);
+            sendLines(node);
         }
         try (BenchNode node = node(directory.resolve("storage"), "storage_node.parquet.flush_rows=20000")) {
             train(node, TO_STORAGE);
@@ -91,6 +103,26 @@ final class AotTrainingRun {
         } catch (CommandException e) {
             // For example as root in the build of a container image. The cache is still worth having.
             LOG.warning("the cache lacks the code for Postgres: " + e.getMessage());
+        }
+    }
+
+    /// Log lines take their own way to the decoder, also from Kafka.
+    private static void sendLines(BenchNode node) throws CommandException, IOException, InterruptedException {
+        URI logs = URI.create("http://" + node.runtime().ports().get("http") + "/v1/logs");
+        SplittableRandom random = new SplittableRandom(1);
+        Instant start = Instant.now();
+        try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            for (int i = 0; i < LINE_REQUESTS; i++) {
+                String lines = random.longs(LINES_PER_REQUEST, 0, 1_000_000)
+                        .mapToObj(number -> KafkaTopicWriter.line(start, number, random))
+                        .collect(Collectors.joining("\n"));
+                HttpRequest request = HttpRequest.newBuilder(logs).header("Content-Type", "application/x-ndjson")
+                        .timeout(ROUND_LIMIT).POST(HttpRequest.BodyPublishers.ofString(lines)).build();
+                HttpResponse<String> answer = client.send(request, HttpResponse.BodyHandlers.ofString());
+                if (answer.statusCode() != 200) {
+                    throw CommandException.failed("the node of the training took no log lines: " + answer.body());
+                }
+            }
         }
     }
 

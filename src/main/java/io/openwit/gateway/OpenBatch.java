@@ -10,9 +10,7 @@ import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.base.telemetry.Telemetry.Timing;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 
 /// A batch that is being filled: its columns, and the requests that own the rows. Owned by one worker.
@@ -119,26 +117,17 @@ final class OpenBatch {
         return parts.size() < expectedRequests ? expectedUntilNanos : firstNanos;
     }
 
-    /// The origin of the batch, and the Kafka records from which the rows came: one range for each partition. A range
-    /// may include records of other batches.
+    /// The origin of the batch, and the Kafka records from which the rows came: one range for each run, or for runs
+    /// that follow one another. If a range spanned the runs of other batches, the ingest node would search those.
     List<SourceRange> sources(BatchId origin) {
-        if (!haveRecords(parts)) {
-            return List.of(SourceRange.ofOrigin(origin));
+        List<SourceRange> sources = new ArrayList<>(List.of(SourceRange.ofOrigin(origin)));
+        for (int i = 0; i < parts.size() && parts.get(i).request.request().record() instanceof SourceRange next; i++) {
+            SourceRange last = sources.getLast();
+            boolean continues = last.partition() == next.partition() && last.topic().equals(next.topic())
+                    && (last.last() + 1 == next.first() || parts.get(i).request.isOfSameRun(parts.get(i - 1).request));
+            long first = continues ? sources.removeLast().first() : next.first();
+            sources.add(new SourceRange(next.topic(), next.partition(), first, next.last()));
         }
-        Map<String, SourceRange> ranges = new LinkedHashMap<>();
-        for (Part part : parts) {
-            SourceRange record = part.request.request().record();
-            if (record != null) {
-                ranges.merge(record.topic() + '/' + record.partition(), record, (all, one) -> new SourceRange(
-                        all.topic(),
-                        all.partition(),
-                        Math.min(all.first(), one.first()),
-                        Math.max(all.last(), one.last())));
-            }
-        }
-        List<SourceRange> sources = new ArrayList<>(ranges.size() + 1);
-        sources.add(SourceRange.ofOrigin(origin));
-        sources.addAll(ranges.values());
         return sources;
     }
 

@@ -66,6 +66,11 @@ final class PendingRequest {
         return new PendingRequest(request.part(of, from, to, values), null, namer, true, _ -> {});
     }
 
+    /// Whether both are a [#part] of the same submission.
+    boolean isOfSameRun(PendingRequest other) {
+        return namer == other.namer;
+    }
+
     boolean keepsBody() {
         return keepsBody;
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// submitted again, which leaves out the records that the source has removed.
 public final class RecordRun {
     /// Most bytes of a run with several records.
-    static final int MAX_BYTES = 256 << 10;
+    public static final int MAX_BYTES = 256 << 10;
 
     /// A larger record has a run to itself, which spares the gateway a copy.
     private static final int MAX_JOINED_BYTES = 64 << 10;

@@ -77,6 +77,10 @@ final class RequestTranscoder {
         if (!isPlausible || contentOf(request, from, end - from) != Content.REQUEST) {
             return false;
         }
+        if (out.length() == 0) {
+            // The further records need about this much, and the sink would be copied each time it doubles.
+            out.truncate(out.reserve((request.body().length() - from) * 5 / 4));
+        }
         append(request, from, end - from);
         return true;
     }

@@ -609,7 +609,7 @@ public final class Metrics {
     public final Gauge kafkaHeldBytes = gauge(
             "openwit_kafka_held_bytes", "bytes",
             "Bytes of fetched Kafka records that are not in the WAL yet; fetching stops at a third of"
-                    + " `processing.buffer.max_size_bytes`");
+                    + " `processing.buffer.max_size_bytes`, or at 8 MiB for each processor");
     public final Counter kafkaPauses = counter(
             "openwit_kafka_pauses_total", "pauses",
             "Pauses of a partition, after a refusal or before it is read from another offset",

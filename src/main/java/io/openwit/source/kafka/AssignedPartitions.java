@@ -31,8 +31,9 @@ final class AssignedPartitions {
     /// The partitions with an alarm, and why they cannot be read. The alarm ends when a partition is read again.
     private final Map<KafkaPartition, String> unreadable = new TreeMap<>();
 
-    /// The last result of [#findReading], because a fetch brings many records of one partition.
+    /// The last result and argument of [#findReading], because a fetch brings many records of one partition.
     private @Nullable PartitionReadState recent;
+    private @Nullable KafkaPartition recentKey;
 
     AssignedPartitions(KafkaClient client, Clocks clocks, Telemetry telemetry) {
         this.client = client;
@@ -67,7 +68,8 @@ final class AssignedPartitions {
     /// @return null if the partition is paused or not read, so that its records do not count
     @Nullable
     PartitionReadState findReading(KafkaPartition partition) {
-        if (recent == null || !recent.partition().equals(partition)) {
+        if (recent == null || recentKey != partition) {
+            recentKey = partition;
             recent = readers.get(partition);
         }
         return recent == null || recent.paused() ? null : recent;

@@ -40,7 +40,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     /// While few records come, the source polls only once in this time, so that they share runs and fetches. While
     /// many come, a run stays open for no longer. A shorter `batch_timeout_ms` replaces it.
-    private static final Duration LINGER = Duration.ofMillis(50);
+    private static final Duration LINGER = Duration.ofMillis(100);
 
     /// Fewer bytes than this in [#LINGER] are few.
     private static final int FEW_BYTES = 256 << 10;
@@ -57,6 +57,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     /// Records may take this fraction of the buffer for requests, because the other sources need the rest.
     static final int BUFFER_SHARE = 3;
+
+    /// More records would only wait for the gateway's workers.
+    private static final long BYTES_PER_PROCESSOR = 8 << 20;
 
     private final KafkaClient client;
     private final Clocks clocks;
@@ -114,7 +117,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         startOffsets = new StartOffsetChooser(keys, topics, client, lost, clocks, telemetry);
         damagedBatches = new DamagedKafkaBatchRefetcher(client, partitions, lost, clocks);
         rejectedRecords = new RejectedRecordWriter(partitions, gateway, deadLetters, clocks, telemetry, virtualThreads);
-        limiter = new FetchLimiter(partitions, keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE);
+        limiter = new FetchLimiter(partitions, Math.min(
+                keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE, BYTES_PER_PROCESSOR * gateway.processors()));
         runs = new RunSubmitter(gateway, partitions, limiter, rejectedRecords, clocks, telemetry.metrics());
         lingerNanos = Math.min(LINGER.toMillis(), keys.get(GatewaySettings.BATCH_TIMEOUT_MS)) * 1_000_000;
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);

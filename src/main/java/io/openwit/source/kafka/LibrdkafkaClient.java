@@ -256,7 +256,7 @@ final class LibrdkafkaClient implements KafkaClient {
                 isEmpty = true;
                 break;
             }
-            if (last != null && !last.equals(message.partition())) {
+            if (last != null && last != message.partition()) {
                 fetcher.delivered(last, position);
             }
             last = message.partition();

@@ -32,6 +32,8 @@ final class LibrdkafkaRecord implements KafkaRecord {
     private static final MethodHandle HEADER = LIBRARY
             .function("rd_kafka_header_get_all", JAVA_INT, POINTER, JAVA_LONG, POINTER, POINTER, POINTER).handle();
 
+    private static final int PAGE_BYTES = 4_096;
+
     /// The whole address space.
     private static final MemorySegment MEMORY = Librdkafka.at(MemorySegment.NULL, Long.MAX_VALUE);
 
@@ -42,6 +44,9 @@ final class LibrdkafkaRecord implements KafkaRecord {
 
     /// 0 if there is none.
     private long message;
+
+    /// A copy of the message's structure. Its fields of 32 bits are the lower halves of their words.
+    private final long[] fields = new long[(int) Librdkafka.MESSAGE_BYTES / Long.BYTES];
 
     private KafkaPartition partition = NO_PARTITION;
 
@@ -66,8 +71,9 @@ final class LibrdkafkaRecord implements KafkaRecord {
         if (next == 0) {
             return false;
         }
+        MemorySegment.copy(MEMORY, JAVA_LONG, message, fields, 0, fields.length);
         long topic = word(Librdkafka.MESSAGE_TOPIC);
-        int number = MEMORY.get(JAVA_INT, message + Librdkafka.MESSAGE_PARTITION);
+        int number = (int) word(Librdkafka.MESSAGE_PARTITION);
         if (topic == 0) {
             partition = NO_PARTITION;
         } else if (topic != topicBefore) {
@@ -93,7 +99,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
 
     /// [Librdkafka#NO_ERROR] if the message is a record.
     int error() {
-        return MEMORY.get(JAVA_INT, message + Librdkafka.MESSAGE_ERROR);
+        return (int) word(Librdkafka.MESSAGE_ERROR);
     }
 
     String errorText() {
@@ -131,7 +137,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
     }
 
     private long word(long at) {
-        return MEMORY.get(JAVA_LONG, message + at);
+        return fields[(int) at / Long.BYTES];
     }
 
     private static @Nullable ByteBuffer bytes(long address, long length) {
@@ -140,12 +146,26 @@ final class LibrdkafkaRecord implements KafkaRecord {
 
     @Override
     public List<Header> headers() {
+        if (isFollowedByNoHeaders()) {
+            return List.of();
+        }
         try {
             boolean hasAny = (int) HEADERS.invokeExact(message, results) == Librdkafka.NO_ERROR;
             return hasAny ? copy(MEMORY.get(POINTER, results)) : List.of();
         } catch (Throwable e) {
             throw CFunction.mistake(e);
         }
+    }
+
+    /// The library would allocate a parser even for a record without headers, which is a fifth of this thread's work.
+    /// It leaves each value in its batch, where the number of headers comes next. Formats before Kafka 0.11 have no
+    /// headers, so any byte may follow there; it is read only if it is on the value's last page.
+    ///
+    /// Source: `rd_kafka_msgset_reader_msg_v2` of librdkafka.
+    private boolean isFollowedByNoHeaders() {
+        long length = word(Librdkafka.MESSAGE_VALUE_BYTES);
+        long behind = word(Librdkafka.MESSAGE_VALUE) + length;
+        return length > 0 && (int) behind % PAGE_BYTES != 0 && MEMORY.get(JAVA_BYTE, behind) == 0;
     }
 
     private List<Header> copy(long headers) throws Throwable {

@@ -20,6 +20,9 @@ final class PartitionRuns {
             new PriorityQueue<>(Comparator.comparingLong(run -> run.records().offset(0)));
     private final List<FetchedRun> inFlight = new ArrayList<>();
 
+    /// The run that was opened last, while it is open. It spares most records the lookup.
+    private @Nullable FetchedRun newest;
+
     /// Whether the gateway's last answer was a refusal. Then one run at a time is tried, from [#retryNanos] on.
     private boolean isRefused;
 
@@ -30,11 +33,12 @@ final class PartitionRuns {
 
     @Nullable
     FetchedRun findOpen(TopicMapping.Stream stream) {
-        return open.get(stream);
+        return newest != null && newest.stream() == stream ? newest : open.get(stream);
     }
 
     /// Adds an open run, and queues the one that its stream had before.
     void open(FetchedRun run) {
+        newest = run;
         if (open.put(run.stream(), run) instanceof FetchedRun full) {
             queued.add(full);
         }
@@ -44,6 +48,7 @@ final class PartitionRuns {
         if (!open.isEmpty()) {
             queued.addAll(open.values());
             open.clear();
+            newest = null;
         }
     }
 

@@ -77,7 +77,7 @@ final class RunSubmitter {
                 metrics.kafkaRecords.labelValues(reader.partition().topic(), "empty").inc();
                 reader.settled(record.offset());
             } else {
-                add(reader, record, value.duplicate());
+                add(reader, record, value);
             }
         } catch (BodyRejectedException e) {
             switch (e.outcome()) {
@@ -117,6 +117,8 @@ final class RunSubmitter {
         // A record that has failed before gets a batch of its own, so that no record is rejected because of another.
         boolean isApart = reader.hasFailed(offset);
         FetchedRun run = reader.runs().findOpen(stream);
+        // A run is probably as large as the one before it, and its body would be copied whenever it grows.
+        int expectedBytes = run == null ? 0 : Math.min(run.records().body().length(), RecordRun.MAX_BYTES);
         boolean isNew = false;
         if (run == null || isApart || !run.hasRoomFor(offset, value)) {
             RecordRun records = gateway.newRun(stream.tenant(), KafkaSource.SOURCE);
@@ -125,6 +127,9 @@ final class RunSubmitter {
         }
         long before = run.bytes();
         try {
+            if (isNew) {
+                run.records().body().expect(expectedBytes);
+            }
             run.add(record, headers, value, packed);
         } finally {
             if (run.records().size() == 0) {

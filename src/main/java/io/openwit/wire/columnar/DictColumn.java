@@ -133,6 +133,12 @@ public final class DictColumn extends Column {
         }
     }
 
+    /// Appends an earlier value again.
+    void appendCopy(int earlier) {
+        indices.put(indices.array[earlier]);
+        validity.copy(count++, earlier);
+    }
+
     @Override
     void appendNothing(int times) {
         indices.fill(0, times);

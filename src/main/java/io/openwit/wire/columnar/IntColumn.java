@@ -32,6 +32,12 @@ public final class IntColumn extends Column {
         count += times;
     }
 
+    /// Appends an earlier value again.
+    void appendCopy(int earlier) {
+        values.put(values.array[earlier]);
+        validity.copy(count++, earlier);
+    }
+
     @Override
     void appendNothing(int times) {
         values.fill(0, times);

@@ -145,6 +145,16 @@ public final class MapColumn extends Column {
         anyUnset = values.indices.size > end;
     }
 
+    /// Appends an earlier map again.
+    void appendCopy(int earlier) {
+        for (int entry = offsets.array[earlier]; entry < offsets.array[earlier + 1]; entry++) {
+            keys.appendCopy(entry);
+            values.appendCopy(entry);
+        }
+        offsets.put(keys.count);
+        validity.copy(count++, earlier);
+    }
+
     @Override
     void appendNothing(int times) {
         offsets.fill(keys.count, times);

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.arrow.vector.types.pojo.Field;
 
 /// The open batch of one signal and tenant. It has rows in columns, and knows the request parts to which they belong.
@@ -35,6 +36,8 @@ public abstract sealed class OpenBatchColumns permits LogColumns, PointColumns, 
 
     /// Weight of a map entry: the numbers of its key and its value.
     public static final int ENTRY_BYTES = 8;
+
+    private static final AtomicLong GENERATIONS = new AtomicLong();
 
     private final Signal signal;
     private final CorrectedTextCounter corrected = new CorrectedTextCounter();
@@ -58,6 +61,7 @@ public abstract sealed class OpenBatchColumns permits LogColumns, PointColumns, 
 
     private TenantId tenant = TenantId.DEFAULT;
     private byte[] tenantBytes = {};
+    private long generation;
     private long sourceBytes;
     private long minTime;
     private long maxTime;
@@ -159,12 +163,18 @@ public abstract sealed class OpenBatchColumns permits LogColumns, PointColumns, 
         }
         repeated.forEach(repeats -> repeats.truncate(0));
         fingerprints.truncate(0);
+        generation = GENERATIONS.incrementAndGet();
         corrected.reset();
         sourceBytes = 0;
         minTime = Long.MAX_VALUE;
         maxTime = Long.MIN_VALUE;
         parts = 0;
         partOpen = false;
+    }
+
+    /// A positive number that no other columns have. It changes whenever rows are removed.
+    public final long generation() {
+        return generation;
     }
 
     /// The tenant that owns the rows.
@@ -383,6 +393,7 @@ public abstract sealed class OpenBatchColumns permits LogColumns, PointColumns, 
         partOpen = false;
         partClosed = false;
         fingerprints.truncate(partFirstRow);
+        generation = GENERATIONS.incrementAndGet();
         repeated.forEach(repeats -> repeats.truncate(partFirstRow));
         for (StructColumn.Named named : columns) {
             named.column().truncate(partFirstRow - named.column().repeats.allCopies());

@@ -61,14 +61,19 @@ public final class ResourceScopeColumns {
         ofScope = columns.repeated(scope, scopeTypes, scopeDropped, scopeName, scopeVersion, scopeSchemaUrl);
     }
 
-    /// Gives the next rows the resource and the scope of the row before them.
-    public void repeat(int rows) {
-        ofResource.add(resource.count, rows);
-        ofScope.add(scope.count, rows);
+    /// Gives so many further rows the last resource, and so many the last scope.
+    public void repeat(int ofLastResource, int ofLastScope) {
+        ofResource.add(resource.count, ofLastResource);
+        ofScope.add(scope.count, ofLastScope);
     }
 
-    /// Gives the next row the resource of the row before it.
-    public void repeatResource() {
-        ofResource.add(resource.count, 1);
+    /// Gives the next row an earlier resource, by its place in the columns.
+    public void copyResource(int index) {
+        serviceName.appendCopy(index);
+        resource.appendCopy(index);
+        resourceTypes.appendCopy(index);
+        resourceDropped.appendCopy(index);
+        resourceSchemaUrl.appendCopy(index);
+        resourceEntityRefs.appendCopy(index);
     }
 }

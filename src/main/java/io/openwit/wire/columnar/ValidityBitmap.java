@@ -23,6 +23,13 @@ public final class ValidityBitmap {
         }
     }
 
+    /// Marks the value at `index`, the next one, like an earlier value.
+    void copy(int index, int earlier) {
+        if (nulls != 0) {
+            add(index, isMissing(earlier) ? 0 : 1, 1);
+        }
+    }
+
     /// Marks the next values, from `index` on, as present or null.
     ///
     /// @param present one bit for each value, the first in the lowest bit; all other bits are 0

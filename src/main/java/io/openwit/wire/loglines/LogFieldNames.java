@@ -50,7 +50,19 @@ public final class LogFieldNames {
     /// @param scale what a number means, if the field is the severity
     /// @param guarded whether the name often means something else. Then the field takes only a text, and the severity
     ///     only the name of a level
-    public record Name(Field field, int rank, Scale scale, boolean guarded) {}
+    public record Name(Field field, int rank, Scale scale, boolean guarded) {
+        /// Spelled out, because the generated method is not inlined, and each line needs it many times.
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Name name && field == name.field && rank == name.rank && scale == name.scale
+                    && guarded == name.guarded;
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * field.ordinal() + rank;
+        }
+    }
 
     /// Longer names are not known.
     static final int MAX_BYTES = 48;

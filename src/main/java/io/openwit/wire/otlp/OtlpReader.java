@@ -271,11 +271,11 @@ public final class OtlpReader {
                     ? 0
                     : protobuf.append(defaultResource.array(), defaultResource.length());
             RowShaper shaper = shaperOf(signal);
-            rows.shapeWith(shaper, rules);
+            rows.shapeWith(signal, shaper, rules);
             if (records == null) {
-                request(signal, reader, offset, end);
+                request(reader, offset, end);
             } else {
-                requests(signal, reader, records);
+                requests(reader, records);
             }
             rows.store();
             if (shaper != null) {
@@ -292,19 +292,19 @@ public final class OtlpReader {
         }
     }
 
-    private void requests(Signal signal, OtlpRowReader reader, JoinedRecords joined) throws MalformedRequestException {
+    private void requests(OtlpRowReader reader, JoinedRecords joined) throws MalformedRequestException {
         for (int i = 0; i < joined.count(); i++) {
             rows.record(joined.distances[i]);
             logs.recordNanos = joined.nanos[i];
-            request(signal, reader, joined.start(i), joined.ends[i]);
+            request(reader, joined.start(i), joined.ends[i]);
         }
     }
 
-    private void request(Signal signal, OtlpRowReader reader, int from, int end) throws MalformedRequestException {
+    private void request(OtlpRowReader reader, int from, int end) throws MalformedRequestException {
         long request = Slice.of(from, end - from);
         int tag = RequestTag.RESOURCE_ENTRIES;
         for (long entry = protobuf.first(tag, request); entry != 0; entry = protobuf.after(entry, tag, request)) {
-            resourceEntry(signal, reader, Slice.at(entry), Slice.end(entry));
+            resourceEntry(reader, Slice.at(entry), Slice.end(entry));
         }
     }
 
@@ -321,11 +321,11 @@ public final class OtlpReader {
         return shapers.get(signal);
     }
 
-    private void resourceEntry(Signal signal, OtlpRowReader reader, int from, int end)
+    private void resourceEntry(OtlpRowReader reader, int from, int end)
             throws MalformedRequestException {
         protobuf.prefetch(from);
         findEnvelope(OtlpMessageSchemas.RESOURCE, from, end);
-        rows.resource(signal, envelope, url, end - from);
+        rows.resource(envelope, url, end - from);
         long scopes = Slice.of(firstRow, end - firstRow);
         for (long entry = protobuf.first(ROW, scopes); entry != 0; entry = protobuf.after(entry, ROW, scopes)) {
             scopeEntry(reader, Slice.at(entry), Slice.end(entry));

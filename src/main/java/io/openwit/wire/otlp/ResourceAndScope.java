@@ -19,6 +19,8 @@ import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.shaping.AddedAttributes;
 import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.rules.RowRules;
+import org.jspecify.annotations.Nullable;
 
 /// The resource and the scope of the current rows. Each is read and fingerprinted once. Columns store it with the first
 /// row and repeat it for the others. Not thread-safe.
@@ -59,6 +61,23 @@ final class ResourceAndScope {
     private final Bytes entities = new Bytes(256);
     private AddedAttributes added = AddedAttributes.NONE;
     private long resourceHash;
+    private int resourceAttributes;
+
+    private final RecentResources recent = new RecentResources();
+
+    /// The entry of the current resource; null if it is not remembered.
+    private RecentResources.@Nullable Entry remembered;
+
+    /// The current Resource if only its entry has been read; otherwise 0.
+    private long unparsed;
+
+    /// Changes when a resource may give other results than before.
+    private long context = 1;
+
+    private Signal signal = Signal.LOGS;
+    private RowRules rules = RowRules.NONE;
+    private boolean hasOwnContext;
+
     private long name;
     private long version;
     private int entries;
@@ -71,12 +90,62 @@ final class ResourceAndScope {
         scope = new Level(row.limits.scopeAttributes(), SCOPE_SHARE);
     }
 
+    /// Begins a request.
+    ///
+    /// @param addsAttributes whether resources get [AddedAttributes], which are valid for one request
+    void open(Signal ofRequest, RowRules next, boolean addsAttributes) {
+        boolean needsOwnContext = addsAttributes || row.isRedacted;
+        if (ofRequest != signal || needsOwnContext || hasOwnContext || !next.equals(rules)) {
+            context++;
+        }
+        signal = ofRequest;
+        rules = next;
+        hasOwnContext = needsOwnContext;
+    }
+
     /// Reads the resource of a ResourceLogs, ResourceSpans or ResourceMetrics.
     ///
     /// @param message the Resource message, or 0 if there is none
-    void readResource(Signal signal, long message, long url, AddedAttributes ofRules)
+    /// @param hasFewRows whether it is worth remembering
+    void readResource(long message, long url, AddedAttributes ofRules, boolean hasFewRows)
             throws MalformedRequestException {
         added = ofRules;
+        // The redactor counts what it finds.
+        boolean remembers = hasFewRows && message != 0 && Slice.length(message) <= RecentResources.MAX_BYTES
+                && url == 0 && !row.redactor.isOn();
+        RecentResources.Entry entry =
+                remembers ? recent.entryOf(protobuf.bytes(), Slice.at(message), Slice.length(message)) : null;
+        remembered = entry;
+        if (entry == null || entry.context != context || entry.added != ofRules) {
+            parseResource(message, url, ofRules);
+            remember(0, 0);
+            return;
+        }
+        unparsed = message;
+        resource.bytes = Slice.length(message) + ofRules.bytes;
+        resource.high = entry.high;
+        resource.low = entry.low;
+        resource.corrections = entry.corrections;
+        resourceHash = entry.hash;
+        resourceAttributes = entry.storedAttributes;
+    }
+
+    private void remember(long generation, int index) {
+        if (remembered instanceof RecentResources.Entry entry) {
+            entry.context = context;
+            entry.added = added;
+            entry.high = resource.high;
+            entry.low = resource.low;
+            entry.corrections = resource.corrections;
+            entry.hash = resourceHash;
+            entry.storedAttributes = resourceAttributes;
+            entry.generation = generation;
+            entry.index = index;
+        }
+    }
+
+    private void parseResource(long message, long url, AddedAttributes ofRules) throws MalformedRequestException {
+        unparsed = 0;
         resource.begin(message, url);
         resource.bytes += ofRules.bytes;
         entities.truncate(0);
@@ -122,6 +191,7 @@ final class ResourceAndScope {
         row.add(RESOURCE_URL_TAG, url);
         resourceHash = fingerprint.high();
         resource.end();
+        resourceAttributes = resource.attributes.stored(0);
     }
 
     /// Upper limit of the bytes that the resource and the scope take of a row's room in a message.
@@ -177,10 +247,10 @@ final class ResourceAndScope {
         return resourceHash;
     }
 
-    /// Reads the scope of a ScopeLogs, ScopeSpans or ScopeMetrics for the rows of a tenant.
+    /// Reads the scope of a ScopeLogs, ScopeSpans or ScopeMetrics.
     ///
     /// @param message the InstrumentationScope message, or 0 if there is none
-    void readScope(OpenBatchColumns columns, long message, long url) throws MalformedRequestException {
+    void readScope(long message, long url) throws MalformedRequestException {
         scope.begin(message, url);
         name = 0;
         version = 0;
@@ -207,6 +277,11 @@ final class ResourceAndScope {
             }
         }
         scope.readAttributes(AddedAttributes.NONE);
+        scope.end();
+    }
+
+    /// Continues the fingerprint of the resource with the tenant of the columns, and with the scope.
+    void fingerprintScope(OpenBatchColumns columns) {
         fingerprint.resume(resource.high, resource.low);
         byte[] tenant = columns.tenantBytes();
         fingerprint.add(TENANT_TAG, tenant, 0, tenant.length - Bytes.SLACK);
@@ -214,9 +289,10 @@ final class ResourceAndScope {
         row.add(NAME_TAG, name);
         row.add(VERSION_TAG, version);
         scope.attributes.addTo(0, fingerprint);
-        row.add(SCOPE_URL_TAG, url);
-        scope.end();
-        entries = resource.attributes.stored(0) + scope.attributes.stored(0);
+        row.add(SCOPE_URL_TAG, scope.url);
+        scope.high = fingerprint.stateHigh();
+        scope.low = fingerprint.stateLow();
+        entries = resourceAttributes + scope.attributes.stored(0);
     }
 
     /// With [#low], the fingerprint state from which the rows of this scope continue.
@@ -228,9 +304,21 @@ final class ResourceAndScope {
         return scope.low;
     }
 
-    /// Stores the resource of the next row, which is the first row with this resource in these columns.
+    /// Reads a remembered resource after all, unless these columns have it. Call this between two rows, before
+    /// [#storeResource].
+    void prepareResource(OpenBatchColumns columns) throws MalformedRequestException {
+        if (unparsed != 0 && remembered != null && remembered.generation != columns.generation()) {
+            parseResource(unparsed, 0, added);
+        }
+    }
+
+    /// Stores the resource of the next row, which differs from that of the row before it in these columns.
     void storeResource(OpenBatchColumns columns) {
         ResourceScopeColumns out = columns.envelope();
+        if (remembered != null && remembered.generation == columns.generation()) {
+            out.copyResource(remembered.index);
+            return;
+        }
         long correctedBefore = columns.correctedTexts();
         int before = row.maxValueBytes(resource.longest);
         resource.attributes.storeService(out.serviceName, SERVICE_NAME);
@@ -240,6 +328,7 @@ final class ResourceAndScope {
         if (columns.correctedTexts() != correctedBefore) {
             resource.corrections |= CorrectionReason.UTF8.bit();
         }
+        remember(columns.generation(), out.resource.count() - 1);
     }
 
     /// Stores the scope of the next row, which is the first row with this scope in these columns.

@@ -14,6 +14,7 @@ import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.shaping.AddedAttributes;
 import io.openwit.wire.rules.RowRules;
+import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,9 @@ final class RowBlockCollector {
     private static final long MAX_GROWTH = 4;
 
     private static final long MIN_REQUEST_WEIGHT = 64 << 20;
+
+    /// In an entry up to this size, the resource is a large part of the work.
+    private static final int FEW_ROWS_BYTES = 4 << 10;
 
     private final RequestReaderState row;
     private final ResourceAndScope resourceAndScope;
@@ -96,7 +100,6 @@ final class RowBlockCollector {
     /// What each resource gets without a [#shaper].
     private AddedAttributes defaults = AddedAttributes.NONE;
 
-    private Signal signal = Signal.LOGS;
     private @Nullable OtlpRowReader reader;
     private @Nullable OpenBatchProvider target;
     private @Nullable RequestRowOutcomes result;
@@ -112,6 +115,9 @@ final class RowBlockCollector {
     private int entryBytes;
 
     private boolean scopeRead;
+
+    /// Whether [#resourceAndScope] has the current scope, perhaps from an equal one before it.
+    private boolean scopeParsed;
 
     /// Whether the last stored row has the current resource (and the current scope) in the same columns, so that they
     /// can be repeated.
@@ -145,13 +151,14 @@ final class RowBlockCollector {
         columns = null;
         chargedTo = offset;
         block.record = 0;
+        scopeParsed = false;
         sharedEntries = 0;
         sharedBytes = 0;
         forget(ROWS);
     }
 
     /// Sets the rules for the rows of the open request.
-    void shapeWith(@Nullable RowShaper next, RowRules rules) throws MalformedRequestException {
+    void shapeWith(Signal signal, @Nullable RowShaper next, RowRules rules) throws MalformedRequestException {
         shaper = next;
         if (next != null) {
             next.open(rules, result().rules());
@@ -160,6 +167,7 @@ final class RowBlockCollector {
         defaults = service == 0
                 ? AddedAttributes.NONE
                 : new AddedAttributes(new long[] {row.protobuf.first(ResourceTag.ATTRIBUTES, service)}, 0, 0);
+        resourceAndScope.open(signal, rules, next != null || service != 0);
     }
 
     /// Clears the block after it has been stored, or before a new request.
@@ -190,8 +198,7 @@ final class RowBlockCollector {
     /// Sets the resource of the following rows.
     ///
     /// @param length length of the resource's entry, with its rows
-    void resource(Signal ofRows, long resource, long url, int length) throws MalformedRequestException {
-        signal = ofRows;
+    void resource(long resource, long url, int length) throws MalformedRequestException {
         entryBytes = length;
         row.sent.resource = resource;
         row.sent.resourceUrl = url;
@@ -203,21 +210,27 @@ final class RowBlockCollector {
     private void readResource() throws MalformedRequestException {
         endScope();
         resourceAndScope.readResource(
-                signal, row.sent.resource, row.sent.resourceUrl,
-                shaper == null ? defaults : shaper.ofResource());
+                row.sent.resource, row.sent.resourceUrl, shaper == null ? defaults : shaper.ofResource(),
+                entryBytes <= FEW_ROWS_BYTES);
         resourceStored = false;
-        scopeStored = false;
         scopeRead = false;
     }
 
     /// Sets the scope of the following rows. It is read with the first of them.
     void scope(long scope, long url) throws MalformedRequestException {
         endScope();
+        scopeParsed = scopeParsed && areEqual(scope, row.sent.scope) && areEqual(url, row.sent.scopeUrl);
         row.sent.scope = scope;
         row.sent.scopeUrl = url;
         row.sent.scopes++;
         scopeRead = false;
-        scopeStored = false;
+        scopeStored &= scopeParsed;
+    }
+
+    private boolean areEqual(long one, long other) {
+        byte[] bytes = row.protobuf.bytes();
+        return one == other || one != 0 && other != 0
+                && Arrays.equals(bytes, Slice.at(one), Slice.end(one), bytes, Slice.at(other), Slice.end(other));
     }
 
     /// Ends the rows of the current scope. If some do not fit the operator's schema, the others are stored at once,
@@ -282,8 +295,15 @@ final class RowBlockCollector {
         if (columns().sectionBytes() + weight + length > maxFullBytes) {
             endPiece();
         }
+        if (!resourceStored) {
+            resourceAndScope.prepareResource(columns());
+        }
+        if (!scopeParsed) {
+            resourceAndScope.readScope(row.sent.scope, row.sent.scopeUrl);
+            scopeParsed = true;
+        }
         if (!scopeRead) {
-            resourceAndScope.readScope(columns(), row.sent.scope, row.sent.scopeUrl);
+            resourceAndScope.fingerprintScope(columns());
             scopeRead = true;
             maxRowBytes = row.limits.maxRowBytes() - resourceAndScope.storedBytes();
         }
@@ -512,20 +532,17 @@ final class RowBlockCollector {
         }
         OpenBatchColumns to = columns();
         int rows = count - runFrom;
+        if (!resourceStored) {
+            charge(resourceAndScope.resourceBytes());
+            resourceAndScope.storeResource(to);
+        }
         if (!scopeStored) {
-            if (resourceStored) {
-                to.envelope().repeatResource();
-            } else {
-                charge(resourceAndScope.resourceBytes());
-                resourceAndScope.storeResource(to);
-            }
             charge(resourceAndScope.scopeBytes());
             resourceAndScope.storeScope(to);
-            resourceStored = true;
-            scopeStored = true;
-            rows--;
         }
-        to.envelope().repeat(rows);
+        to.envelope().repeat(resourceStored ? rows : rows - 1, scopeStored ? rows : rows - 1);
+        resourceStored = true;
+        scopeStored = true;
         for (; runFrom < count; runFrom++) {
             corrections[runFrom] |= resourceAndScope.corrections();
         }

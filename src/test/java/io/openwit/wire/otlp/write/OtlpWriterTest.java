@@ -241,7 +241,7 @@ class OtlpWriterTest {
 
     /// Appends a minimal row with one attribute.
     private static void appendRow(LogColumns columns, String types, String value) {
-        columns.envelope().repeat(1);
+        columns.envelope().repeat(1, 1);
         columns.time.appendNull();
         columns.observedTime.append(1);
         columns.severity.append(0);
