@@ -210,6 +210,21 @@ class ChangedRoutesTest {
         assertThat(fingerprints(new DrawnRequest(Form.LOGS, entries))).as("on a lone node").isEqualTo(1);
     }
 
+    @ParameterizedTest
+    @CsvSource({"LINES, 1", "LOGS, 9"})
+    void logsWhoseServicesAlternateTakeFewFingerprintsAndAreRecognised(Form form, int fingerprints) throws Exception {
+        open(1 << 20);
+        at.routes = routes(List.of("n0", "n1", "n2"));
+        DrawnRequest request = new DrawnRequest(form, IntStream.range(0, 500)
+                .mapToObj(i -> new Entry("s" + i % 20, List.of(new Row(FakeClocks.START_NANOS + i, "row", false))))
+                .toList());
+
+        assertThat(fingerprints(request)).isEqualTo(fingerprints);
+
+        send(request, Name.EXACT_TIMES, 0, false);
+        assertThat(stored.stream().mapToLong(Stored::duplicates).sum()).isEqualTo(500);
+    }
+
     /// The WAL of release 50c5db9 has these fingerprints, so a retry across an upgrade is recognised.
     @ParameterizedTest
     @CsvSource({

@@ -226,7 +226,7 @@ class RetriesTest {
         assertThat(first.matchesAlone(0)).isTrue();
         assertThat(again.fingerprintLow(0)).isEqualTo(first.fingerprintLow(0));
         assertThat(next.fingerprintLow(0)).isNotEqualTo(first.fingerprintLow(0));
-        assertThat(name(again)).isEqualTo(name(first)).isNotEqualTo(name(next));
+        assertThat(first.partMatches(0)).as("a record takes no entry in the window of requests").isFalse();
     }
 
     @Test

@@ -71,7 +71,7 @@ public record MemoryPlan(
     /// up to a third of this.
     private static final long BUFFER_BYTES = 48 * MIB;
 
-    /// Records that librdkafka has fetched ahead: `queued.max.messages.kbytes`.
+    /// The fetches that librdkafka has unpacked: one from each broker.
     private static final long KAFKA_BYTES = 64 * MIB;
 
     /// The embedded Postgres is a process of its own, but shares the memory of a container.

@@ -103,7 +103,7 @@ final class AssignedPartitions {
         long now = clocks.monotonicNanos();
         for (PartitionReadState reader : readers.values()) {
             if (reader.isDue(now) && hasRoom.test(reader)) {
-                goOn(reader);
+                resume(reader);
             }
         }
     }
@@ -111,11 +111,11 @@ final class AssignedPartitions {
     /// Makes the client drop what it has fetched of a partition and fetch it again, unless the partition is paused.
     void fetchAgain(PartitionReadState reader) {
         if (!reader.paused()) {
-            goOn(reader);
+            resume(reader);
         }
     }
 
-    private void goOn(PartitionReadState reader) {
+    private void resume(PartitionReadState reader) {
         try {
             long from = reader.toRead();
             client.resume(reader.partition(), from);
@@ -152,7 +152,7 @@ final class AssignedPartitions {
     }
 
     /// Clears the alarms of partitions that can be read again, even if no record comes.
-    void lookAtUnreadable() {
+    void clearReadableAlarms() {
         long now = clocks.monotonicNanos();
         for (KafkaPartition partition : Set.copyOf(unreadable.keySet())) {
             PartitionReadState reader = findReading(partition);

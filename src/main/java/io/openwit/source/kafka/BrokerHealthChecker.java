@@ -18,15 +18,15 @@ final class BrokerHealthChecker {
     private static final Logger LOG = Logger.getLogger(BrokerHealthChecker.class.getName());
 
     /// Time between two checks. If no record has come in between, the check asks the brokers why.
-    private static final long LOOK_NANOS = 10_000_000_000L;
+    private static final long CHECK_NANOS = 10_000_000_000L;
 
-    private static final Duration LOOK_LIMIT = Duration.ofSeconds(5);
+    private static final Duration CHECK_LIMIT = Duration.ofSeconds(5);
 
     /// Time between two searches for missing topics while records come.
     private static final long ASK_NANOS = 60_000_000_000L;
 
     /// Time between two log lines about a problem that lasts.
-    private static final long SAY_NANOS = 60_000_000_000L;
+    private static final long LOG_NANOS = 60_000_000_000L;
 
     /// How long the node may be outside its group before that is a failure.
     private static final long OUTSIDE_NANOS = 60_000_000_000L;
@@ -37,10 +37,10 @@ final class BrokerHealthChecker {
     private final KafkaClient client;
     private final List<TopicMapping> topics;
     private final Telemetry telemetry;
-    private long nextLookNanos;
+    private long nextCheckNanos;
     private long nextAskNanos;
-    private long nextSayNanos;
-    private boolean heard;
+    private long nextLogNanos;
+    private boolean hasRecords;
 
     /// When the node was last seen in its group, or began to join it.
     private long memberNanos;
@@ -52,10 +52,10 @@ final class BrokerHealthChecker {
         this.client = client;
         this.topics = topics;
         this.telemetry = telemetry;
-        nextSayNanos = clocks.monotonicNanos();
-        memberNanos = nextSayNanos;
-        nextLookNanos = nextSayNanos + LOOK_NANOS / 2;
-        nextAskNanos = nextLookNanos;
+        nextLogNanos = clocks.monotonicNanos();
+        memberNanos = nextLogNanos;
+        nextCheckNanos = nextLogNanos + CHECK_NANOS / 2;
+        nextAskNanos = nextCheckNanos;
     }
 
     @Nullable
@@ -64,45 +64,45 @@ final class BrokerHealthChecker {
     }
 
     /// Notes that a record has come.
-    void heard() {
-        heard = true;
+    void onRecord() {
+        hasRecords = true;
     }
 
     /// Checks from time to time why no record comes.
     ///
     /// @throws KafkaFailure the brokers do not answer, do not show this node any of its topics, or do not let it join
     ///     its group
-    void look(long now) throws KafkaFailure {
+    void check(long now) throws KafkaFailure {
         if (client.isMember()) {
             memberNanos = now;
         }
-        if (now - nextLookNanos < 0) {
+        if (now - nextCheckNanos < 0) {
             return;
         }
-        nextLookNanos = now + LOOK_NANOS;
-        if (!heard || now - nextAskNanos >= 0) {
+        nextCheckNanos = now + CHECK_NANOS;
+        if (!hasRecords || now - nextAskNanos >= 0) {
             nextAskNanos = now + ASK_NANOS;
             try {
-                findMissing(client.topics(LOOK_LIMIT));
+                findMissing(client.topics(CHECK_LIMIT));
             } catch (KafkaFailure e) {
                 memberNanos = now; // The node cannot join without brokers or topics.
                 throw e;
             }
         }
-        heard = false;
+        hasRecords = false;
         if (now - memberNanos >= OUTSIDE_NANOS) {
             throw new KafkaFailure("this node has been outside its consumer group for a minute or longer: check that"
                     + " the brokers have a quorum, and that the node can reach the group's coordinator");
         }
         failure = null;
         telemetry.alarms().clear(Alarm.KAFKA_UNREACHABLE);
-        if (now - nextSayNanos >= 0) {
-            nextSayNanos = now + SAY_NANOS;
-            sayWhatIsNotRead();
+        if (now - nextLogNanos >= 0) {
+            nextLogNanos = now + LOG_NANOS;
+            logUnreadParts();
         }
     }
 
-    private void sayWhatIsNotRead() {
+    private void logUnreadParts() {
         Map<String, String> standing = telemetry.alarms().standing();
         for (Alarm alarm : List.of(Alarm.KAFKA_TOPIC_MISSING, Alarm.KAFKA_PARTITION_UNREADABLE,
                 Alarm.KAFKA_PARTITION_UNPLACED, Alarm.KAFKA_PARTITION_STALLED)) {
@@ -125,7 +125,7 @@ final class BrokerHealthChecker {
         }
         Set<String> names = missing.stream().flatMap(rule -> rule.topic().stream()).collect(Collectors.toSet());
         Set<String> hidden = client.hidden(names)
-                .completeOnTimeout(Set.of(), LOOK_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .completeOnTimeout(Set.of(), CHECK_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         if (there.isEmpty()) {
             throw new KafkaFailure(
@@ -148,15 +148,15 @@ final class BrokerHealthChecker {
 
     void failed(KafkaFailure e, long now) {
         // Not every poll of a client that the group refuses fails. The trouble is over when no poll has failed for
-        // [#LOOK_NANOS].
-        nextLookNanos = now + LOOK_NANOS;
+        // [#CHECK_NANOS].
+        nextCheckNanos = now + CHECK_NANOS;
         failure = e.getMessage();
         telemetry.alarms()
                 .raise(Alarm.KAFKA_UNREACHABLE,
                         "Kafka cannot be read: " + e.getMessage() + "; the other sources keep working;"
                                 + " see docs/kafka.md");
-        if (now - nextSayNanos >= 0) {
-            nextSayNanos = now + SAY_NANOS;
+        if (now - nextLogNanos >= 0) {
+            nextLogNanos = now + LOG_NANOS;
             LOG.log(Level.WARNING, "Kafka cannot be read: {0}", e.getMessage());
         }
     }

@@ -35,22 +35,22 @@ final class DamagedKafkaBatchRefetcher {
         DamagedKafkaBatchEndFinder damaged = reader.damagedBatch();
         if (damaged != null) {
             damaged.damaged(batch);
-            goOn(reader, damaged);
+            probeNext(reader, damaged);
         } else if (reader.damaged() < MAX_TRIES) {
             partitions.unreadable(reader, why);
         } else if (reader.rule().stopsOnError()) {
             partitions.stop(reader, reader.next(), "damaged at the broker: " + why);
         } else {
-            goPast(reader, batch, why);
+            skip(reader, batch, why);
         }
     }
 
-    private void goPast(PartitionReadState reader, long batch, String why) {
+    private void skip(PartitionReadState reader, long batch, String why) {
         try {
             Range range = requireNonNull(client.ranges(List.of(reader.partition())).get(reader.partition()));
             DamagedKafkaBatchEndFinder damaged = new DamagedKafkaBatchEndFinder(batch, why, reader.next(), range.end());
             reader.search(damaged);
-            goOn(reader, damaged);
+            probeNext(reader, damaged);
         } catch (KafkaFailure e) {
             partitions.unreadable(reader, e.getMessage());
         }
@@ -59,13 +59,13 @@ final class DamagedKafkaBatchRefetcher {
     /// Notes that a record has come.
     ///
     /// @return whether the record only helps to find the end of a damaged batch, and is read again later
-    boolean hear(PartitionReadState reader) {
+    boolean onRecord(PartitionReadState reader) {
         DamagedKafkaBatchEndFinder damaged = reader.damagedBatch();
         if (damaged == null) {
             return false;
         }
         damaged.isBehind();
-        goOn(reader, damaged);
+        probeNext(reader, damaged);
         return true;
     }
 
@@ -74,12 +74,12 @@ final class DamagedKafkaBatchRefetcher {
         long now = clocks.monotonicNanos();
         for (PartitionReadState reader : partitions.all()) {
             if (reader.damagedBatch() != null && !reader.paused() && now - reader.resumedNanos() >= SILENCE_NANOS) {
-                hear(reader);
+                onRecord(reader);
             }
         }
     }
 
-    private void goOn(PartitionReadState reader, DamagedKafkaBatchEndFinder damaged) {
+    private void probeNext(PartitionReadState reader, DamagedKafkaBatchEndFinder damaged) {
         if (damaged.isFound()) {
             reader.lose(damaged);
             partitions.readable(reader.partition());

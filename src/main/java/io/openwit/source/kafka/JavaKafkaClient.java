@@ -336,16 +336,16 @@ final class JavaKafkaClient implements KafkaClient {
 
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-            tell(partitions, false);
+            revoke(partitions, false);
         }
 
         @Override
         public void onPartitionsLost(Collection<TopicPartition> partitions) {
             isMember = false;
-            tell(partitions, true);
+            revoke(partitions, true);
         }
 
-        private void tell(Collection<TopicPartition> partitions, boolean lost) {
+        private void revoke(Collection<TopicPartition> partitions, boolean lost) {
             Receiver to = receiver;
             if (to != null) {
                 to.revoked(partitions.stream().map(JavaKafkaClient::own).toList(), lost);

@@ -47,14 +47,14 @@ public final class KafkaSettings {
     public static final ConfigKey<List<Map<String, String>>> KAFKA_TOPICS = SECTION.key(
             "ingestion.kafka.topics", TOPICS, List.of(),
             "topics to read: names, or {pattern, format, signal, tenant, service, from_header, on_error}; format is"
-                    + " otlp_proto, otlp_json, ndjson or text; on_error is dead_letter or stop");
+                    + " otlp_proto, otlp_json, ndjson, text or multiline; on_error is dead_letter or stop");
     public static final ConfigKey<KafkaClientOpener> KAFKA_CLIENT = SECTION.key(
             "ingestion.kafka.client", choice(KafkaClientOpener.class), KafkaClientOpener.AUTO,
             "librdkafka, java, or auto: librdkafka if its library is installed, otherwise java");
     public static final ConfigKey<OffsetReset> KAFKA_OFFSET_RESET = SECTION.key(
             "ingestion.kafka.auto_offset_reset", choice(OffsetReset.class), OffsetReset.EARLIEST,
-            "earliest or latest: where to start if the group has no committed offset, or if the record at that offset"
-                    + " is gone");
+            "earliest or latest: where to start in a topic that the group has never read, or if the record at its"
+                    + " offset is gone");
     public static final ConfigKey<String> KAFKA_PROPERTIES = SECTION.key(
             "ingestion.kafka.properties.<name>", secret(TEXT), "",
             "further settings of the Kafka client by librdkafka's names, such as {security.protocol: SASL_SSL}; their"

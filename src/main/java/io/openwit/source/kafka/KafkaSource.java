@@ -143,13 +143,13 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             rejectedRecords.keep();
             damagedBatches.step();
             startOffsets.place(partitions::begin);
-            commits.look(now);
+            commits.check(now);
             if (commits.isDue(now)) {
-                commits.tell(partitions.all(), false);
-                partitions.lookAtUnreadable();
+                commits.commit(partitions.all(), false);
+                partitions.clearReadableAlarms();
             }
-            recreatedTopics.look(now);
-            brokers.look(now);
+            recreatedTopics.check(now);
+            brokers.check(now);
         } catch (KafkaFailure e) {
             brokers.failed(e, now);
             return false;
@@ -227,7 +227,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private void showStatus(long now) {
         if (now - nextStatusNanos >= 0) {
             nextStatusNanos = now + STATUS_NANOS;
-            watch.look(now);
+            watch.check(now);
             List<PartitionStatus> all = new ArrayList<>(startOffsets.statuses());
             partitions.all().forEach(reader -> all.add(reader.status(watch.end(reader.partition()))));
             String failure = brokers.failure() == null ? partitions.failure() : brokers.failure();
@@ -247,8 +247,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             return; // the record is read again when the partition resumes
         }
         current = reader;
-        brokers.heard();
-        if (damagedBatches.hear(reader)) {
+        brokers.onRecord();
+        if (damagedBatches.onRecord(reader)) {
             return;
         }
         if (record.offset() < reader.position()) {
@@ -313,7 +313,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             return;
         }
         try {
-            commits.tell(readers, true);
+            commits.commit(readers, true);
         } catch (KafkaFailure e) {
             LOG.log(
                     Level.WARNING,
@@ -322,6 +322,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         } catch (Invariant.Broken e) {
             broken = e;
         }
+        commits.postpone();
     }
 
     @Override
@@ -389,7 +390,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private void commitLast(long endNanos) throws KafkaFailure {
         while (true) {
             try {
-                commits.tell(partitions.all(), true);
+                commits.commit(partitions.all(), true);
                 return;
             } catch (KafkaFailure e) {
                 if (!e.isRebalance() || clocks.monotonicNanos() - endNanos >= 0) {

@@ -34,7 +34,12 @@ final class LibrdkafkaClient implements KafkaClient {
 
     private static final int QUIET_MILLIS = 50;
 
-    /// Limits [#hearGroup]. It is more than the number of records that the library fetches ahead
+    /// A periodic commit waits so long in [#awaitJoin]. After so many skipped ones, the coordinator counts as slow.
+    private static final int JOIN_WAIT_MILLIS = 500;
+
+    private static final int MAX_SKIPPED_COMMITS = 50;
+
+    /// Limits [#drainQueue]. It is more than the number of records that the library fetches ahead
     /// (`queued.min.messages`).
     private static final int MAX_LAST_POLLS = 1_000_000;
 
@@ -57,11 +62,12 @@ final class LibrdkafkaClient implements KafkaClient {
     /// Receiver of the current or last poll. Rebalances and commits during [#close] are reported to it, too.
     private @Nullable Receiver receiver;
 
-    /// Whether a rebalance came since [#hearGroup] polled last.
+    /// Whether a rebalance came since [#drainQueue] polled last.
     private boolean rebalanced;
 
     private boolean isMember;
     private boolean mustRejoin;
+    private int skippedCommits;
 
     /// Why the group refuses this member; empty if it does not. The library reports it only once.
     private String refusal = "";
@@ -347,8 +353,26 @@ final class LibrdkafkaClient implements KafkaClient {
 
     @Override
     public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
+        if (!awaitJoin(progress.keySet(), wait ? ANSWER_LIMIT_MILLIS : JOIN_WAIT_MILLIS) && !wait
+                && ++skippedCommits <= MAX_SKIPPED_COMMITS) {
+            return; // the source repeats a commit until it is confirmed
+        }
+        skippedCommits = 0;
         try (LibrdkafkaPartitionList list = new LibrdkafkaPartitionList(library, progress.keySet(), progress::get)) {
             check((int) library.commit.call(client, list.handle, wait ? 0 : 1), "commit");
+        }
+    }
+
+    /// Waits while the library joins the group, which it does without notice. A commit would queue behind the join with
+    /// the old generation. The library would then give up all partitions, and their next owner would read the
+    /// uncommitted records again. A query for offsets queues in the same way, but does no harm.
+    ///
+    /// Source: `rd_kafka_cgrp_op_handle_OffsetCommit`.
+    ///
+    /// @return whether the group's coordinator has answered within the limit
+    private boolean awaitJoin(Set<KafkaPartition> partitions, int limitMillis) {
+        try (LibrdkafkaPartitionList list = list(partitions.stream().limit(1).toList(), Librdkafka.OFFSET_INVALID)) {
+            return (int) library.committed.call(client, list.handle, limitMillis) != Librdkafka.TIMED_OUT;
         }
     }
 
@@ -506,7 +530,7 @@ final class LibrdkafkaClient implements KafkaClient {
     public void close() {
         queries.close();
         fetcher.close();
-        hearGroup();
+        drainQueue();
         if (KafkaClientOpener.hasOwnInstanceId(properties) && end == null) {
             leaveGroup();
         }
@@ -519,11 +543,11 @@ final class LibrdkafkaClient implements KafkaClient {
     /// `rd_kafka_cgrp_leave_maybe`.
     private void leaveGroup() {
         library.unsubscribe.call(client);
-        hearGroup();
+        drainQueue();
     }
 
     /// Drops the fetched records and serves rebalances, until neither has come for [#QUIET_MILLIS].
-    private void hearGroup() {
+    private void drainQueue() {
         for (int polls = 0; polls < MAX_LAST_POLLS; polls++) {
             rebalanced = false;
             if (message.next(client, QUIET_MILLIS)) {

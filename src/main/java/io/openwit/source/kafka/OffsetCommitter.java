@@ -20,6 +20,8 @@ final class OffsetCommitter {
     /// If the broker confirms nothing for this long, an alarm is raised.
     private static final long CONFIRM_LIMIT_NANOS = 60_000_000_000L;
 
+    private static final long REJOIN_NANOS = 1_000_000_000L;
+
     private final KafkaClient client;
     private final Duration interval;
     private final Clocks clocks;
@@ -27,7 +29,7 @@ final class OffsetCommitter {
     private long nextNanos;
 
     /// When the oldest unconfirmed commit was sent. Valid only while [#awaited].
-    private long toldNanos;
+    private long sentNanos;
 
     private boolean awaited;
 
@@ -55,11 +57,17 @@ final class OffsetCommitter {
         return true;
     }
 
+    /// Puts off the next commit, because a member joins its group again after it has given up partitions. A commit
+    /// must not cross that join.
+    void postpone() {
+        nextNanos += Math.max(0, clocks.monotonicNanos() + REJOIN_NANOS - nextNanos);
+    }
+
     /// Commits the progress that the broker has not confirmed yet.
     ///
     /// @param wait whether to return only when the broker has confirmed it
     /// @throws Invariant.Broken a partition's progress fails [PartitionReadState#checkCommit], and is not sent
-    void tell(Collection<PartitionReadState> readers, boolean wait) throws KafkaFailure {
+    void commit(Collection<PartitionReadState> readers, boolean wait) throws KafkaFailure {
         Map<PartitionReadState, CommittedPartitionProgress> together = new HashMap<>();
         int chars = 0;
         for (PartitionReadState reader : readers) {
@@ -70,7 +78,7 @@ final class OffsetCommitter {
             reader.checkCommit(progress);
             int its = PARTITION_CHARS + progress.behind().length();
             if (chars + its > MAX_CHARS) {
-                commit(together, wait);
+                send(together, wait);
                 together.clear();
                 chars = 0;
             }
@@ -78,16 +86,16 @@ final class OffsetCommitter {
             chars += its;
         }
         if (!together.isEmpty()) {
-            commit(together, wait);
+            send(together, wait);
         } else if (!wait) {
             answered(); // the partitions of the awaited commit have been revoked
         }
     }
 
-    private void commit(Map<PartitionReadState, CommittedPartitionProgress> readers, boolean wait) throws KafkaFailure {
+    private void send(Map<PartitionReadState, CommittedPartitionProgress> readers, boolean wait) throws KafkaFailure {
         if (!awaited) {
             awaited = true;
-            toldNanos = clocks.monotonicNanos();
+            sentNanos = clocks.monotonicNanos();
         }
         Map<KafkaPartition, CommittedPartitionProgress> news = new HashMap<>();
         readers.forEach((reader, progress) -> news.put(reader.partition(), progress));
@@ -99,7 +107,7 @@ final class OffsetCommitter {
             }
             brief = true;
             readers.replaceAll((_, progress) -> progress.alone());
-            commit(readers, wait);
+            send(readers, wait);
             return;
         }
         if (wait) {
@@ -111,7 +119,7 @@ final class OffsetCommitter {
     void confirmed(PartitionReadState reader, CommittedPartitionProgress progress) {
         reader.committed(progress);
         if (awaited) {
-            telemetry.metrics().kafkaCommitSeconds.observe((clocks.monotonicNanos() - toldNanos) / 1e9);
+            telemetry.metrics().kafkaCommitSeconds.observe((clocks.monotonicNanos() - sentNanos) / 1e9);
             answered();
         }
     }
@@ -127,8 +135,8 @@ final class OffsetCommitter {
     }
 
     /// Raises the alarm when nothing has been confirmed for too long.
-    void look(long now) {
-        if (awaited && now - toldNanos >= CONFIRM_LIMIT_NANOS) {
+    void check(long now) {
+        if (awaited && now - sentNanos >= CONFIRM_LIMIT_NANOS) {
             telemetry.alarms().raise(Alarm.KAFKA_COMMITS_FAIL,
                     "Kafka has confirmed no offset for a minute or longer: " + failure
                             + "; records are still read, but a restart reads them again");

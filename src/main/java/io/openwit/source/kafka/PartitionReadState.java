@@ -34,7 +34,7 @@ final class PartitionReadState {
     private final TopicMapping.@Nullable Stream stream;
 
     /// How often our own code has failed on a record, by its offset.
-    private final Map<Long, Integer> mistakes = new HashMap<>();
+    private final Map<Long, Integer> errors = new HashMap<>();
 
     /// The offsets that the [RejectedRecordWriter] holds, whose limit bounds their number. With [#runs], they give
     /// [#checkCommit] an account beside [#offsets].
@@ -158,7 +158,7 @@ final class PartitionReadState {
     /// Continues at `to`, because no record before it can be read again.
     private void pass(long to) {
         offsets.pass(position, to);
-        mistakes.keySet().removeIf(each -> each >= position && each < to);
+        errors.keySet().removeIf(each -> each >= position && each < to);
         position = to;
     }
 
@@ -191,8 +191,8 @@ final class PartitionReadState {
     }
 
     void settled(long offset) {
-        if (!mistakes.isEmpty()) {
-            mistakes.remove(offset);
+        if (!errors.isEmpty()) {
+            errors.remove(offset);
         }
         offsets.set(offset, State.SETTLED);
     }
@@ -226,12 +226,12 @@ final class PartitionReadState {
     ///
     /// @return how often it has failed
     int failed(long offset) {
-        return mistakes.merge(offset, 1, Integer::sum);
+        return errors.merge(offset, 1, Integer::sum);
     }
 
     /// Whether our own code has failed on the record before.
     boolean hasFailed(long offset) {
-        return !mistakes.isEmpty() && mistakes.containsKey(offset);
+        return !errors.isEmpty() && errors.containsKey(offset);
     }
 
     /// Notes that the record has to be read again.

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// does not tell consumers about this. They would go on at the old offset, in the middle of other records. Not
 /// thread-safe.
 final class RecreatedTopicWatch {
-    private static final long LOOK_NANOS = 5_000_000_000L;
+    private static final long CHECK_NANOS = 5_000_000_000L;
 
     private final KafkaClient client;
     private final AssignedPartitions partitions;
@@ -73,13 +73,13 @@ final class RecreatedTopicWatch {
     /// Asks for the ids from time to time, and handles the answers.
     ///
     /// @throws KafkaFailure the new offset cannot be committed; it is committed when the partition is read again
-    void look(long now) throws KafkaFailure {
+    void check(long now) throws KafkaFailure {
         if (answer == null && now - nextNanos >= 0) {
             ask(now);
         } else if (answer != null && answer.isDone()) {
             Map<String, TopicId> theirs = answer.join();
             answer = null;
-            hear(theirs);
+            compareIds(theirs);
         }
     }
 
@@ -94,7 +94,7 @@ final class RecreatedTopicWatch {
         if (topics.isEmpty()) {
             return;
         }
-        nextNanos = now + LOOK_NANOS;
+        nextNanos = now + CHECK_NANOS;
         readAnew.addAll(startOffsets.takeReadAnew());
         readAnewBefore = Set.copyOf(readAnew);
         asked = new HashMap<>();
@@ -102,7 +102,7 @@ final class RecreatedTopicWatch {
         answer = client.topicIds(topics);
     }
 
-    private void hear(Map<String, TopicId> theirs) throws KafkaFailure {
+    private void compareIds(Map<String, TopicId> theirs) throws KafkaFailure {
         readAnew.addAll(startOffsets.takeReadAnew());
         compareWithLastRun(theirs);
         Map<KafkaPartition, CommittedPartitionProgress> restarted = new HashMap<>();

@@ -61,7 +61,7 @@ final class StalledPartitionWatch {
     /// The pending survey; null if there is none.
     private @Nullable CompletableFuture<BrokerTopicMetadata> answer;
 
-    /// Whether the source has waited for room since the last look.
+    /// Whether the source has waited for room since the last check.
     private boolean isSaturated;
 
     /// The partitions that have had no member in any survey since this node joined its group; null before the first.
@@ -74,10 +74,10 @@ final class StalledPartitionWatch {
         /// When the partition was last known to be read.
         private long readNanos;
 
-        /// The state in which the partition was read at the last look; null before it has begun.
+        /// The state in which the partition was read at the last check; null before it has begun.
         private @Nullable PartitionReadState reader;
 
-        /// The first unsettled record at the last look.
+        /// The first unsettled record at the last check.
         private long next = -1;
 
         /// The end that the last fetch gave; negative if there is none, or if it has expired.
@@ -122,7 +122,7 @@ final class StalledPartitionWatch {
     }
 
     /// Updates the lag and the alarm. Call this about once a second, also while the client fails.
-    void look(long now) {
+    void check(long now) {
         updateSurvey(now);
         Set<KafkaPartition> wanted = new HashSet<>(assigned);
         wanted.addAll(metadata.unassigned());

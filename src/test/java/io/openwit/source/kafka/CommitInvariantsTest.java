@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Makes the mistakes that [PartitionReadState#checkCommit] exists for, and checks that none of them reaches the
+/// Makes the errors that [PartitionReadState#checkCommit] exists for, and checks that none of them reaches the
 /// brokers.
 class CommitInvariantsTest {
     private static final KafkaPartition PARTITION = new KafkaPartition("otlp_logs", 0);
@@ -115,7 +115,7 @@ class CommitInvariantsTest {
     }
 
     private void commit() throws KafkaFailure {
-        new OffsetCommitter(client, Duration.ZERO, fixture.clocks, fixture.telemetry).tell(List.of(reader), true);
+        new OffsetCommitter(client, Duration.ZERO, fixture.clocks, fixture.telemetry).commit(List.of(reader), true);
     }
 
     private static void settleTooEarly(PartitionReadState reader, long offset) {
@@ -146,7 +146,7 @@ class CommitInvariantsTest {
         return source;
     }
 
-    /// No input can cause the mistakes, so the tests reach into the source.
+    /// No input can cause the errors, so the tests reach into the source.
     private static PartitionReadState readerOf(KafkaSource source) throws ReflectiveOperationException {
         Field partitions = KafkaSource.class.getDeclaredField("partitions");
         partitions.setAccessible(true);

@@ -270,7 +270,7 @@ abstract class KafkaSourceTest {
             standsAt = System.nanoTime();
         }
 
-        private void goOn() {
+        private void probeNext() {
             standsAt = 0;
         }
 
@@ -619,6 +619,123 @@ abstract class KafkaSourceTest {
         assertThat(committed(0)).isLessThanOrEqualTo(0);
         slow.countDown();
         await().atMost(LIMIT).until(() -> committed(0) == LARGE_RECORDS);
+    }
+
+    /// The node is slow, and throttles its first batches.
+    @Test
+    @Tag(EACH_CLIENT)
+    void aBacklogIsReadOnceAndInRunsAndEachPartitionGetsItsTurn() throws Exception {
+        format = KafkaPayloadFormat.TEXT;
+        int records = 8_000;
+        broker.create(topic, 3);
+        for (int partition = 0; partition < 3; partition++) {
+            broker.send(topic, partition, Collections.nCopies(records, "x".repeat(2_000).getBytes(UTF_8)));
+        }
+        List<Integer> read = Collections.synchronizedList(new ArrayList<>());
+        around = inner -> new TroubledClient(inner) {
+            @Override
+            void reading(KafkaRecord record) {
+                read.add(record.partition().number());
+            }
+        };
+        server.node = batch -> server.batches.size() < 5
+                ? new Outcome.Throttled(false, Duration.ofMillis(1), "busy")
+                : new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+
+        run();
+
+        await().atMost(LIMIT).until(() -> committed(0) + committed(1) + committed(2) == 3 * records);
+        assertThat(read.size()).isEqualTo(3 * records);
+        assertThat(Set.copyOf(read.subList(0, records))).containsOnly(0, 1, 2);
+        assertThat(server.parts()).isLessThan(records / 4);
+    }
+
+    @Test
+    void aThrottledBacklogOfManyPartitionsHoldsUpNoOtherTenant() throws Exception {
+        fromHeader = true;
+        partsOfARecord = 3;
+        int slowPartitions = 24;
+        broker.create(topic, slowPartitions + 1);
+        server.quotas = Map.of(new TenantId("slow"), new Quota(1, Quota.UNLIMITED, 1, Quota.UNLIMITED));
+        try (KafkaProducer<byte[], byte[]> producer = broker.producer("lz4")) {
+            for (int i = 0; i < 2 * slowPartitions; i++) {
+                producer.send(new ProducerRecord<>(topic, i / 2, null, null, LARGE_RECORD,
+                        List.of(new RecordHeader("tenant", "slow".getBytes(UTF_8)))));
+            }
+        }
+        run();
+        await().atMost(LIMIT)
+                .until(() -> server.telemetry.metrics().kafkaPauses.labelValues(topic).get() >= slowPartitions);
+
+        sendLargeRecords(slowPartitions, "fast");
+
+        await().atMost(LIMIT).until(() -> committed(slowPartitions) == LARGE_RECORDS);
+        assertThat(server.telemetry.metrics().kafkaHeldBytes.get()).isLessThan(MAX_BYTES * 1.25);
+    }
+
+    @Test
+    @Tag(EACH_CLIENT)
+    void aPartitionMovesOnlyWhenItsRecordsInFlightAreCommitted() throws Exception {
+        properties = Map.of("max.poll.interval.ms", "60000");
+        broker.create(topic, 2);
+        sendToEach(2);
+        CountDownLatch revoking = new CountDownLatch(1);
+        around = inner -> new TroubledClient(inner) {
+            @Override
+            void revoking() {
+                revoking.countDown();
+            }
+        };
+        server.node = batch -> {
+            Uninterruptibles.awaitUninterruptibly(revoking);
+            LockSupport.parkNanos(200_000_000); // a source that does not wait has committed by then
+            return new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+        };
+        run();
+        await().atMost(LIMIT).until(() -> server.rows() == 2);
+
+        run();
+
+        await().atMost(LIMIT).until(() -> committed(0) + committed(1) == 2);
+        assertThat(server.rows()).isEqualTo(2);
+    }
+
+    @Test
+    @Tag(EACH_CLIENT)
+    void latestSkipsTheHistoryOfATopicButNotTheBeginningOfItsNewPartitions() throws Exception {
+        fromEarliest = false;
+        broker.create(topic, 2);
+        sendToEach(2);
+        elsewhere = 2;
+        Running first = run();
+        await().atMost(LIMIT).until(() -> committed(0) == 1 && committed(1) == 1);
+        first.stop();
+        broker.admin().createPartitions(Map.of(topic, NewPartitions.increaseTo(4))).all().get();
+        sendToEach(4);
+
+        run();
+
+        await().atMost(LIMIT).until(() -> committed(0) + committed(1) + committed(2) + committed(3) == 6);
+        assertThat(server.rows()).isEqualTo(4);
+    }
+
+    /// The node throttles every third batch.
+    @Test
+    void thePointsOfAPartitionReachTheNodeInOrder() throws Exception {
+        String points = topic.replace("logs", "metrics");
+        broker.create(points, 1);
+        broker.send(points, 0, Collections.nCopies(120, SourceFixture.request(Signal.METRICS, 500)));
+        elsewhere = 500; // equal points have equal fingerprints
+        AtomicInteger batches = new AtomicInteger();
+        server.node = batch -> batches.getAndIncrement() % 3 == 0
+                ? new Outcome.Throttled(false, Duration.ofMillis(1), "busy")
+                : new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+
+        run();
+
+        await().atMost(LIMIT)
+                .until(() -> server.telemetry.metrics().kafkaRecords.labelValues(points, "accepted").get() == 120);
+        assertThat(server.records.stream().map(SourceRange::first)).isSorted();
     }
 
     /// Sends more than may be in flight.
@@ -1642,7 +1759,7 @@ abstract class KafkaSourceTest {
         await().atMost(LIMIT)
                 .until(() -> server.telemetry.alarms().standing().containsKey("kafka-partition-unreadable"));
         broker.damage(topic, 0, 0);
-        time.goOn();
+        time.probeNext();
 
         await().atMost(LIMIT).until(() -> committed(0) == 1);
         assertThat(server.rows()).isEqualTo(1);
@@ -1766,7 +1883,7 @@ abstract class KafkaSourceTest {
         assertThat(server.rows()).isEqualTo(1);
     }
 
-    /// The node has no room for the first record. Before the record is read again, compaction replaces it by a later
+    /// The gateway fails on the first record. Before the record is read again, compaction replaces it by a later
     /// one with the same key.
     @Test
     void aWaitingRecordThatCompactionRemovesHoldsUpNoCommit() throws Exception {
@@ -1775,7 +1892,9 @@ abstract class KafkaSourceTest {
                         "cleanup.policy", "compact", "segment.ms", "100", "min.cleanable.dirty.ratio", "0"))))
                 .all()
                 .get();
-        server.node = _ -> new Outcome.Throttled(false, Duration.ofMillis(1), "busy");
+        server.reading = () -> {
+            throw new IllegalStateException("a mistake of ours");
+        };
         int sent = 0;
         try (KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
             producer.send(new ProducerRecord<>(topic, 0, new byte[] {1}, SourceFixture.request(Signal.LOGS, 1))).get();
@@ -1790,7 +1909,7 @@ abstract class KafkaSourceTest {
             } while (oldest() == 0);
         }
         server.node = batch -> new Outcome.Accepted(batch.header().rows(), 0, 0, "");
-        time.goOn();
+        time.probeNext();
         long end = sent;
         elsewhere = sent;
 
@@ -1813,7 +1932,7 @@ abstract class KafkaSourceTest {
         other.stop();
         await().atMost(LIMIT).until(() -> partitionsByMember().equals(List.of(2)));
         server.node = batch -> new Outcome.Accepted(batch.header().rows(), 0, 0, "");
-        time.goOn();
+        time.probeNext();
 
         await().atMost(LIMIT).until(() -> committed(0) == 1 && committed(1) == 1);
     }
@@ -2090,7 +2209,7 @@ abstract class KafkaSourceTest {
                 .get();
         server.node = batch -> new Outcome.Accepted(batch.header().rows(), 0, 0, "");
         server.reading = () -> {};
-        time.goOn();
+        time.probeNext();
         await().atMost(LIMIT).until(() -> committed(0) == 5);
     }
 }

@@ -44,7 +44,7 @@ class OffsetCommitterTest {
     void aCommitThatFailsErasesNothingOfWhatIsSettled() throws KafkaFailure {
         PartitionReadState reader = heldUp(0, 5);
         commits.failed(new KafkaFailure("the group is changing"));
-        commits.tell(List.of(reader), true);
+        commits.commit(List.of(reader), true);
 
         assertThat(client.committed.get(reader.partition()).settled().cardinality()).isEqualTo(5);
     }
@@ -53,7 +53,7 @@ class OffsetCommitterTest {
     void brokersThatKeepNoSuchTextAreToldTheOffsetAtOnce() throws KafkaFailure {
         client.maxChars = 0;
         PartitionReadState reader = heldUp(0, 5);
-        commits.tell(List.of(reader), true);
+        commits.commit(List.of(reader), true);
 
         assertThat(client.committed).containsEntry(reader.partition(), new CommittedPartitionProgress(0, ""));
         assertThat(reader.committed()).isEqualTo(new CommittedPartitionProgress(0, ""));
@@ -67,13 +67,13 @@ class OffsetCommitterTest {
         for (int i = 0; i < 300; i++) {
             readers.add(heldUp(i, CommittedPartitionProgress.MAX_BEHIND - 1));
         }
-        commits.tell(readers, true);
+        commits.commit(readers, true);
 
         assertThat(client.committed).hasSize(300);
         assertThat(client.told).hasSizeBetween(2, 4).allSatisfy(
                 commit -> assertThat(commit.values().stream().mapToInt(each -> each.behind().length()).sum())
                         .isLessThan(600_000));
-        commits.tell(readers, true);
+        commits.commit(readers, true);
         assertThat(client.told).as("what is known is not told again").hasSizeLessThan(5);
     }
 }

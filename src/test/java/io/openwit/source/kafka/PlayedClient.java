@@ -26,8 +26,6 @@ class PlayedClient implements KafkaClient {
 
     BrokerTopicMetadata survey = BrokerTopicMetadata.NONE;
     boolean isMember = true;
-    int partitions = 1;
-    int rejoins;
 
     /// Maximum length of a commit's metadata; a longer text is refused.
     int maxChars = Integer.MAX_VALUE;
@@ -63,13 +61,11 @@ class PlayedClient implements KafkaClient {
     }
 
     @Override
-    public void rejoin() {
-        rejoins++;
-    }
+    public void rejoin() {}
 
     @Override
     public int partitionCount(String topic) {
-        return partitions;
+        return 1;
     }
 
     @Override

@@ -71,8 +71,8 @@ class RecreatedTopicWatchTest {
     private void say(String cluster, String id) throws KafkaFailure {
         client.ids.put(PARTITION.topic(), new TopicId(cluster, id));
         now += 10_000_000_000L;
-        topics.look(now);
-        topics.look(now);
+        topics.check(now);
+        topics.check(now);
     }
 
     private long toRead() {
@@ -155,13 +155,13 @@ class RecreatedTopicWatchTest {
         for (String id : List.of("one", "other")) { // The first broker has outdated metadata.
             client.ids.put(PARTITION.topic(), new TopicId("cluster", id));
             now += 10_000_000_000L;
-            topics.look(now);
+            topics.check(now);
             if (id.equals("one")) {
                 client.range = new Range(0, 50);
                 place();
                 partitions.all().forEach(reader -> reader.inFlight(0));
             }
-            topics.look(now);
+            topics.check(now);
         }
 
         assertThat(toRead()).isEqualTo(1);

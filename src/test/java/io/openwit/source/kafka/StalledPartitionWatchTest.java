@@ -111,6 +111,18 @@ class StalledPartitionWatchTest {
     }
 
     @Test
+    void aPartitionThatWaitsForItsTurnInABacklogIsBeingRead() {
+        brokersSay(Optional.of(LEADER), Map.of(OWN, 301L));
+
+        for (int second = 0; second < 100; second++) {
+            watch.saturated();
+            pass(1);
+        }
+
+        assertThat(alarm()).isNull();
+    }
+
+    @Test
     void aSurveyThatNeverEndsKeepsNoLagAlive() {
         hangs = true;
         pass(61);
@@ -183,11 +195,11 @@ class StalledPartitionWatchTest {
     void aMinuteOutsideTheGroupIsAFailure() throws KafkaFailure {
         BrokerHealthChecker brokers = new BrokerHealthChecker(client, List.of(RULE), source.clocks, source.telemetry);
         long left = now + TimeUnit.MINUTES.toNanos(5);
-        brokers.look(left);
+        brokers.check(left);
         client.isMember = false;
-        brokers.look(left + TimeUnit.SECONDS.toNanos(50));
+        brokers.check(left + TimeUnit.SECONDS.toNanos(50));
 
-        assertThatThrownBy(() -> brokers.look(left + TimeUnit.SECONDS.toNanos(60)))
+        assertThatThrownBy(() -> brokers.check(left + TimeUnit.SECONDS.toNanos(60)))
                 .hasMessageContaining("outside its consumer group");
     }
 
@@ -196,10 +208,10 @@ class StalledPartitionWatchTest {
         BrokerHealthChecker brokers = new BrokerHealthChecker(client, List.of(RULE), source.clocks, source.telemetry);
         client.isMember = false;
         topics = List.of();
-        assertThatThrownBy(() -> brokers.look(now + TimeUnit.SECONDS.toNanos(100))).isInstanceOf(KafkaFailure.class);
+        assertThatThrownBy(() -> brokers.check(now + TimeUnit.SECONDS.toNanos(100))).isInstanceOf(KafkaFailure.class);
 
         topics = List.of("lines");
-        brokers.look(now + TimeUnit.SECONDS.toNanos(110));
+        brokers.check(now + TimeUnit.SECONDS.toNanos(110));
 
         assertThat(brokers.failure()).isNull();
     }
@@ -230,7 +242,7 @@ class StalledPartitionWatchTest {
     private void pass(int seconds) {
         for (int i = 0; i < seconds; i++) {
             now += TimeUnit.SECONDS.toNanos(1);
-            watch.look(now);
+            watch.check(now);
         }
     }
 

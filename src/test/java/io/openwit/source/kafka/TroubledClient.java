@@ -62,6 +62,9 @@ class TroubledClient implements KafkaClient {
     @Override
     public void poll(Duration limit, Receiver to) throws KafkaFailure {
         inner.poll(limit, proxy(Receiver.class, to, (method, arguments) -> {
+            if (method.equals("revoked")) {
+                revoking();
+            }
             if (method.equals("reached")) {
                 reachedEnd();
             }
@@ -80,6 +83,9 @@ class TroubledClient implements KafkaClient {
 
     /// Called before the source learns that a partition has no further record.
     void reachedEnd() {}
+
+    /// Called before the source learns that it loses partitions.
+    void revoking() {}
 
     private static <T> T proxy(Class<T> type, T real, BiConsumer<String, Object[]> before) {
         return type

@@ -1,0 +1,230 @@
+package io.openwit.gateway;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.proto.resource.v1.Resource;
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchCopy;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Signal;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.BodyRejectedException;
+import io.openwit.gateway.limits.RequestBody;
+import io.openwit.guards.Effort;
+import io.openwit.simulation.SimulatedDisk;
+import io.openwit.source.SourceFixture;
+import io.openwit.wal.ManualClocks;
+import io.openwit.wal.WalConfig;
+import io.openwit.wal.ingest.IngestConfig;
+import io.openwit.wal.ingest.SteppedNode;
+import io.openwit.wire.columnar.OpenedRows;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// A gateway reads random stretches of a partition in random runs, again and again, while its ingest node loses power.
+/// The dedup windows in memory hold 64 fingerprints. The model reads each record as a request of its own.
+class RecordRunSimulationTest {
+    private static final int RECORDS = 400;
+    private static final long MILLIS = FakeClocks.START_NANOS / 1_000_000;
+    private static final IngestConfig CONFIG = new IngestConfig(
+            new WalConfig(Path.of("/data/wal"), new NodeId("n"), 256 << 10, 64 << 20, 0, true, Duration.ofHours(1), 0),
+            true, Map.of(), Duration.ofMinutes(5), 64, Duration.ofHours(1), 64, 16 << 20);
+
+    private final GatewayFixture at = new GatewayFixture();
+    private final ManualClocks clocks = new ManualClocks();
+
+    /// The rows that the model or the node was given, by their fingerprints.
+    private final Map<Long, String> rows = new ConcurrentHashMap<>();
+
+    private final AtomicLong storedRows = new AtomicLong();
+    private SimulatedDisk disk = new SimulatedDisk(1);
+    private SteppedNode node;
+
+    @AfterEach
+    void close() throws IOException {
+        at.close();
+        if (node != null) {
+            node.close();
+        }
+    }
+
+    static Stream<Arguments> cases() {
+        return IntStream.of(Effort.seeds(1, Effort.repeats(8, 100))).boxed().flatMap(seed -> Stream.of(
+                Arguments.of(seed, Signal.LOGS, RequestEncoding.NDJSON),
+                Arguments.of(seed, Signal.LOGS, RequestEncoding.TEXT),
+                Arguments.of(seed, Signal.LOGS, RequestEncoding.PROTOBUF),
+                Arguments.of(seed, Signal.TRACES, RequestEncoding.PROTOBUF)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("cases")
+    void aRecordHasTheSameVerdictAndIsStoredOnceInAnyRun(int seed, Signal signal, RequestEncoding encoding)
+            throws Exception {
+        Random random = new Random(seed);
+        restart(random);
+        for (String life : List.of("first", "created again")) {
+            List<byte[]> topic = IntStream.range(0, RECORDS)
+                    .mapToObj(offset -> encoding.isLines() ? lines(random, life) : otlp(random, signal, life, offset))
+                    .toList();
+            rows.clear();
+            at.routes = IngestNodeRoutes.lone("model", this::note);
+            List<String> verdicts = new ArrayList<>();
+            for (int offset = 0; offset < RECORDS; offset++) {
+                verdicts.addAll(read(signal, encoding, topic, offset, offset + 1));
+            }
+            Map<Long, String> expected = Map.copyOf(rows);
+            rows.clear();
+            storedRows.set(0);
+            at.routes = IngestNodeRoutes.lone("node", this::store);
+
+            for (int from = 0, kills = 0; from < RECORDS;) {
+                int to = Math.min(RECORDS, from + 1 + random.nextInt(60));
+                assertThat(read(signal, encoding, topic, from, to)).isEqualTo(verdicts.subList(from, to));
+                from = random.nextInt(4) == 0 && kills++ < 8 ? random.nextInt(to) : to;
+                if (from < to && random.nextBoolean()) {
+                    restart(random);
+                }
+            }
+
+            assertThat(rows).isEqualTo(expected).hasSizeGreaterThan(RECORDS / 2);
+            assertThat(storedRows).hasValue(expected.size());
+        }
+        at.assertBooksBalance();
+    }
+
+    @Test
+    void equalLinesAreSeparateEventsAndAreRecognisedForAnHour() throws Exception {
+        restart(new Random(1));
+        at.routes = IngestNodeRoutes.lone("node", this::store);
+        List<byte[]> topic = Collections.nCopies(200, "same\nsame".getBytes(UTF_8));
+
+        read(Signal.LOGS, RequestEncoding.TEXT, topic, 0, 200);
+        clocks.passSeconds(3_590);
+        read(Signal.LOGS, RequestEncoding.TEXT, topic, 0, 100);
+        assertThat(storedRows).hasValue(400);
+        assertThat(at.total("openwit_dedup_evicted_early")).isZero();
+
+        clocks.passSeconds(20);
+        read(Signal.LOGS, RequestEncoding.TEXT, topic, 100, 200);
+        assertThat(storedRows).hasValue(600);
+    }
+
+    /// The WAL of release 7fe71b54 has these fingerprints, so a record is recognised across an upgrade.
+    @Test
+    void theRowsOfARunHaveTheFingerprintsOfEarlierReleases() throws Exception {
+        at.routes = IngestNodeRoutes.lone("model", this::note);
+        String line = "{\"msg\":\"m\",\"service\":\"s\"}\n";
+
+        read(Signal.LOGS, RequestEncoding.NDJSON, Collections.nCopies(12, line.repeat(2).getBytes(UTF_8)), 0, 12);
+
+        assertThat(rows.keySet().stream().mapToLong(Long::longValue).sum()).isEqualTo(6008983194307071534L);
+    }
+
+    private static byte[] lines(Random random, String life) {
+        String line = "{\"msg\":\"%s ü%d\",\"service\":\"s%d\",\"host\":\"h%d\""
+                .formatted(life, random.nextInt(3), random.nextInt(3), random.nextInt(3));
+        return (switch (random.nextInt(40)) {
+            case 0 -> line;
+            case 1 -> "}" + life;
+            case 2 -> line + "}\n" + life;
+            case 3 -> line + ",\"time\":\"2200-01-01T00:00:00Z\"}\n" + line + "}";
+            case 4 -> "\1\2\3\4".repeat(50);
+            case 5 -> " ";
+            case 6, 7, 8 -> (line + "}\n").repeat(3);
+            default -> line + "}";
+        }).getBytes(UTF_8);
+    }
+
+    private static byte[] otlp(Random random, Signal signal, String life, int offset) {
+        int flaw = random.nextInt(40);
+        long nanos = flaw == 0 ? Long.MAX_VALUE : FakeClocks.START_NANOS;
+        Resource resource = DrawnRequest.resource(life + random.nextInt(4));
+        var logs = SourceFixture.logs(1).toBuilder();
+        var scope = logs.getResourceLogsBuilder(0).setResource(resource).getScopeLogsBuilder(0);
+        scope.getScopeBuilder().setName("scope" + random.nextInt(2));
+        scope.getLogRecordsBuilder(0).setTimeUnixNano(nanos);
+        var spans = SourceFixture.traces(1).toBuilder();
+        spans.getResourceSpansBuilder(0).setResource(resource).getScopeSpansBuilder(0).getSpansBuilder(0)
+                .setName("span " + offset).setStartTimeUnixNano(nanos).setEndTimeUnixNano(nanos);
+        byte[] value = ((signal == Signal.LOGS) == (flaw == 1) ? spans.build() : logs.build()).toByteArray();
+        return switch (flaw) {
+            case 2 -> Arrays.copyOf(value, value.length - 3);
+            case 3 -> com.google.common.primitives.Bytes.concat(value, new byte[] {'\n', 5});
+            default -> value;
+        };
+    }
+
+    /// @return for each record what became of it, and how many of its rows were rejected
+    private List<String> read(Signal signal, RequestEncoding encoding, List<byte[]> topic, int from, int to)
+            throws BodyRejectedException {
+        RecordRun run = at.gateway.newRun(GatewayFixture.ACME, "kafka");
+        try (RequestBody body = run.body()) {
+            for (int offset = from; offset < to; offset++) {
+                body.write(ByteBuffer.wrap(topic.get(offset)));
+                run.add(offset, MILLIS - offset);
+            }
+            PendingAnswer answer = at.gateway.submit(
+                    new ExportRequest(new Caller(GatewayFixture.ACME, "kafka", Set.of(signal)), signal, encoding, body,
+                            null, new SourceRange("topic", 3, from, to - 1), 0, false, "kafka"),
+                    run);
+            at.worker.hurry();
+            at.run();
+            Outcome ofRun = answer.outcome().join();
+            return IntStream.range(0, run.size()).mapToObj(record -> run.outcome(record, ofRun))
+                    .map(each -> each instanceof Accepted its ? "without " + its.rejected() : each.toString()).toList();
+        }
+    }
+
+    private Outcome note(Batch batch) {
+        BatchHeader header = batch.header();
+        try {
+            var opened = OpenedRows.of(header.signal(), BatchCopy.of(batch).rows());
+            for (int row = 0; row < header.rows(); row++) {
+                rows.put(header.fingerprintLow(row), Arrays.deepToString(opened.get(row).values().toArray()));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return new Accepted(header.rows(), 0, 0, "");
+    }
+
+    private synchronized Outcome store(Batch batch) {
+        note(batch);
+        SteppedNode.Call call = node.offer(batch);
+        while (node.stepKeeper() || call.outcome().isEmpty()) {
+            node.stepWriter();
+        }
+        Accepted accepted = (Accepted) call.outcome().orElseThrow();
+        storedRows.addAndGet(accepted.rows());
+        return accepted;
+    }
+
+    private synchronized void restart(Random random) throws IOException {
+        disk = disk.afterPowerCut(_ -> random.nextBoolean());
+        node = SteppedNode.open(CONFIG, disk, clocks, random, at.telemetry, () -> {});
+    }
+}
