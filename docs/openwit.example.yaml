@@ -63,11 +63,12 @@ ingestion:
     # the consumer group
     group_id: openwit
     # topics to read: names, or {pattern, format, signal, tenant, service, from_header, on_error}; format is otlp_proto,
-    # otlp_json, ndjson or text; on_error is dead_letter or stop
+    # otlp_json, ndjson, text or multiline; on_error is dead_letter or stop
     topics: []
     # librdkafka, java, or auto: librdkafka if its library is installed, otherwise java
     client: auto
-    # earliest or latest: where to start if the group has no committed offset, or if the record at that offset is gone
+    # earliest or latest: where to start in a topic that the group has never read, or if the record at its offset is
+    # gone
     auto_offset_reset: earliest
     # further settings of the Kafka client by librdkafka's names, such as {security.protocol: SASL_SSL}; their values
     # are never shown

@@ -247,7 +247,7 @@ final class RequestPartsBuilder implements OpenBatchProvider {
     /// Each row is recognised by itself, because the records may come again in other runs and pieces.
     private void keepRecords(OpenPart part, SourceRange records) {
         recordNames.nameRows(part.batch.columns(), part.rowsBefore, records, isAmbiguous());
-        part.batch.columns().keepSection(part.whole().content(), 0, 0);
+        part.batch.columns().keepRecords();
     }
 
     /// Points of different series may be equal in dead letters, which lack the values that rules hide.

@@ -95,7 +95,7 @@ public final class FollowerCursor {
 
     /// Moves the cursor to a batch that this follower has delivered. Within the segment that the cursor is reading, the
     /// frames before the batch are not read.
-    public void rewind(FrameBookmark mark) throws IOException {
+    public void rewind(Frame.Bookmark mark) throws IOException {
         cursor.move(mark);
     }
 

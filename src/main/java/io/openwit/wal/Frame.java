@@ -19,6 +19,13 @@ public final class Frame {
     private final WalGroupHeader group;
     private final int framesLeft;
 
+    /// The place of a frame, to which a follower can return without reading the frames before it in its group.
+    ///
+    /// @param position where the frame begins
+    /// @param group where its group begins
+    /// @param framesLeft in the group, with this frame
+    public record Bookmark(WalPosition position, WalPosition group, int framesLeft) {}
+
     /// @param framesLeft in the group, with this frame
     Frame(FrameCursor cursor, Segment segment, FrameHeader head, WalGroupHeader group, int framesLeft) {
         this.cursor = cursor;
@@ -34,9 +41,9 @@ public final class Frame {
         return new WalPosition(head.position());
     }
 
-    /// The place of this frame, to which [FollowerCursor#rewind(FrameBookmark)] returns.
-    public FrameBookmark bookmark() {
-        return new FrameBookmark(position(), new WalPosition(group.first()), framesLeft);
+    /// The place of this frame, to which [FollowerCursor#rewind(Bookmark)] returns.
+    public Bookmark bookmark() {
+        return new Bookmark(position(), new WalPosition(group.first()), framesLeft);
     }
 
     /// Position behind the frame. A follower advances to it when it has handled the frame.

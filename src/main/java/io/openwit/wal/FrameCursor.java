@@ -75,11 +75,11 @@ final class FrameCursor implements Closeable {
         move(newPosition, null);
     }
 
-    void move(FrameBookmark mark) throws IOException {
+    void move(Frame.Bookmark mark) throws IOException {
         move(mark.position().bytes(), mark);
     }
 
-    private void move(long newPosition, @Nullable FrameBookmark mark) throws IOException {
+    private void move(long newPosition, Frame.@Nullable Bookmark mark) throws IOException {
         FrameIterator in = iterator;
         Segment at = segment;
         long before = position;

@@ -49,7 +49,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// The dedup windows in memory hold 64 fingerprints. The model reads each record as a request of its own.
 class RecordRunSimulationTest {
     private static final int RECORDS = 400;
-    private static final long MILLIS = FakeClocks.START_NANOS / 1_000_000;
     private static final IngestConfig CONFIG = new IngestConfig(
             new WalConfig(Path.of("/data/wal"), new NodeId("n"), 256 << 10, 64 << 20, 0, true, Duration.ofHours(1), 0),
             true, Map.of(), Duration.ofMinutes(5), 64, Duration.ofHours(1), 64, 16 << 20);
@@ -63,6 +62,7 @@ class RecordRunSimulationTest {
     private final AtomicLong storedRows = new AtomicLong();
     private SimulatedDisk disk = new SimulatedDisk(1);
     private SteppedNode node;
+    private long firstMillis = FakeClocks.START_NANOS / 1_000_000;
 
     @AfterEach
     void close() throws IOException {
@@ -133,6 +133,37 @@ class RecordRunSimulationTest {
         assertThat(storedRows).hasValue(600);
     }
 
+    @Test
+    void equalLinesOfARecreatedTopicAreNewEvents() throws Exception {
+        restart(new Random(1));
+        at.routes = IngestNodeRoutes.lone("node", this::store);
+        List<byte[]> topic = Collections.nCopies(100, "same".getBytes(UTF_8));
+        read(Signal.LOGS, RequestEncoding.TEXT, topic, 0, 100);
+
+        firstMillis++;
+        read(Signal.LOGS, RequestEncoding.TEXT, topic, 0, 50);
+
+        assertThat(storedRows).hasValue(150);
+    }
+
+    @Test
+    void aLineThatAnEarlierReleaseHasStoredWithoutItsTimeIsRecognised() throws Exception {
+        restart(new Random(1));
+        List<byte[]> topic = Collections.nCopies(10, "same".getBytes(UTF_8));
+        at.routes = IngestNodeRoutes.lone("earlier", batch -> {
+            BatchHeader sealed = batch.header();
+            var earlier = new BatchHeader.Writer(Signal.LOGS, sealed.tenant(), 1, 1, sealed.sources());
+            earlier.row(sealed.fingerprintHigh(0), sealed.fingerprintLow(0), true).part(1, 2, 1, true);
+            return store(new Batch(earlier.finish(), batch.rows()));
+        });
+        read(Signal.LOGS, RequestEncoding.TEXT, topic, 4, 5);
+
+        at.routes = IngestNodeRoutes.lone("node", this::store);
+        read(Signal.LOGS, RequestEncoding.TEXT, topic, 0, 10);
+
+        assertThat(storedRows).hasValue(10);
+    }
+
     /// The WAL of release 7fe71b54 has these fingerprints, so a record is recognised across an upgrade.
     @Test
     void theRowsOfARunHaveTheFingerprintsOfEarlierReleases() throws Exception {
@@ -185,7 +216,7 @@ class RecordRunSimulationTest {
         try (RequestBody body = run.body()) {
             for (int offset = from; offset < to; offset++) {
                 body.write(ByteBuffer.wrap(topic.get(offset)));
-                run.add(offset, MILLIS - offset);
+                run.add(offset, firstMillis - offset);
             }
             PendingAnswer answer = at.gateway.submit(
                     new ExportRequest(new Caller(GatewayFixture.ACME, "kafka", Set.of(signal)), signal, encoding, body,

@@ -136,6 +136,7 @@ class KafkaLinesTest {
                 NodeProcess.start(directory, "standalone", reader("n1", "librdkafka", "format: ndjson"))) {
             awaitRead(lines);
 
+            System.out.println("peak memory: " + (node.peakBytes() >> 20) + " MiB");
             assertThat(node.peakBytes() >> 20).isLessThan(1_024);
         }
     }

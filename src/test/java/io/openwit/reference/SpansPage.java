@@ -15,7 +15,7 @@ final class SpansPage implements Page {
     private static final List<String> REQUEST = List.of(
             code(RequestTrace.SPAN),
             "gateway",
-            "From the arrival of a request or a Kafka record until its answer. Fails unless it is accepted.",
+            "From the arrival of a request or a run of records until its answer. Fails unless it is accepted.",
             "`source`, `tenant`, `signal`, `bytes`");
 
     @Override

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -258,6 +259,18 @@ public final class BatchHeader {
     /// Whether this part is a duplicate if the dedup window has an equal part.
     public boolean partMatches(int part) {
         return (bytes.getInt(partsAt + part * PART_BYTES + 20) & PART_MATCHES) != 0;
+    }
+
+    /// For each row from Kafka that has no time of its own: the time of its record, in nanoseconds since 1970. Only
+    /// that tells it from an equal row of a recreated topic. 0 for other rows, and from releases up to 0.7.0.
+    ///
+    /// Design note: it stands in the `high` of parts that do not match, which earlier releases ignore.
+    public long[] recordTimes() {
+        long[] times = new long[rows];
+        for (int part = 0, row = 0; part < parts; row += partRows(part++)) {
+            Arrays.fill(times, row, row + partRows(part), partMatches(part) ? 0 : partHigh(part));
+        }
+        return times;
     }
 
     public List<SourceRange> sources() {

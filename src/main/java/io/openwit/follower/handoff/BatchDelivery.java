@@ -5,7 +5,6 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.select.RowChoice;
 import io.openwit.wal.Frame;
-import io.openwit.wal.FrameBookmark;
 import io.openwit.wal.WalPosition;
 import java.util.BitSet;
 import java.util.Optional;
@@ -25,7 +24,7 @@ public abstract class BatchDelivery {
 
     public final TenantId tenant;
     public final Signal signal;
-    public final FrameBookmark bookmark;
+    public final Frame.Bookmark bookmark;
     public final WalPosition position;
     public final long arrivalNanos;
 

@@ -4,7 +4,6 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.handoff.select.RowChooser;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
-import io.openwit.wal.FrameBookmark;
 import io.openwit.wal.WalPosition;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,7 +33,7 @@ public final class HandoffBatchReader {
     private WalPosition readTo;
     private WalPosition cursor;
     private boolean caughtUp;
-    private @Nullable FrameBookmark putBack;
+    private Frame.@Nullable Bookmark putBack;
 
     HandoffBatchReader(FollowerCursor follower) {
         this.follower = follower;

@@ -89,7 +89,7 @@ final class FetchLimiter {
 
     /// Its limits are lower than those of [#isFull], because each resume costs a fetch.
     private boolean hasRoom(PartitionReadState reader) {
-        if (reader.isTooFar(reader.toRead() + CommittedPartitionProgress.MAX_BEHIND / 2) && reader.heldBytes() > 0) {
+        if (reader.isTooFar(reader.toRead())) {
             return false;
         }
         return bytes < maxBytes / 4 || bytes < maxBytes && !isThrottled(reader)

@@ -290,7 +290,8 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     private record Lent(KafkaPartition partition, ConsumerRecord<ByteBuffer, ByteBuffer> record)
-            implements KafkaRecord {
+            implements
+                KafkaRecord {
         @Override
         public long offset() {
             return record.offset();

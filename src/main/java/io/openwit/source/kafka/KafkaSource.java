@@ -310,6 +310,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         readers.forEach(startOffsets::left);
         LOG.log(Level.INFO, "partitions revoked: {0}", gone);
         if (lost) {
+            LOG.log(Level.WARNING, "partitions lost, so their uncommitted records are read again: {0}", gone);
             return;
         }
         try {

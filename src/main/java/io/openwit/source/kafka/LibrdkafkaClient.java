@@ -38,6 +38,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private static final int JOIN_WAIT_MILLIS = 500;
 
     private static final int MAX_SKIPPED_COMMITS = 50;
+    private static final int MAX_LEAVE_WAITS = 4;
 
     /// Limits [#drainQueue]. It is more than the number of records that the library fetches ahead
     /// (`queued.min.messages`).
@@ -353,8 +354,11 @@ final class LibrdkafkaClient implements KafkaClient {
 
     @Override
     public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
-        if (!awaitJoin(progress.keySet(), wait ? ANSWER_LIMIT_MILLIS : JOIN_WAIT_MILLIS) && !wait
-                && ++skippedCommits <= MAX_SKIPPED_COMMITS) {
+        if (wait && !awaitJoin(progress.keySet(), ANSWER_LIMIT_MILLIS)) {
+            throw new KafkaFailure("commit: the group's coordinator does not answer", null,
+                    KafkaFailure.Kind.REBALANCE);
+        }
+        if (!wait && !awaitJoin(progress.keySet(), JOIN_WAIT_MILLIS) && ++skippedCommits <= MAX_SKIPPED_COMMITS) {
             return; // the source repeats a commit until it is confirmed
         }
         skippedCommits = 0;
@@ -544,6 +548,11 @@ final class LibrdkafkaClient implements KafkaClient {
     private void leaveGroup() {
         library.unsubscribe.call(client);
         drainQueue();
+        // During a rebalance, the library puts this off until it has joined.
+        for (int waits = 0; waits < MAX_LEAVE_WAITS && !taken.isEmpty(); waits++) {
+            awaitJoin(taken, ANSWER_LIMIT_MILLIS);
+            drainQueue();
+        }
     }
 
     /// Drops the fetched records and serves rebalances, until neither has come for [#QUIET_MILLIS].

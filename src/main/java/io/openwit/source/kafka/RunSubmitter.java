@@ -18,6 +18,7 @@ import io.openwit.source.BodyReader;
 import io.openwit.source.RequestBodyCompression;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -103,11 +104,17 @@ final class RunSubmitter {
             add(reader, stream, record, headers, value, null);
             return;
         }
+        byte[] large; // the buffer may never have room for such a value twice
         try (RequestBody plain = gateway.newBodyDespiteQuota(stream.tenant(), KafkaSource.SOURCE)) {
             plain.write(value.duplicate());
             BodyReader.unpackValue(plain);
-            add(reader, stream, record, headers, ByteBuffer.wrap(plain.array(), 0, plain.length()), value);
+            if (plain.length() <= plain.maxReplaceableBytes() / 2) {
+                add(reader, stream, record, headers, ByteBuffer.wrap(plain.array(), 0, plain.length()), value);
+                return;
+            }
+            large = Arrays.copyOf(plain.array(), plain.length());
         }
+        add(reader, stream, record, headers, ByteBuffer.wrap(large), value);
     }
 
     private void add(PartitionReadState reader, TopicMapping.Stream stream, KafkaRecord record,
@@ -152,7 +159,7 @@ final class RunSubmitter {
         for (PartitionReadState reader : holders) {
             if (partitions.find(reader.partition()) != reader) {
                 evict(reader);
-            } else if (withOpen) {
+            } else if (withOpen && !reader.runs().isRefused()) {
                 reader.runs().queueOpen();
             }
             while (reader.runs().takeDue(now) instanceof FetchedRun run) {

@@ -242,7 +242,11 @@ final class StartOffsetChooser {
     private Map<KafkaPartition, CommittedPartitionProgress> skipHistory(String topic) throws KafkaFailure {
         List<KafkaPartition> all = IntStream.range(0, client.partitionCount(topic))
                 .mapToObj(number -> new KafkaPartition(topic, number)).toList();
-        // The ends come first, so that they are not behind a record that another member has begun to read.
+        Map<KafkaPartition, CommittedPartitionProgress> known = client.committed(all);
+        if (!known.isEmpty()) {
+            return known;
+        }
+        // Asks again after the ends, so that no end is behind a record that another member has begun to read.
         Map<KafkaPartition, Range> ranges = client.ranges(all);
         Map<KafkaPartition, CommittedPartitionProgress> offsets = new HashMap<>(client.committed(all));
         if (offsets.isEmpty()) {

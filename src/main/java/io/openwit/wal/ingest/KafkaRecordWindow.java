@@ -34,6 +34,9 @@ final class KafkaRecordWindow {
     /// A hash table of the batch that is being checked: the number of a row plus 1, or 0. Its length is a power of two.
     private int[] slots = {};
 
+    /// The [BatchHeader#recordTimes] of that batch.
+    private long[] times = {};
+
     private long logAgeNanos;
     private long expiredNanos;
 
@@ -72,9 +75,10 @@ final class KafkaRecordWindow {
     /// @return the rows that repeat an earlier row of the batch
     private BitSet fillSlots(BatchHeader batch) {
         slots = new int[4 * Integer.highestOneBit(batch.rows() | 1)];
+        times = batch.recordTimes();
         BitSet repeated = new BitSet();
         for (int row = 0; row < batch.rows(); row++) {
-            int slot = slotOf(batch, batch.fingerprintHigh(row), batch.fingerprintLow(row));
+            int slot = slotOf(batch, batch.fingerprintHigh(row), batch.fingerprintLow(row), times[row]);
             if (batch.matchesAlone(row) && slots[slot] == 0) {
                 slots[slot] = row + 1;
             } else if (batch.matchesAlone(row)) {
@@ -88,19 +92,21 @@ final class KafkaRecordWindow {
         if (!earlier.sharesOffsetsWith(batch)) {
             return;
         }
+        long[] itsTimes = earlier.recordTimes();
         for (int row = 0; row < earlier.rows(); row++) {
-            int found = slots[slotOf(batch, earlier.fingerprintHigh(row), earlier.fingerprintLow(row))];
+            int found = slots[slotOf(batch, earlier.fingerprintHigh(row), earlier.fingerprintLow(row), itsTimes[row])];
             if (found != 0) {
                 repeated.set(found - 1);
             }
         }
     }
 
-    /// The slot of the row with this fingerprint, or a free one.
-    private int slotOf(BatchHeader batch, long high, long low) {
+    /// The slot of the row with this fingerprint and time, or a free one. An unknown time equals any other.
+    private int slotOf(BatchHeader batch, long high, long low, long time) {
         for (int slot = (int) low & slots.length - 1;; slot = slot + 1 & slots.length - 1) {
             int row = slots[slot] - 1;
-            if (row < 0 || batch.fingerprintLow(row) == low && batch.fingerprintHigh(row) == high) {
+            if (row < 0 || batch.fingerprintLow(row) == low && batch.fingerprintHigh(row) == high
+                    && (time == times[row] || time == 0 || times[row] == 0)) {
                 return slot;
             }
         }

@@ -356,21 +356,36 @@ public abstract sealed class OpenBatchColumns permits LogColumns, PointColumns, 
     /// @param nameHigh with `nameLow`: distinguishes the request from others with the same content; 0 if nothing does
     public final void keepSection(SectionFingerprint content, long nameHigh, long nameLow) {
         checkState(partClosed && content.firstRow() == nextKeptRow, "the section is not the next of a closed part");
-        nextKeptRow += content.rows();
+        partFingerprint.resume(content.stateHigh(), content.stateLow());
+        partFingerprint.add(nameHigh, nameLow);
+        keep(partFingerprint.high(), partFingerprint.low(), content.rows());
+    }
+
+    /// Keeps a closed part with rows from Kafka. Its sections carry [BatchHeader#recordTimes].
+    public final void keepRecords() {
+        checkState(partClosed, "no part is closed");
+        for (int row = nextKeptRow + 1; row <= rows(); row++) {
+            long time = fingerprints.recordTime(nextKeptRow);
+            if (row == rows() || fingerprints.recordTime(row) != time) {
+                keep(time, 0, row - nextKeptRow);
+            }
+        }
+    }
+
+    private void keep(long high, long low, int rows) {
+        nextKeptRow += rows;
         if (nextKeptRow == rows()) {
             partOpen = false;
             partClosed = false;
         }
-        partFingerprint.resume(content.stateHigh(), content.stateLow());
-        partFingerprint.add(nameHigh, nameLow);
         if (parts == partRows.length) {
             partHigh = Arrays.copyOf(partHigh, parts * 2);
             partLow = Arrays.copyOf(partLow, parts * 2);
             partRows = Arrays.copyOf(partRows, parts * 2);
         }
-        partHigh[parts] = partFingerprint.high();
-        partLow[parts] = partFingerprint.low();
-        partRows[parts] = content.rows();
+        partHigh[parts] = high;
+        partLow[parts] = low;
+        partRows[parts] = rows;
         parts++;
     }
 

@@ -10,6 +10,9 @@ public final class RowBlockMetadata {
     /// The Kafka record of the rows that are added next, as the distance of its offset from the request's first one.
     public int record;
 
+    /// For each row that has no time of its own: that of its Kafka record; otherwise 0. Set when the block is stored.
+    public final long[] recordTimes;
+
     final int[] records;
     final boolean[] matchesAlone;
     final long[] times;
@@ -23,6 +26,7 @@ public final class RowBlockMetadata {
         matchesAlone = new boolean[capacity];
         times = new long[capacity];
         records = new int[capacity];
+        recordTimes = new long[capacity];
         bytes = new int[capacity];
         entries = new int[capacity];
     }

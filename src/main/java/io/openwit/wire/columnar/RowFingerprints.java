@@ -8,6 +8,7 @@ final class RowFingerprints {
     private long[] lows = new long[256];
     private boolean[] matchesAlone = new boolean[256];
     private int[] records = new int[256];
+    private long[] recordTimes = new long[256];
     private int count;
 
     int count() {
@@ -31,6 +32,10 @@ final class RowFingerprints {
         return records[row];
     }
 
+    long recordTime(int row) {
+        return recordTimes[row];
+    }
+
     void add(RowBlockMetadata rows) {
         int end = count + rows.count;
         if (end > highs.length) {
@@ -38,12 +43,14 @@ final class RowFingerprints {
             highs = Arrays.copyOf(highs, capacity);
             lows = Arrays.copyOf(lows, capacity);
             records = Arrays.copyOf(records, capacity);
+            recordTimes = Arrays.copyOf(recordTimes, capacity);
             matchesAlone = Arrays.copyOf(matchesAlone, capacity);
         }
         System.arraycopy(rows.high, 0, highs, count, rows.count);
         System.arraycopy(rows.low, 0, lows, count, rows.count);
         System.arraycopy(rows.matchesAlone, 0, matchesAlone, count, rows.count);
         System.arraycopy(rows.records, 0, records, count, rows.count);
+        System.arraycopy(rows.recordTimes, 0, recordTimes, count, rows.count);
         count = end;
     }
 

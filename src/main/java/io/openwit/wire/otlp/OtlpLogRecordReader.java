@@ -306,6 +306,7 @@ final class OtlpLogRecordReader extends OtlpRowReader {
 
         // The fingerprints are complete. So a line is recognised whether or not the node that took it knew this time.
         for (int i = 0; i < count; i++) {
+            rows.recordTimes[i] = (time[i] | observed[i]) == 0 ? defaultTime[i] : 0;
             time[i] = timeOf(i);
         }
         keepTimes(time, count);

@@ -25,6 +25,7 @@ import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping;
 import io.openwit.wire.rules.SeenAttributeKeys;
+import io.openwit.wire.transcode.JoinedRecords;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.IntPredicate;
@@ -294,9 +295,9 @@ public final class OtlpReader {
 
     private void requests(OtlpRowReader reader, JoinedRecords joined) throws MalformedRequestException {
         for (int i = 0; i < joined.count(); i++) {
-            rows.record(joined.distances[i]);
-            logs.recordNanos = joined.nanos[i];
-            request(reader, joined.start(i), joined.ends[i]);
+            rows.record(joined.distance(i));
+            logs.recordNanos = joined.timeNanos(i);
+            request(reader, joined.start(i), joined.start(i + 1));
         }
     }
 

@@ -18,6 +18,7 @@ import io.openwit.wire.encoding.OtlpTags.ScopeTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.shaping.AddedAttributes;
+import io.openwit.wire.otlp.shaping.RecentResources;
 import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.rules.RowRules;
 import org.jspecify.annotations.Nullable;

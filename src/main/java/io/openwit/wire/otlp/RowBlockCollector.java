@@ -58,6 +58,7 @@ final class RowBlockCollector {
     final long[] high = block.high;
 
     final long[] low = block.low;
+    final long[] recordTimes = block.recordTimes;
 
     private final int[] corrections = new int[ROWS];
 
@@ -151,6 +152,7 @@ final class RowBlockCollector {
         columns = null;
         chargedTo = offset;
         block.record = 0;
+        Arrays.fill(recordTimes, 0);
         scopeParsed = false;
         sharedEntries = 0;
         sharedBytes = 0;

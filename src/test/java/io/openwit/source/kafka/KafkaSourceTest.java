@@ -73,6 +73,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.RangeAssignor;
@@ -647,7 +648,8 @@ abstract class KafkaSourceTest {
         await().atMost(LIMIT).until(() -> committed(0) + committed(1) + committed(2) == 3 * records);
         assertThat(read.size()).isEqualTo(3 * records);
         assertThat(Set.copyOf(read.subList(0, records))).containsOnly(0, 1, 2);
-        assertThat(server.parts()).isLessThan(records / 4);
+        assertThat(server.telemetry.metrics().requestSeconds.collect().getDataPoints().stream()
+                .mapToLong(source -> source.getCount()).sum()).isBetween(1L, records / 4L);
     }
 
     @Test
@@ -697,6 +699,34 @@ abstract class KafkaSourceTest {
         run();
 
         await().atMost(LIMIT).until(() -> committed(0) + committed(1) == 2);
+        assertThat(server.rows()).isEqualTo(2);
+    }
+
+    /// Another member holds up the rebalance for longer than the client waits for an answer.
+    @Test
+    @Tag(EACH_CLIENT)
+    void aMemberThatStopsDuringALongRebalanceCommitsAndLeaves() throws Exception {
+        broker.create(topic, 2);
+        properties = KafkaClientOpener.withInstanceId(
+                Map.of("session.timeout.ms", "120000", "max.poll.interval.ms", "120000"), directory, rules());
+        time.stop(); // so only the last commit is made
+        Running stopping = run();
+        sendToEach(2);
+        await().atMost(LIMIT).until(() -> server.rows() == 2);
+        Map<String, Object> ofPeer = Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic,
+                "partition.assignment.strategy", CooperativeStickyAssignor.class.getName(),
+                "enable.auto.commit", "false");
+        try (var slow = new KafkaConsumer<>(ofPeer, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            slow.subscribe(List.of(topic));
+            await().atMost(LIMIT).until(() -> slow.poll(Duration.ZERO) != null && !slow.assignment().isEmpty());
+            properties = Map.of();
+            run();
+            await().atMost(LIMIT).during(Duration.ofSeconds(1)).until(() -> partitionsByMember().isEmpty());
+            Thread stop = Thread.ofPlatform().start(stopping::stop);
+            stop.join(Duration.ofSeconds(5));
+        }
+
+        await().atMost(LIMIT).until(() -> partitionsByMember().equals(List.of(2)) && committed(0) + committed(1) == 2);
         assertThat(server.rows()).isEqualTo(2);
     }
 
@@ -1908,7 +1938,7 @@ abstract class KafkaSourceTest {
                 sent++;
             } while (oldest() == 0);
         }
-        server.node = batch -> new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+        server.reading = () -> {};
         time.probeNext();
         long end = sent;
         elsewhere = sent;

@@ -1,4 +1,5 @@
-/// What the rules `parse` and `set` add to a row while the decoder reads it.
+/// What the rules `parse` and `set` add to a row while the decoder reads it, and [RecentResources], which keeps
+/// what has become of a resource.
 @NullMarked
 package io.openwit.wire.otlp.shaping;
 

@@ -1,43 +1,42 @@
-package io.openwit.wire.otlp;
+package io.openwit.wire.otlp.shaping;
 
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.otlp.shaping.AddedAttributes;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// Remembers resources that were read and stored, so that rows whose resources alternate need not repeat that work. A
 /// new resource replaces the one in its slot. Not thread-safe.
-final class RecentResources {
+public final class RecentResources {
     /// Longer resources are not remembered. All slots together then take at most 2.5 MiB.
-    static final int MAX_BYTES = 512;
+    public static final int MAX_BYTES = 512;
 
     private static final int SLOT_BITS = 12;
 
     private @Nullable Entry[] slots = {};
 
     /// What a resource has given under the same [#context].
-    static final class Entry {
+    public static final class Entry {
         /// The Resource message, from 0 to [#length].
         private byte[] message = {};
         private int length;
 
         /// Stands for all else that the results depend on; 0 until they are set.
-        long context;
-        AddedAttributes added = AddedAttributes.NONE;
+        public long context;
+        public AddedAttributes added = AddedAttributes.NONE;
 
-        long hash;
-        long high;
-        long low;
-        int corrections;
-        int storedAttributes;
+        public long hash;
+        public long high;
+        public long low;
+        public int corrections;
+        public int storedAttributes;
 
-        /// The [OpenBatchColumns#generation] in which the resource is stored, or 0; and its place there.
-        long generation;
-        int index;
+        /// The generation of the columns in which the resource is stored, or 0; and its place there.
+        public long generation;
+        public int index;
     }
 
     /// The entry of a message. It has no context if the message is new.
-    Entry entryOf(byte[] bytes, int at, int length) {
+    public Entry entryOf(byte[] bytes, int at, int length) {
         if (slots.length == 0) {
             slots = new @Nullable Entry[1 << SLOT_BITS];
         }

@@ -1,4 +1,4 @@
-package io.openwit.wire.otlp;
+package io.openwit.wire.transcode;
 
 import java.util.Arrays;
 
@@ -8,9 +8,9 @@ public final class JoinedRecords {
     /// Most records in one request.
     public static final int MAX = 4_096;
 
-    final int[] ends = new int[MAX];
-    final int[] distances = new int[MAX];
-    final long[] nanos = new long[MAX];
+    private final int[] ends = new int[MAX];
+    private final int[] distances = new int[MAX];
+    private final long[] nanos = new long[MAX];
     private int count;
 
     public void clear() {
@@ -19,7 +19,7 @@ public final class JoinedRecords {
 
     /// @param end the position behind the record's request
     /// @param distance the record's offset minus that of the first record
-    /// @param timeNanos as in [OtlpReader#recordTime]
+    /// @param timeNanos since 1970, for logs without a time; or 0
     public void add(int end, int distance, long timeNanos) {
         ends[count] = end;
         distances[count] = distance;
@@ -33,6 +33,14 @@ public final class JoinedRecords {
     /// The position at which a record begins; for [#count], the end of the request.
     public int start(int record) {
         return record == 0 ? 0 : ends[record - 1];
+    }
+
+    public int distance(int record) {
+        return distances[record];
+    }
+
+    public long timeNanos(int record) {
+        return nanos[record];
     }
 
     /// The record that has the byte at this position.
