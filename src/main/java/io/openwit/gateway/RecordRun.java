@@ -2,7 +2,7 @@ package io.openwit.gateway;
 
 import io.openwit.base.model.Outcome;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.wire.transcode.JoinedRecords;
+import io.openwit.wire.encoding.JoinedRecords;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Objects;

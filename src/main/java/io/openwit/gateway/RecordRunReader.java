@@ -7,11 +7,11 @@ import io.openwit.base.model.Signal;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.JoinedRecords;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
 import io.openwit.wire.otlp.answer.RejectedPositions;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
-import io.openwit.wire.transcode.JoinedRecords;
 import java.util.BitSet;
 import java.util.concurrent.TimeUnit;
 

@@ -17,8 +17,8 @@ import io.openwit.wire.otlp.write.ArrowToOtlpTranscoder;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.Transcoder;
 
-/// Converts requests of any encoding to OTLP in protobuf. It holds permits for the result until [#release]. Owned by one
-/// worker.
+/// Converts requests of any encoding to OTLP in protobuf. It holds permits for the result until [#release]. Owned by
+/// one worker.
 final class RequestTranscoder {
     private final OtlpJsonTranscoder json = new OtlpJsonTranscoder();
     private final NdjsonTranscoder lines = new NdjsonTranscoder();

@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 /// Recognises the rows of Kafka records that are read again, however they are grouped. Owned by the thread
 /// `wal-writer`.
 ///
-/// Memory holds only offsets ([KafkaOffsetIndex]), so the window has the same length at any rate. Offsets prove nothing,
-/// because a recreated or truncated topic uses them again. They only lead to the earlier batches in the WAL, whose
-/// fingerprints decide.
+/// Memory holds only offsets ([KafkaOffsetIndex]), so the window has the same length at any rate. Offsets prove
+/// nothing, because a recreated or truncated topic uses them again. They only lead to the earlier batches in the WAL,
+/// whose fingerprints decide.
 final class KafkaRecordWindow {
     private static final String LABEL = "kafka";
     private static final long EXPIRY_PERIOD_NANOS = 1_000_000_000L;

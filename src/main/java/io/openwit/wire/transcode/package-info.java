@@ -1,6 +1,6 @@
 /// What the translations of other protocols share: their contract [Transcoder], a cursor over protobuf
 /// ([ProtobufFieldCursor]), a writer of attributes and ids ([LabelFieldWriter]), and the limit of a list
-/// ([RequestListLimit]). [JoinedRecords] says where the translated records of a Kafka run stand.
+/// ([RequestListLimit]).
 @NullMarked
 package io.openwit.wire.transcode;
 

@@ -51,7 +51,8 @@ class InputDeadLetterRedriverTest {
 
         assertThat(row(before).get("time")).isNull();
         assertThat(row(after).get("time")).isEqualTo(MILLIS * 1_000_000);
-        assertThat(after.header().partHigh(0)).isEqualTo(before.header().partHigh(0));
+        assertThat(before.header().recordTimes()).as("matches any time").containsOnly(0);
+        assertThat(after.header().fingerprintLow(0)).isEqualTo(before.header().fingerprintLow(0));
         assertThat(after.header().fingerprintHigh(0)).isEqualTo(before.header().fingerprintHigh(0));
     }
 

@@ -1,4 +1,4 @@
-package io.openwit.wire.transcode;
+package io.openwit.wire.encoding;
 
 import java.util.Arrays;
 
