@@ -877,6 +877,7 @@ abstract class KafkaSourceTest {
     @Test
     @Tag(EACH_CLIENT)
     void aLineWithoutATimeTakesThatOfItsRecord() throws Exception {
+        partsOfARecord = 2; // The line without a time has a part of its own.
         format = KafkaPayloadFormat.NDJSON;
         long millis = SourceFixture.TIME / 1_000_000 - Duration.ofHours(5).toMillis();
         byte[] lines = ("{\"msg\":\"a\"}\n{\"msg\":\"b\",\"ts\":" + SourceFixture.TIME + "}").getBytes(UTF_8);
