@@ -14,12 +14,12 @@ WORKDIR /src
 RUN jlink --output /opt/runtime --no-header-files --no-man-pages \
         --add-modules java.se,jdk.charsets,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.security.auth,jdk.unsupported
 
-# Only `demo --kafka` and `bench kafka` need the broker in lib/kafka.
+# A node does not need the broker in lib/kafka. Only the training, the demo and `bench kafka` do.
 COPY . .
 RUN mvn -B -Dlight -Dmaven.test.skip=true package \
     && mkdir /opt/openwit \
     && tar -xzf target/light/openwit-*.tar.gz -C /opt/openwit --strip-components=1 --no-same-owner \
-    && rm -r /opt/openwit/lib/kafka
+    && mv /opt/openwit/lib/kafka /opt/kafka
 
 # COPY keeps the mode that a file has in the clone, and a strict umask would hide this one from the node.
 RUN install -D -m 644 packaging/docker/openwit.yaml /etc/openwit/openwit.yaml
@@ -41,6 +41,7 @@ ENV JAVA_HOME=/opt/java \
 
 # The AOT cache fits only these very files, so this stage and the image have the same layers below them.
 FROM installed AS trained
+COPY --from=build /opt/kafka /opt/openwit/lib/kafka
 RUN install -d -o 10001 /opt/openwit-cache
 USER 10001:10001
 RUN openwit prepare

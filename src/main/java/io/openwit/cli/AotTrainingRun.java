@@ -1,35 +1,36 @@
 package io.openwit.cli;
 
 import io.openwit.base.keys.ConfigException;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.BenchNode;
 import io.openwit.cli.bench.DiscardingFlightServer;
 import io.openwit.cli.demo.DemoLoadStarter;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.cli.load.KafkaTopicWriter;
 import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.logging.Logger;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// The run from which the JVM makes the AOT cache. It sends each kind of request to a node that hands off over Flight
-/// and has an OTLP output, and to one with storage inside. All ports are free ones of loopback.
+/// and has an OTLP output, and to one with storage inside. A third node reads Kafka. All ports are free ones of
+/// loopback.
 ///
 /// The amounts are counts and not times, because the JVM keeps the profile of a method only after enough calls.
 ///
@@ -53,32 +54,42 @@ final class AotTrainingRun {
             new Round(1_000, 30, 4, options -> options),
             new Round(50, 60, 8, options -> options.duplicates(0.05)));
 
-    private static final int LINE_REQUESTS = 60;
-    private static final int LINES_PER_REQUEST = 500;
+    private static final String TOPIC = "lines";
+    private static final int PARTITIONS = 12;
+    private static final int RECORDS = 60_000;
 
     /// @param requests for each source
     private record Round(int rowsPerRequest, int requests, int connections, UnaryOperator<LoadOptions> more) {}
 
     private AotTrainingRun() {}
 
-    /// Returns when both nodes have stopped.
+    /// Returns when all nodes have stopped.
     ///
     /// @param directory for the data of the nodes; the caller deletes it
     /// @param commands runs commands against the admin port with this URL
     /// @throws CommandException a node did not take all rows
     static void run(Path directory, Consumer<String> commands)
             throws CommandException, ConfigException, IOException, InterruptedException {
+        // The broker takes many seconds to start. If the training fails, the broker ends with this process.
+        FutureTask<KafkaBrokerProcess> starting =
+                new FutureTask<>(() -> new KafkaBrokerProcess(Files.createDirectory(directory.resolve("broker")), ""));
+        Thread.ofPlatform().daemon().name("start-broker").start(starting);
         try (DiscardingFlightServer endpoint = new DiscardingFlightServer();
                 BenchNode node = node(
                         directory.resolve("flight"),
                         DiscardingFlightServer.asStorage(endpoint.port()),
                         DiscardingFlightServer.asOutput(endpoint.port()))) {
             train(node, TO_FLIGHT);
-            sendLines(node);
         }
         try (BenchNode node = node(directory.resolve("storage"), "storage_node.parquet.flush_rows=20000")) {
             train(node, TO_STORAGE);
             commands.accept("http://" + node.runtime().ports().get("admin"));
+        }
+        try (KafkaBrokerProcess broker = starting.get()) {
+            readKafka(directory, broker);
+        } catch (ExecutionException | IOException e) {
+            // An installation may lack the broker's jars. The cache is still worth having.
+            LOG.warning("the cache lacks the code for Kafka and log lines: " + FailureText.of(e));
         }
     }
 
@@ -106,22 +117,24 @@ final class AotTrainingRun {
         }
     }
 
-    /// Log lines take their own way to the decoder, also from Kafka.
-    private static void sendLines(BenchNode node) throws CommandException, IOException, InterruptedException {
-        URI logs = URI.create("http://" + node.runtime().ports().get("http") + "/v1/logs");
-        SplittableRandom random = new SplittableRandom(1);
-        Instant start = Instant.now();
-        try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-            for (int i = 0; i < LINE_REQUESTS; i++) {
-                String lines = random.longs(LINES_PER_REQUEST, 0, 1_000_000)
-                        .mapToObj(number -> KafkaTopicWriter.line(start, number, random))
-                        .collect(Collectors.joining("\n"));
-                HttpRequest request = HttpRequest.newBuilder(logs).header("Content-Type", "application/x-ndjson")
-                        .timeout(ROUND_LIMIT).POST(HttpRequest.BodyPublishers.ofString(lines)).build();
-                HttpResponse<String> answer = client.send(request, HttpResponse.BodyHandlers.ofString());
-                if (answer.statusCode() != 200) {
-                    throw CommandException.failed("the node of the training took no log lines: " + answer.body());
-                }
+    private static void readKafka(Path directory, KafkaBrokerProcess broker)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        try (DiscardingFlightServer endpoint = new DiscardingFlightServer();
+                BenchNode node = node(directory.resolve("flight"),
+                        DiscardingFlightServer.asStorage(endpoint.port()),
+                        DiscardingFlightServer.asOutput(endpoint.port()),
+                        "ingestion.sources.kafka.enabled=true",
+                        "ingestion.kafka.brokers=" + broker.address(),
+                        "ingestion.kafka.topics=[{pattern: " + TOPIC + ", format: ndjson}]")) {
+            broker.create(TOPIC, PARTITIONS);
+            Instant start = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+            try (var writer = new KafkaTopicWriter(broker.address(), TOPIC, KafkaTopicWriter.Content.LINE, start)) {
+                writer.writeUpTo(RECORDS);
+            }
+            node.runtime().start();
+            // Each row arrives twice: for storage, and for the output.
+            if (!BenchNode.await(() -> endpoint.rows() >= 2L * RECORDS, ROUND_LIMIT)) {
+                throw CommandException.failed("the node of the training did not read its Kafka topic");
             }
         }
     }

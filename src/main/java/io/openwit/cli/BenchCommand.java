@@ -396,7 +396,9 @@ final class BenchCommand extends Subcommand {
             PRODUCER_LOG.setLevel(Level.SEVERE);
             progress("starting a Kafka broker");
             Path brokerDirectory = Files.createDirectory(setup.directory().resolve("broker"));
-            try (KafkaBrokerProcess broker = new KafkaBrokerProcess(brokerDirectory, "")) {
+            // Kafka's default. Each program completes its start meanwhile, as it does with users' brokers.
+            String joinDelay = "group.initial.rebalance.delay.ms=3000\n";
+            try (KafkaBrokerProcess broker = new KafkaBrokerProcess(brokerDirectory, joinDelay)) {
                 new KafkaBench(setup, plan, broker).run(out());
             }
         }

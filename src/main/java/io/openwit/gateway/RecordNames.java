@@ -27,7 +27,8 @@ final class RecordNames {
     /// @param all whether rows that their content identifies get the name too
     void nameRows(OpenBatchColumns columns, int firstRow, SourceRange records, boolean all) {
         // A header value cannot contain NUL, so no client's key equals the name of a record.
-        byte[] prefix = ("\0" + records.topic() + '\0' + records.partition() + '\0').getBytes(UTF_8);
+        String prefix = "\0" + records.topic() + '\0' + records.partition() + '\0';
+        byte[] text = {};
         int named = -1;
         long high = 0;
         long low = 0;
@@ -36,13 +37,24 @@ final class RecordNames {
                 continue;
             }
             if (columns.record(row) != named) {
+                if (named < 0 || columns.record(row) != named + 1 || !increment(text)) {
+                    text = (prefix + (records.first() + columns.record(row))).getBytes(UTF_8);
+                }
                 named = columns.record(row);
-                sha256.update(prefix);
-                byte[] name = sha256.digest(Long.toString(records.first() + named).getBytes(UTF_8));
+                byte[] name = sha256.digest(text);
                 high = Long.reverseBytes(LittleEndian.getLong(name, 0));
                 low = Long.reverseBytes(LittleEndian.getLong(name, Long.BYTES));
             }
             columns.nameRow(row, high, low);
         }
+    }
+
+    /// Adds 1 to the offset at the end of a text. Returns false if that needs a further digit.
+    private static boolean increment(byte[] text) {
+        int at = text.length - 1;
+        while (text[at] == '9') {
+            text[at--] = '0';
+        }
+        return text[at]++ != 0;
     }
 }

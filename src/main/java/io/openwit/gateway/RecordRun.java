@@ -71,8 +71,8 @@ public final class RecordRun {
         return removed.nextClearBit(record);
     }
 
-    public void remove(int record) {
-        removed.set(record);
+    public void remove(int from, int end) {
+        removed.set(from, end);
     }
 
     public long offset(int record) {
@@ -93,6 +93,16 @@ public final class RecordRun {
     /// @param ofRun the answer to that submission, which applies if the gateway has not read the record
     public Outcome outcome(int record, Outcome ofRun) {
         return Objects.requireNonNullElse(outcomes[record], ofRun);
+    }
+
+    /// The end of the records from this one on that have consecutive offsets and were answered together.
+    public int endOfAlike(int record) {
+        int end = record + 1;
+        while (end < size && outcomes[end] != null && outcomes[end] == outcomes[record]
+                && offsets[end] == offsets[end - 1] + 1) {
+            end++;
+        }
+        return end;
     }
 
     void clearOutcomes() {

@@ -99,7 +99,7 @@ public final class BenchNode implements AutoCloseable {
     }
 
     /// Waits for a condition, and returns whether it became true in time.
-    static boolean await(BooleanSupplier condition, Duration limit) throws InterruptedException {
+    public static boolean await(BooleanSupplier condition, Duration limit) throws InterruptedException {
         long began = System.nanoTime();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - began > limit.toNanos()) {

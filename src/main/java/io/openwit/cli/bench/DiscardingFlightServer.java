@@ -104,7 +104,7 @@ public final class DiscardingFlightServer implements AutoCloseable {
     }
 
     /// The rows that have arrived. A row that was sent twice counts twice.
-    long rows() {
+    public long rows() {
         return rows.sum();
     }
 

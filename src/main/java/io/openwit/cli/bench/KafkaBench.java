@@ -29,7 +29,8 @@ import java.util.function.ToDoubleFunction;
 /// The benchmark of `bench kafka`: OpenWit and other programs read the same topics, in rounds that alternate.
 ///
 /// Each run has a new process in a new consumer group. The measurement begins when the group has its partitions. The
-/// rate counts until the last row has arrived, and the CPU time until the process is at rest.
+/// rate counts until the last row has arrived, and the CPU time until the process is at rest. The paced case runs
+/// twice, and the second time counts.
 public final class KafkaBench extends DiskWritingBench {
     private static final int PACED_RECORDS_PER_SECOND = 5_000;
     private static final Duration LOOK = Duration.ofMillis(10);
@@ -158,17 +159,22 @@ public final class KafkaBench extends DiskWritingBench {
             while (!broker.hasAssigned(run.group)) {
                 process.pauseDuringStart("did not join its consumer group");
             }
+            long warmRows = isPaced ? rows : 0;
+            if (isPaced) {
+                // So few rows would mostly measure the JVM's compiler.
+                writePaced(topic, warmRows);
+            }
             long cpuBefore = (isPaced ? process.awaitRest() : process.cpuTime()).nanos();
             long began = System.nanoTime();
             try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, RARE_LOOK)) {
                 if (isPaced) {
                     writePaced(topic, records);
                 }
-                process.awaitCount(() -> process.arrivedRows(sink::rows), rows,
+                process.awaitCount(() -> process.arrivedRows(sink::rows) - warmRows, rows,
                         run.benchCase == Case.PARQUET ? RARE_LOOK : LOOK, STALL_LIMIT);
                 long nanos = System.nanoTime() - began;
                 long cpuNanos = process.awaitRest().nanos() - cpuBefore;
-                long arrived = process.arrivedRows(sink::rows);
+                long arrived = process.arrivedRows(sink::rows) - warmRows;
                 if (arrived != rows) {
                     throw process.failure(format("delivered %,d rows instead of %,d in the case %s", arrived, rows,
                             run.benchCase.label()));

@@ -98,18 +98,13 @@ public final class KafkaTopicWriter implements AutoCloseable {
         return Arrays.copyOfRange(otlp.array(), otlp.offset(), otlp.offset() + otlp.length());
     }
 
-    /// A line as in [Content#LINE].
-    public static String line(Instant start, long number, SplittableRandom random) {
+    private byte[] line(long number) {
         Instant time = start.plusMillis(number * NANOS_PER_ROW / 1_000_000);
-        return LINE.formatted(
+        byte[] line = LINE.formatted(
                 time, random.nextInt(20) == 0 ? "WARN" : "INFO", number % SERVICES,
                 random.nextInt(10_000_000), random.nextInt(100_000),
                 random.nextInt(16), number % HOSTS, random.nextLong(), random.nextLong(), random.nextLong(),
-                random.nextInt(500));
-    }
-
-    private byte[] line(long number) {
-        byte[] line = line(start, number, random).getBytes(UTF_8);
+                random.nextInt(500)).getBytes(UTF_8);
         boolean isBad = content == Content.LINE_OR_BAD && (number + 1) % RECORDS_PER_BAD_ONE == 0;
         return isBad ? Arrays.copyOf(line, line.length / 2) : line;
     }

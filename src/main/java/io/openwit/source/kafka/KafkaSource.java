@@ -259,7 +259,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             return;
         }
         partitions.readable(reader.partition());
-        reader.came(record.offset());
+        reader.fetched(record.offset());
         switch (reader.stateOf(record.offset())) {
             case SETTLED, IN_FLIGHT -> {
             }

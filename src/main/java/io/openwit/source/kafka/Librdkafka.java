@@ -215,6 +215,42 @@ final class Librdkafka {
         return all;
     }
 
+    /// Creates an `rd_kafka_conf_t`.
+    ///
+    /// @param why takes the library's error text
+    MemorySegment newConfig(Map<String, String> properties, MemorySegment why) throws KafkaFailure {
+        MemorySegment config = (MemorySegment) newConfig.call();
+        try (Arena call = Arena.ofConfined()) {
+            for (Map.Entry<String, String> property : properties.entrySet()) {
+                String name = property.getKey();
+                int result = (int) set.call(
+                        config, call.allocateFrom(name), call.allocateFrom(property.getValue()), why, why.byteSize());
+                // A library that does not know this property has the classic protocol only.
+                if (result != 0 && !(result == CONF_UNKNOWN && name.equals(KafkaClientOpener.PROTOCOL))) {
+                    destroyConfig.call(config);
+                    String key = "ingestion.kafka.properties." + name;
+                    throw new KafkaFailure(result == CONF_UNKNOWN
+                            ? "librdkafka does not know " + key + ", " + JavaClientProperties.otherThanUnknown(name)
+                            : "librdkafka does not accept " + key + ": " + why.getString(0));
+                }
+            }
+        }
+        return config;
+    }
+
+    /// Reads the number of each topic's partitions from an `rd_kafka_metadata_t`, and frees it.
+    Map<String, Integer> takePartitionCounts(MemorySegment address) {
+        MemorySegment found = at(address, METADATA_TOPICS + ADDRESS.byteSize());
+        MemorySegment topics =
+                at(pointer(found, METADATA_TOPICS), found.get(JAVA_INT, METADATA_TOPIC_COUNT) * METADATA_TOPIC_BYTES);
+        Map<String, Integer> counts = new HashMap<>();
+        for (long at = 0; at < topics.byteSize(); at += METADATA_TOPIC_BYTES) {
+            counts.put(text(pointer(topics, at)), topics.get(JAVA_INT, at + METADATA_PARTITION_COUNT));
+        }
+        destroyMetadata.call(address);
+        return counts;
+    }
+
     /// Makes a method callable for the library while `arena` is open.
     ///
     /// @param method takes the client, an error code, an address and the opaque pointer

@@ -1,7 +1,6 @@
 package io.openwit.source.kafka;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.openwit.base.model.FailureText;
@@ -15,9 +14,11 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
@@ -54,11 +55,11 @@ final class LibrdkafkaClient implements KafkaClient {
     private final LibrdkafkaFetcher fetcher;
 
     /// The assigned partitions that the library reads, paused or not.
-    private final Set<KafkaPartition> taken = new HashSet<>();
+    private final Set<KafkaPartition> assigned = new HashSet<>();
 
     /// Partitions with an error, until a record or the end of the partition comes. The library reports an error only
     /// once.
-    private final Set<KafkaPartition> troubled = new HashSet<>();
+    private final Set<KafkaPartition> failing = new HashSet<>();
 
     /// Receiver of the current or last poll. Rebalances and commits during [#close] are reported to it, too.
     private @Nullable Receiver receiver;
@@ -77,7 +78,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private @Nullable KafkaFailure end;
 
     /// The last error that the library reported of its connections.
-    private volatile String trouble = "";
+    private volatile String lastError = "";
 
     /// @param subscription a regular expression that begins with `^`
     /// @param queries closed with this
@@ -109,23 +110,17 @@ final class LibrdkafkaClient implements KafkaClient {
 
     /// @param arena outlives the client that this opens
     private MemorySegment open(Map<String, String> properties, Arena arena) throws KafkaFailure {
-        MemorySegment config = (MemorySegment) library.newConfig.call();
+        // These come last, because a property may have a second name.
+        SequencedMap<String, String> all = new LinkedHashMap<>(properties);
+        all.putLast("enable.auto.commit", "false");
+        all.putLast("auto.offset.reset", "error");
+        all.putLast("enable.partition.eof", "true"); // calls Receiver.reached at the end of a partition
         MemorySegment why = arena.allocate(ERROR_BYTES);
-        try {
-            for (Map.Entry<String, String> property : properties.entrySet()) {
-                set(config, property.getKey(), property.getValue(), why);
-            }
-            set(config, "enable.auto.commit", "false", why);
-            set(config, "auto.offset.reset", "error", why);
-            set(config, "enable.partition.eof", "true", why); // calls Receiver.reached at the end of a partition
-        } catch (KafkaFailure e) {
-            library.destroyConfig.call(config);
-            throw e;
-        }
+        MemorySegment config = library.newConfig(all, why);
         MethodHandles.Lookup lookup = MethodHandles.lookup();
         library.onRebalance.call(config, library.callback(this, lookup, "rebalance", arena));
         library.onCommit.call(config, library.callback(this, lookup, "committed", arena));
-        library.onError.call(config, library.callback(this, lookup, "noteTrouble", arena));
+        library.onError.call(config, library.callback(this, lookup, "noteError", arena));
         library.onLog.call(config, MemorySegment.NULL); // the error callback has the same messages
         MemorySegment opened =
                 (MemorySegment) library.newClient.call(Librdkafka.CONSUMER, config, why, (long) ERROR_BYTES);
@@ -134,21 +129,6 @@ final class LibrdkafkaClient implements KafkaClient {
             throw new KafkaFailure(why.getString(0));
         }
         return opened;
-    }
-
-    private void set(MemorySegment config, String name, String value, MemorySegment why) throws KafkaFailure {
-        try (Arena call = Arena.ofConfined()) {
-            int result = (int) library.set.call(
-                    config, call.allocateFrom(name), call.allocateFrom(value), why, (long) ERROR_BYTES);
-            // A library that does not know this property has the classic protocol only.
-            boolean isNeedless = result == Librdkafka.CONF_UNKNOWN && name.equals(KafkaClientOpener.PROTOCOL);
-            if (result != 0 && !isNeedless) {
-                throw new KafkaFailure(result == Librdkafka.CONF_UNKNOWN
-                        ? "librdkafka does not know ingestion.kafka.properties." + name + ", "
-                                + JavaClientProperties.otherThanUnknown(name)
-                        : "librdkafka does not accept ingestion.kafka.properties." + name + ": " + why.getString(0));
-            }
-        }
     }
 
     @Override
@@ -171,7 +151,7 @@ final class LibrdkafkaClient implements KafkaClient {
                 isMember = true;
                 // Acknowledges the rebalance with an empty list. [#resume] takes each partition when its offset is
                 // known: some partitions that were taken at once and moved by a seek brought no records.
-                take(List.of(), Librdkafka.OFFSET_INVALID);
+                assign(List.of(), Librdkafka.OFFSET_INVALID);
                 if (to != null) {
                     theirs.forEach(to::assigned);
                 }
@@ -186,15 +166,15 @@ final class LibrdkafkaClient implements KafkaClient {
                 }
             } finally {
                 // Runs even if the receiver fails, as the whole group waits for it.
-                leave(theirs.stream().filter(taken::contains).toList());
+                unassign(theirs.stream().filter(assigned::contains).toList());
                 if (what != Librdkafka.REVOKE_PARTITIONS) {
                     library.assign.call(client, MemorySegment.NULL);
-                    taken.clear();
+                    assigned.clear();
                 }
             }
         } catch (Throwable e) {
             // An exception cannot pass through native code.
-            trouble = "a rebalance failed: " + FailureText.of(e);
+            lastError = "a rebalance failed: " + FailureText.of(e);
         }
     }
 
@@ -209,25 +189,25 @@ final class LibrdkafkaClient implements KafkaClient {
             // If a single partition has failed, its element has the same error.
             if (error != Librdkafka.NO_ERROR
                     && elements.stream().allMatch(element -> element.error() == Librdkafka.NO_ERROR)) {
-                to.notCommitted(failure(error, words(error)));
+                to.notCommitted(failure(error, errorText(error)));
                 return;
             }
             for (Element element : elements) {
                 if (element.error() != Librdkafka.NO_ERROR) {
-                    to.notCommitted(failure(element.error(), element.partition() + ": " + words(element.error())));
+                    to.notCommitted(failure(element.error(), element.partition() + ": " + errorText(element.error())));
                 } else if (element.offset() >= 0) {
                     to.committed(element.partition(), element.progress());
                 }
             }
         } catch (Throwable e) {
             // An exception cannot pass through native code.
-            trouble = "the answer to a commit was not handled: " + FailureText.of(e);
+            lastError = "the answer to a commit was not handled: " + FailureText.of(e);
         }
     }
 
     @SuppressWarnings("unused") // called by its name
-    private void noteTrouble(MemorySegment handle, int error, MemorySegment reason, MemorySegment opaque) {
-        trouble = Librdkafka.text(reason);
+    private void noteError(MemorySegment handle, int error, MemorySegment reason, MemorySegment opaque) {
+        lastError = Librdkafka.text(reason);
     }
 
     // --- records
@@ -243,7 +223,7 @@ final class LibrdkafkaClient implements KafkaClient {
         if (mustRejoin) {
             mustRejoin = false;
             // Records that are dropped while this member leaves must not count as read.
-            List.copyOf(taken).forEach(this::pause);
+            List.copyOf(assigned).forEach(this::pause);
             leaveGroup();
             subscribe();
         }
@@ -284,8 +264,8 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     private void onRecord(Receiver to) {
-        if (!troubled.isEmpty() || !refusal.isEmpty()) {
-            troubled.remove(message.partition());
+        if (!failing.isEmpty() || !refusal.isEmpty()) {
+            failing.remove(message.partition());
             refusal = "";
         }
         to.record(message);
@@ -293,32 +273,32 @@ final class LibrdkafkaClient implements KafkaClient {
 
     private void onError(int error, KafkaPartition partition, Receiver to) throws KafkaFailure {
         if (error == Librdkafka.PARTITION_EOF) {
-            troubled.remove(partition);
+            failing.remove(partition);
             to.reached(partition, message.offset());
         } else if (error == Librdkafka.AUTO_OFFSET_RESET) {
-            if (taken.contains(partition)) {
-                leave(List.of(partition));
+            if (assigned.contains(partition)) {
+                unassign(List.of(partition));
                 to.outOfRange(partition);
             }
         } else if (error == Librdkafka.GROUP_AUTHORIZATION_FAILED) {
-            refusal = words(error);
+            refusal = errorText(error);
         } else if (error == Librdkafka.FATAL) {
             end = KafkaFailure.fenced(message.errorText());
             // The library has given up its partitions without a rebalance.
-            to.revoked(List.copyOf(taken), true);
-            taken.clear();
+            to.revoked(List.copyOf(assigned), true);
+            assigned.clear();
             throw end;
         } else if (partition.topic().isEmpty()) {
             // The error is one of the whole client: most often the group refuses it, and the library reports that at
             // each attempt.
             throw new KafkaFailure(message.errorText());
         } else if (partition.number() < 0) {
-            trouble = words(error); // an error of one topic; the library reads the others
+            lastError = errorText(error); // an error of one topic; the library reads the others
         } else if (error == Librdkafka.BAD_MESSAGE || error == Librdkafka.INVALID_MESSAGE) {
             to.damaged(partition, error == Librdkafka.BAD_MESSAGE ? message.offset() : -1, message.errorText());
         } else {
-            troubled.add(partition);
-            to.unreadable(partition, words(error));
+            failing.add(partition);
+            to.unreadable(partition, errorText(error));
         }
     }
 
@@ -327,7 +307,7 @@ final class LibrdkafkaClient implements KafkaClient {
     @Override
     public void pause(KafkaPartition partition) {
         fetcher.paused(partition);
-        if (!taken.contains(partition)) {
+        if (!assigned.contains(partition)) {
             return;
         }
         try (LibrdkafkaPartitionList list = list(List.of(partition), Librdkafka.OFFSET_INVALID)) {
@@ -339,8 +319,8 @@ final class LibrdkafkaClient implements KafkaClient {
     @Override
     public void resume(KafkaPartition partition, long offset) throws KafkaFailure {
         fetcher.resumed(partition, offset);
-        if (!taken.contains(partition)) {
-            take(List.of(partition), offset);
+        if (!assigned.contains(partition)) {
+            assign(List.of(partition), offset);
             return;
         }
         try (LibrdkafkaPartitionList list = list(List.of(partition), offset)) {
@@ -383,7 +363,7 @@ final class LibrdkafkaClient implements KafkaClient {
     @Override
     public Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions)
             throws KafkaFailure {
-        return ask(client, library.committed, partitions, Librdkafka.OFFSET_INVALID, "committed offsets").stream()
+        return query(client, library.committed, partitions, Librdkafka.OFFSET_INVALID, "committed offsets").stream()
                 .filter(element -> element.offset() >= 0)
                 .collect(Collectors.toMap(Element::partition, Element::progress));
     }
@@ -391,9 +371,9 @@ final class LibrdkafkaClient implements KafkaClient {
     @Override
     public Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> partitions) throws KafkaFailure {
         Iterator<Element> firsts =
-                ask(client, library.offsetsForTimes, partitions, Librdkafka.EARLIEST, "first offsets").iterator();
+                query(client, library.offsetsForTimes, partitions, Librdkafka.EARLIEST, "first offsets").iterator();
         Map<KafkaPartition, Range> ranges = new HashMap<>();
-        for (Element end : ask(client, library.offsetsForTimes, partitions, Librdkafka.LATEST, "last offsets")) {
+        for (Element end : query(client, library.offsetsForTimes, partitions, Librdkafka.LATEST, "last offsets")) {
             ranges.put(end.partition(), new Range(firsts.next().offset(), end.offset()));
         }
         return ranges;
@@ -416,7 +396,7 @@ final class LibrdkafkaClient implements KafkaClient {
             MemorySegment asking = open(uncommitted, its);
             try {
                 library.poll.call(asking, 0); // fetches the token for a login with OAUTHBEARER
-                return ask(asking, library.offsetsForTimes, partitions, Librdkafka.LATEST, "high watermarks").stream()
+                return query(asking, library.offsetsForTimes, partitions, Librdkafka.LATEST, "high watermarks").stream()
                         .collect(Collectors.toMap(Element::partition, Element::offset));
             } finally {
                 library.destroyClient.call(asking);
@@ -430,7 +410,7 @@ final class LibrdkafkaClient implements KafkaClient {
     /// @param offset value of each partition in the list before the call
     /// @param what names the request in messages
     /// @return in the order of the partitions
-    private List<Element> ask(
+    private List<Element> query(
             MemorySegment client, CFunction query, Collection<KafkaPartition> partitions, long offset, String what)
             throws KafkaFailure {
         if (partitions.isEmpty()) {
@@ -448,7 +428,7 @@ final class LibrdkafkaClient implements KafkaClient {
 
     @Override
     public boolean readsAgain(KafkaPartition partition) {
-        return !troubled.contains(partition);
+        return !failing.contains(partition);
     }
 
     @Override
@@ -509,19 +489,8 @@ final class LibrdkafkaClient implements KafkaClient {
             int millis = (int) limit.toMillis();
             int error = (int) library.metadata.call(client, 1, MemorySegment.NULL, found, millis);
             check(error, "the brokers do not answer");
-            MemorySegment metadata =
-                    Librdkafka.at(found.get(ADDRESS, 0), Librdkafka.METADATA_TOPICS + ADDRESS.byteSize());
-            int count = metadata.get(JAVA_INT, Librdkafka.METADATA_TOPIC_COUNT);
-            MemorySegment all = Librdkafka.at(
-                    Librdkafka.pointer(metadata, Librdkafka.METADATA_TOPICS), count * Librdkafka.METADATA_TOPIC_BYTES);
-            Map<String, Integer> counts = new HashMap<>();
-            for (long at = 0; at < all.byteSize(); at += Librdkafka.METADATA_TOPIC_BYTES) {
-                counts.put(Librdkafka.text(Librdkafka.pointer(all, at)),
-                        all.get(JAVA_INT, at + Librdkafka.METADATA_PARTITION_COUNT));
-            }
-            library.destroyMetadata.call(found.get(ADDRESS, 0));
-            trouble = ""; // the connection works again
-            return counts;
+            lastError = ""; // the connection works again
+            return library.takePartitionCounts(found.get(ADDRESS, 0));
         }
     }
 
@@ -549,8 +518,8 @@ final class LibrdkafkaClient implements KafkaClient {
         library.unsubscribe.call(client);
         drainQueue();
         // During a rebalance, the library puts this off until it has joined.
-        for (int waits = 0; waits < MAX_LEAVE_WAITS && !taken.isEmpty(); waits++) {
-            awaitJoin(taken, ANSWER_LIMIT_MILLIS);
+        for (int waits = 0; waits < MAX_LEAVE_WAITS && !assigned.isEmpty(); waits++) {
+            awaitJoin(assigned, ANSWER_LIMIT_MILLIS);
             drainQueue();
         }
     }
@@ -568,19 +537,19 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     /// Begins to read partitions, from this offset.
-    private void take(List<KafkaPartition> partitions, long offset) throws KafkaFailure {
+    private void assign(List<KafkaPartition> partitions, long offset) throws KafkaFailure {
         try (LibrdkafkaPartitionList list = list(partitions, offset)) {
             check((MemorySegment) library.assignMore.call(client, list.handle));
-            taken.addAll(partitions);
+            assigned.addAll(partitions);
         }
     }
 
     /// Stops reading partitions.
-    private void leave(List<KafkaPartition> partitions) throws KafkaFailure {
+    private void unassign(List<KafkaPartition> partitions) throws KafkaFailure {
         try (LibrdkafkaPartitionList list = list(partitions, Librdkafka.OFFSET_INVALID)) {
-            partitions.forEach(taken::remove);
+            partitions.forEach(assigned::remove);
             partitions.forEach(fetcher::paused);
-            partitions.forEach(troubled::remove);
+            partitions.forEach(failing::remove);
             // Otherwise the library would keep the partition paused when the group assigns it again.
             library.resume.call(client, list.handle);
             check((MemorySegment) library.assignFewer.call(client, list.handle));
@@ -595,12 +564,12 @@ final class LibrdkafkaClient implements KafkaClient {
 
     private void check(int error, String what) throws KafkaFailure {
         if (error != Librdkafka.NO_ERROR) {
-            throw failure(error, what + ": " + words(error) + (trouble.isEmpty() ? "" : ": " + trouble));
+            throw failure(error, what + ": " + errorText(error) + (lastError.isEmpty() ? "" : ": " + lastError));
         }
     }
 
-    private static KafkaFailure failure(int error, String words) {
-        return new KafkaFailure(words, null, switch (error) {
+    private static KafkaFailure failure(int error, String text) {
+        return new KafkaFailure(text, null, switch (error) {
             case Librdkafka.OFFSET_METADATA_TOO_LARGE -> KafkaFailure.Kind.TOO_LONG;
             case Librdkafka.REBALANCE_IN_PROGRESS, Librdkafka.ILLEGAL_GENERATION -> KafkaFailure.Kind.REBALANCE;
             default -> KafkaFailure.Kind.OTHER;
@@ -609,13 +578,13 @@ final class LibrdkafkaClient implements KafkaClient {
 
     private void check(MemorySegment error) throws KafkaFailure {
         if (error.address() != 0) {
-            String words = Librdkafka.text((MemorySegment) library.errorText.call(error));
+            String text = Librdkafka.text((MemorySegment) library.errorText.call(error));
             library.destroyError.call(error);
-            throw new KafkaFailure(words);
+            throw new KafkaFailure(text);
         }
     }
 
-    private String words(int error) {
+    private String errorText(int error) {
         return Librdkafka.text((MemorySegment) library.errorWords.call(error));
     }
 }

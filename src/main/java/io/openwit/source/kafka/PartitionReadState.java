@@ -132,9 +132,9 @@ final class PartitionReadState {
     }
 
     /// Notes that a record has come.
-    void came(long offset) {
+    void fetched(long offset) {
         reached(offset);
-        offsets.came(offset);
+        offsets.fetched(offset);
         position = offset + 1;
         damages = 0;
     }
@@ -197,6 +197,12 @@ final class PartitionReadState {
         offsets.set(offset, State.SETTLED);
     }
 
+    /// Settles consecutive records that are in flight.
+    void settled(long first, long last) {
+        errors.keySet().removeIf(offset -> offset >= first && offset <= last);
+        offsets.settle(first, last);
+    }
+
     /// Notes that the next batch is damaged.
     ///
     /// @return how often in a row; 0 while an earlier record is not settled
@@ -235,7 +241,7 @@ final class PartitionReadState {
     }
 
     /// Notes that the record has to be read again.
-    void waits(long offset) {
+    void refetch(long offset) {
         offsets.set(offset, State.WAITING);
     }
 

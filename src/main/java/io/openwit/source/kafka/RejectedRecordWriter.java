@@ -77,7 +77,7 @@ final class RejectedRecordWriter {
             return; // the next reader of the partition fetches the record again
         }
         if (reader.rule().stopsOnError()) {
-            reader.waits(offset);
+            reader.refetch(offset);
             if (reader.next() == offset) {
                 partitions.stop(reader, offset, reason);
             } else {
@@ -87,7 +87,7 @@ final class RejectedRecordWriter {
             return;
         }
         if (waitingBytes >= MAX_BYTES) {
-            reader.waits(offset);
+            reader.refetch(offset);
             partitions.pause(reader, WAIT_FOR_DISK, "dead letters wait for the disk");
             return;
         }
@@ -172,7 +172,7 @@ final class RejectedRecordWriter {
 
     private void putOff(Waiting each, String trouble) {
         KafkaPartition partition = each.reader.partition();
-        each.reader.waits(each.offset);
+        each.reader.refetch(each.offset);
         partitions.pause(each.reader, NO_ROOM_PAUSE, "a record cannot be kept as a dead letter");
         if (withoutRoom.putIfAbsent(partition, each.offset) == null) {
             String what = partition + " offset " + each.offset + ": " + each.deadLetter.reason();

@@ -184,7 +184,7 @@ final class RunSubmitter {
     /// Drops the runs of a partition that are not in flight. Their records are fetched again.
     void evict(PartitionReadState reader) {
         for (FetchedRun run : reader.runs().takeUnsent()) {
-            run.forEachOffset(reader::waits);
+            run.forEachOffset(reader::refetch);
             release(reader, run);
             partitions.pause(reader, UNAVAILABLE_PAUSE, "other partitions need the memory of its refused records");
         }
@@ -220,12 +220,15 @@ final class RunSubmitter {
         RecordRun records = run.records();
         Outcome refusal = null;
         int accepted = 0;
-        for (int i = records.next(0); i < records.size(); i = records.next(i + 1)) {
+        int end;
+        for (int i = records.next(0); i < records.size(); i = records.next(end)) {
+            end = i + 1;
             Outcome outcome = records.outcome(i, ofRun);
             switch (outcome) {
                 case Accepted _ -> {
-                    reader.settled(records.offset(i));
-                    accepted++;
+                    end = records.endOfAlike(i);
+                    reader.settled(records.offset(i), records.offset(end - 1));
+                    accepted += end - i;
                 }
                 case Rejected(_, String why) -> rejectedRecords.add(reader, run.record(i), why);
                 case Unavailable(_, Throwable error) when error != null -> onError(reader, run.record(i), error);
@@ -234,7 +237,7 @@ final class RunSubmitter {
                     continue;
                 }
             }
-            records.remove(i);
+            records.remove(i, end);
         }
         metrics.kafkaRecords.labelValues(reader.partition().topic(), "accepted").inc(accepted);
         if (refusal instanceof Throttled(_, Duration pause, String why)) {
@@ -272,7 +275,7 @@ final class RunSubmitter {
     }
 
     private void fetchLater(PartitionReadState reader, long offset, Duration pause, String why) {
-        reader.waits(offset);
+        reader.refetch(offset);
         partitions.pause(reader, pause, why);
     }
 

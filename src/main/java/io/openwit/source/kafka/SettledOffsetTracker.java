@@ -74,7 +74,7 @@ final class SettledOffsetTracker {
     }
 
     /// Notes that a record has come, for the first time or again.
-    void came(long offset) {
+    void fetched(long offset) {
         if (offset >= end && has(settled, offset)) {
             set(offset, State.SETTLED);
         }
@@ -92,6 +92,10 @@ final class SettledOffsetTracker {
 
     /// Sets the state of a record. A new record is added after all others; the caller has checked [#isTooFar].
     void set(long offset, State state) {
+        if (offset == end && state == State.IN_FLIGHT && isOpen() && !has(settled, offset)) {
+            open.set(index(end++)); // the usual case, which moves nothing else
+            return;
+        }
         if (offset < end && !has(open, offset) && !has(settled, offset)) {
             throw new IllegalArgumentException("offset " + offset + " is settled, or never came");
         }
@@ -100,6 +104,16 @@ final class SettledOffsetTracker {
         }
         mark(Math.toIntExact(offset - base), state);
         end = Math.max(end, offset + 1);
+        advance();
+    }
+
+    /// Settles the records from `first` to `last`, which are all in flight.
+    void settle(long first, long last) {
+        if (first < next || open.nextClearBit(index(first)) <= index(last)) {
+            throw new IllegalArgumentException("an offset from " + first + " to " + last + " is not in flight");
+        }
+        open.clear(index(first), index(last) + 1);
+        settled.set(index(first), index(last) + 1);
         advance();
     }
 

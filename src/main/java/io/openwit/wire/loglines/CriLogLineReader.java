@@ -6,7 +6,6 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.Arrays;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the lines that containerd and CRI-O write for the output of containers. Reused; not thread-safe.
@@ -37,7 +36,7 @@ final class CriLogLineReader {
     private final LogLineRequestWriter request;
 
     /// The two streams of a container are written to one file, so their pieces can alternate.
-    private final List<Stream> streams = List.of(new Stream("stdout"), new Stream("stderr"));
+    private final Stream[] streams = {new Stream("stdout"), new Stream("stderr")};
 
     /// The line of a stream that is being joined.
     private static final class Stream {
@@ -71,7 +70,9 @@ final class CriLogLineReader {
 
     /// Forgets the open lines, and releases their memory.
     void release() {
-        streams.forEach(stream -> stream.object.release());
+        for (Stream stream : streams) {
+            stream.object.release();
+        }
     }
 
     /// The line that begins at `from`; null if it has no prefix, or is too long. A carriage return ends the line only
@@ -99,8 +100,8 @@ final class CriLogLineReader {
         while (space < end && space - from < MAX_TIME_BYTES && text[space] != ' ') {
             space++;
         }
-        for (int i = 0; i < streams.size(); i++) {
-            byte[] name = streams.get(i).betweenSpaces;
+        for (int i = 0; i < streams.length; i++) {
+            byte[] name = streams[i].betweenSpaces;
             int tag = space + name.length;
             if (tag < end && Arrays.equals(name, 0, name.length, text, space, tag)) {
                 return findTags(text, new String(text, from, space - from, ISO_8859_1), i, tag, end);
@@ -124,7 +125,7 @@ final class CriLogLineReader {
     /// Reads a line. Its row is appended when its last piece has come.
     void read(Line found, byte[] text, ByteSink out) throws MalformedRequestException {
         Prefix prefix = found.prefix();
-        Stream stream = streams.get(prefix.stream());
+        Stream stream = streams[prefix.stream()];
         ByteSink object = stream.object;
         if (object.length() == 0) {
             put("{\"time\":\"", object);

@@ -42,6 +42,8 @@ public final class LogFieldNameCache {
         /// Whether the value of the key is needed only as an attribute.
         final boolean isOrdinary;
         final boolean isMerged;
+        final boolean isTime;
+        final boolean isMessage;
         final boolean hasMembers;
         final boolean isOfConnection;
         final boolean isOfJournal;
@@ -71,6 +73,8 @@ public final class LogFieldNameCache {
             plain = LogFieldNames.plain(object, written, 0, written.length);
             name = LogFieldNames.find(plain);
             isMerged = plain.equals(LogFieldNames.MERGED);
+            isTime = plain.equals("time");
+            isMessage = plain.equals("message");
             hasMembers = LogFieldNames.hasMembers(plain);
             isOfConnection = LogFieldNames.isOfConnection(plain);
             isOfJournal = LogFieldNames.isOfJournal(plain);

@@ -35,6 +35,7 @@ public final class NdjsonTranscoder {
 
     public static final String NO_OBJECT = "is not a JSON object of at most " + MAX_LINE_BYTES + " bytes";
 
+    private static final byte[] NO_TEXT = {};
     private static final String OTLP_PREFIX = "resource";
     private static final JsonTokens OTLP_NAME = JsonTokens.of('"' + OTLP_PREFIX);
 
@@ -51,7 +52,7 @@ public final class NdjsonTranscoder {
     private final CriLogLineReader criLines = new CriLogLineReader(json, line, records);
     private final CloudLogEnvelopeReader envelopes = new CloudLogEnvelopeReader(json, secrets, line, records, scratch);
 
-    private byte[] text = {};
+    private byte[] text = NO_TEXT;
     private int at;
     private int end;
 
@@ -155,7 +156,7 @@ public final class NdjsonTranscoder {
     }
 
     private void release() {
-        text = new byte[0];
+        text = NO_TEXT;
         json.close();
         line.release();
         scratch.release();

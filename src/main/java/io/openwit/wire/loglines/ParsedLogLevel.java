@@ -72,8 +72,8 @@ public final class ParsedLogLevel {
     void see(LogFieldNameCache.Key key) {
         ofMongo |= key.isOfMongo;
         hasPid |= key.isOfPino;
-        hasTime |= key.plain.equals("time");
-        hasMessage |= key.plain.equals("message");
+        hasTime |= key.isTime;
+        hasMessage |= key.isMessage;
         ofSyslog |= key.isOfSyslog;
         ofSerilog |= key.isOfSerilog;
         ofWindows |= key.isOfWindows;

@@ -50,7 +50,7 @@ class CommitInvariantsTest {
 
     @Test
     void aRecordInFlightIsNotListedAsSettledBehindTheOffset() {
-        reader.waits(0);
+        reader.refetch(0);
         settleTooEarly(reader, 1);
 
         assertStopped("a Kafka commit at 0 covers offset 1, which is in flight", this::commit);
@@ -60,7 +60,7 @@ class CommitInvariantsTest {
     void aRecordThatWaitsOrWasNeverReadIsNotCommitted() {
         assertStopped("offset 0, which is still to read",
                 () -> reader.checkCommit(new CommittedPartitionProgress(1, "")));
-        reader.waits(0);
+        reader.refetch(0);
         reader.settled(1);
         assertStopped("offset 0, which is still to read",
                 () -> reader.checkCommit(new CommittedPartitionProgress(2, "")));

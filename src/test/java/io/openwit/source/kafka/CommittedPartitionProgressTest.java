@@ -12,7 +12,7 @@ class CommittedPartitionProgressTest {
 
     private static SettledOffsetTracker settle(SettledOffsetTracker offsets, long first, long last) {
         for (long offset = first; offset <= last; offset++) {
-            offsets.came(offset);
+            offsets.fetched(offset);
             if (offsets.stateOf(offset) == State.NEW) {
                 offsets.set(offset, State.SETTLED);
             }
@@ -34,13 +34,13 @@ class CommittedPartitionProgressTest {
 
         SettledOffsetTracker others = new SettledOffsetTracker(100, offsets.progress());
         assertThat(others.progress()).isEqualTo(offsets.progress());
-        others.came(100);
+        others.fetched(100);
         assertThat(others.stateOf(100)).isEqualTo(State.NEW);
         others.set(100, State.SETTLED);
         assertThat(others.toRead()).as("what is settled need not come").isEqualTo(106);
-        others.came(101);
+        others.fetched(101);
         assertThat(others.stateOf(101)).isEqualTo(State.SETTLED);
-        others.came(106);
+        others.fetched(106);
         assertThat(others.stateOf(106)).isEqualTo(State.NEW);
         assertThat(others.progress().next()).isEqualTo(106);
         assertThat(others.progress().settled().stream()).containsExactly(1);
@@ -53,7 +53,7 @@ class CommittedPartitionProgressTest {
         settle(offsets, 101, 105);
 
         SettledOffsetTracker others = new SettledOffsetTracker(103, offsets.progress());
-        others.came(103);
+        others.fetched(103);
         assertThat(others.stateOf(103)).isEqualTo(State.SETTLED);
     }
 

@@ -30,10 +30,10 @@ class OffsetCommitterTest {
         PartitionReadState reader =
                 new PartitionReadState(new KafkaPartition("otlp_logs", number), RULE, 0,
                         new CommittedPartitionProgress(0, ""), true);
-        reader.came(0);
-        reader.waits(0);
+        reader.fetched(0);
+        reader.refetch(0);
         for (int offset = 1; offset <= settled; offset++) {
-            reader.came(offset);
+            reader.fetched(offset);
             reader.settled(offset);
         }
         return reader;

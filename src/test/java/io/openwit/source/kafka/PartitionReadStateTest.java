@@ -28,13 +28,13 @@ class PartitionReadStateTest {
 
     @Test
     void aRecordThatIsTriedAgainIsShownToHoldThePartitionUpUntilItIsSettled() {
-        reader.came(0);
-        reader.waits(0);
+        reader.fetched(0);
+        reader.refetch(0);
         reader.pauseUntil(1_000, "the node is busy", 0);
         reader.resumed(reader.toRead(), 1_000);
 
         assertThat(whyItPauses()).isEqualTo("the node is busy");
-        reader.came(0);
+        reader.fetched(0);
         reader.settled(0);
         assertThat(reader.status(OptionalLong.empty()).pause()).isEmpty();
     }

@@ -43,7 +43,7 @@ class StartOffsetChooserTest {
     }
 
     private static State stateWhenItComes(PartitionReadState reader, long offset) {
-        reader.came(offset);
+        reader.fetched(offset);
         return reader.stateOf(offset);
     }
 

@@ -262,6 +262,8 @@ public record DecodedColumn(
             if (isNull(at) != isNull(at - period)) {
                 return at;
             }
+            // Skips a byte whose values are all null or all present, like the value before them.
+            at += period == 1 && (at & 7) == 0 && (validity[at >>> 3] == 0 || validity[at >>> 3] == -1) ? 7 : 0;
         }
         return same;
     }

@@ -25,6 +25,9 @@ final class AttributesWriter {
     /// Such a KeyValue with its tag and length.
     private static final int SHORT_ENTRY_ROOM = 130;
 
+    /// The type letters that a map of strings leaves out.
+    private static final byte[] ONLY_STRINGS = "s".repeat(128).getBytes(UTF_8);
+
     final ColumnToProtobufWriter out;
     final AnyValueWriter values;
     final ColumnAnyValueWriter plain;
@@ -48,6 +51,10 @@ final class AttributesWriter {
             throw new MalformedRequestException(
                     map.name() + " has " + entries + " entries but " + types.length(at) + " types");
         }
+        if (!typed && entries > 0 && entries <= ONLY_STRINGS.length && hasOnlyTexts(map)) {
+            typedEntries(number, map, first, ONLY_STRINGS, Slice.of(0, entries));
+            return;
+        }
         if (!typed) {
             plain.entries(number, map, at);
             return;
@@ -59,6 +66,13 @@ final class AttributesWriter {
         if (entries > 0) {
             typedEntries(number, map, first, types.bytes(), types.slice(at));
         }
+    }
+
+    private static boolean hasOnlyTexts(DecodedColumn map) {
+        DecodedColumn keys = map.keys();
+        DecodedColumn texts = map.mapValues();
+        return keys.kind() == Kind.TEXT && texts.kind() == Kind.TEXT
+                && keys.validity().length == 0 && texts.validity().length == 0;
     }
 
     /// @param letters a [Slice] of `types`, with a letter for each entry from `first` on

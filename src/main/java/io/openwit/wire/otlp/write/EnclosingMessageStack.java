@@ -146,7 +146,8 @@ final class EnclosingMessageStack {
                 if (before < 0 || row >= ends[i]) {
                     DecodedColumn column = columns[i];
                     changes = changes || !column.same(before, row);
-                    ends[i] = column.endOfRun(row, Math.min(row + LOOK_AHEAD_ROWS, column.count()));
+                    // After a change the values may alternate, and then it would not pay to look ahead.
+                    ends[i] = changes ? row + 1 : column.endOfRun(row, Math.min(row + LOOK_AHEAD_ROWS, column.count()));
                 }
                 end = Math.min(end, ends[i]);
             }
