@@ -93,17 +93,24 @@ final class RecordRunReader {
         decoder.applyRules(request);
         result.clear();
         joined.clear();
-        boolean hasTimes = request.encoding().isLines();
         int record = from;
-        for (; record < run.size() && !odd.get(record) && run.next(record) == record; record++) {
-            if (!appendOrdinary(request, run.start(record), run.start(record + 1))) {
-                odd.set(record);
-                break;
-            }
-            joined.add(transcoder.length(), Math.toIntExact(run.offset(record) - run.offset(from)),
-                    hasTimes ? TimeUnit.MILLISECONDS.toNanos(run.timeMillis(record)) : 0);
+        while (record < run.size() && joinIfOrdinary(request, run, from, record)) {
+            record++;
         }
         return record;
+    }
+
+    private boolean joinIfOrdinary(ExportRequest request, RecordRun run, int first, int record) {
+        if (odd.get(record) || run.next(record) != record) {
+            return false;
+        }
+        if (!appendOrdinary(request, run.start(record), run.start(record + 1))) {
+            odd.set(record);
+            return false;
+        }
+        joined.add(transcoder.length(), Math.toIntExact(run.offset(record) - run.offset(first)),
+                request.encoding().isLines() ? TimeUnit.MILLISECONDS.toNanos(run.timeMillis(record)) : 0);
+        return true;
     }
 
     private boolean appendOrdinary(ExportRequest request, int from, int end) {

@@ -27,7 +27,7 @@ public final class KafkaTopicWriter implements AutoCloseable {
             {"timestamp":"%s","level":"%s","service":"service-%d",\
             "message":"Completed GET /api/orders/%d for user %d","logger":"com.example.shop.OrderController",\
             "thread":"http-exec-%d","host":"host-%d","trace_id":"%016x%016x","span_id":"%016x",\
-            "status":200,"duration_ms":%d}""";
+            "result":200,"duration_ms":%d}""";
 
     private final String topic;
     private final Content content;

@@ -176,11 +176,16 @@ final class Librdkafka {
         return handle(name, FunctionDescriptor.ofVoid(arguments));
     }
 
+    /// For a function that only reads a field. The call then skips the JVM's change of state.
+    CFunction getter(String name, MemoryLayout result, MemoryLayout... arguments) {
+        return handle(name, FunctionDescriptor.of(result, arguments), Linker.Option.critical(false));
+    }
+
     @SuppressWarnings("restricted")
-    private CFunction handle(String name, FunctionDescriptor type) {
+    private CFunction handle(String name, FunctionDescriptor type, Linker.Option... options) {
         MemorySegment address = symbols.find(name)
                 .orElseThrow(() -> new IllegalArgumentException("it has no function " + name));
-        return new CFunction(linker.downcallHandle(address, type));
+        return new CFunction(linker.downcallHandle(address, type, options));
     }
 
     private int version() {

@@ -113,6 +113,7 @@ final class LibrdkafkaClient implements KafkaClient {
         // These come last, because a property may have a second name.
         SequencedMap<String, String> all = new LinkedHashMap<>(properties);
         all.putLast("enable.auto.commit", "false");
+        all.putLast("enable.auto.offset.store", "false");
         all.putLast("auto.offset.reset", "error");
         all.putLast("enable.partition.eof", "true"); // calls Receiver.reached at the end of a partition
         MemorySegment why = arena.allocate(ERROR_BYTES);

@@ -26,7 +26,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
             LIBRARY.function("rd_kafka_consumer_poll", POINTER, POINTER, JAVA_INT).handle();
     private static final MethodHandle DESTROY = LIBRARY.procedure("rd_kafka_message_destroy", POINTER).handle();
     private static final MethodHandle TIMESTAMP =
-            LIBRARY.function("rd_kafka_message_timestamp", JAVA_LONG, POINTER, POINTER).handle();
+            LIBRARY.getter("rd_kafka_message_timestamp", JAVA_LONG, POINTER, POINTER).handle();
     private static final MethodHandle HEADERS =
             LIBRARY.function("rd_kafka_message_headers", JAVA_INT, POINTER, POINTER).handle();
     private static final MethodHandle HEADER = LIBRARY
@@ -47,6 +47,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
 
     /// A copy of the message's structure. Its fields of 32 bits are the lower halves of their words.
     private final long[] fields = new long[(int) Librdkafka.MESSAGE_BYTES / Long.BYTES];
+    private final MemorySegment fieldBytes = MemorySegment.ofArray(fields);
 
     private KafkaPartition partition = NO_PARTITION;
 
@@ -71,7 +72,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
         if (next == 0) {
             return false;
         }
-        MemorySegment.copy(MEMORY, JAVA_LONG, message, fields, 0, fields.length);
+        MemorySegment.copy(MEMORY, message, fieldBytes, 0, Librdkafka.MESSAGE_BYTES);
         long topic = word(Librdkafka.MESSAGE_TOPIC);
         int number = (int) word(Librdkafka.MESSAGE_PARTITION);
         if (topic == 0) {

@@ -91,6 +91,10 @@ final class RowFingerprints {
     /// first one does not change. Each Kafka record counts for itself.
     void tellApart(int firstRow, EqualRowNumbering ordinals) {
         for (int row = firstRow; row < count; row++) {
+            boolean isInside = row > firstRow && row + 1 < count;
+            if (isInside && records[row - 1] < records[row] && records[row] < records[row + 1]) {
+                continue; // the only row of its record
+            }
             int ordinal = ordinals.next(highs[row], lows[row] + records[row]);
             if (ordinal > 0) {
                 highs[row] = FingerprintHasher.finish(highs[row] + ordinal);

@@ -15,6 +15,8 @@ import io.openwit.wire.columnar.bytes.Slice;
 ///
 /// Source: RFC 8259.
 public final class JsonTokenizer {
+    private static final byte[] NO_TEXT = {};
+
     /// Result of [#next] at the end of the text.
     static final int END = -1;
 
@@ -53,7 +55,7 @@ public final class JsonTokenizer {
 
     /// Releases the borrowed array.
     public void close() {
-        bytes = new byte[0];
+        bytes = NO_TEXT;
         at = 0;
         end = 0;
     }

@@ -14,6 +14,8 @@ import java.util.Set;
 ///
 /// An envelope is checked completely before its first row is written, so it gives all its rows or none.
 final class CloudLogEnvelopeReader {
+    private static final byte[] NO_TEXT = {};
+
     /// The result of [#read] for an object that is no envelope.
     static final int NONE = -1;
 
@@ -64,7 +66,7 @@ final class CloudLogEnvelopeReader {
     }
 
     void release() {
-        text = new byte[0];
+        text = NO_TEXT;
         shared.release();
     }
 

@@ -41,6 +41,10 @@ public final class LogFieldNameCache {
 
         /// Whether the value of the key is needed only as an attribute.
         final boolean isOrdinary;
+
+        /// Whether the key leaves the meaning of the other members alone; see [PlainJsonLineReader].
+        final boolean mayBePlain;
+
         final boolean isMerged;
         final boolean isTime;
         final boolean isMessage;
@@ -84,6 +88,7 @@ public final class LogFieldNameCache {
             isOfSyslog = LogFieldNames.isOfSyslog(plain);
             isOfWindows = LogFieldNames.isOfWindows(plain);
             isOrdinary = name == null && !(hasMembers || isMerged || isOfWindows || isOfJournal || isOfSyslog);
+            mayBePlain = slot != UNCACHED && !(isMerged || isOfWindows || isOfJournal || isOfSerilog);
         }
 
         public @Nullable Name name() {

@@ -40,7 +40,7 @@ public final class LogFieldNames {
 
         /// Whether the field belongs to [LogResourceAttributeCollector].
         public boolean isOrigin() {
-            return compareTo(HOST) >= 0;
+            return ordinal() >= HOST.ordinal();
         }
     }
 

@@ -35,7 +35,7 @@ final class LogLineFieldCollector {
     private static final byte[] SERVICE_NAME = "service.name".getBytes(UTF_8);
 
     /// Longer texts are no levels.
-    private static final int MAX_LEVEL_BYTES = 100;
+    static final int MAX_LEVEL_BYTES = 100;
 
     /// Heroku's router writes `service=12ms`.
     private static final Pattern SHORT_TIME = Pattern.compile("[\\d.,]++ ?[mnuµμ]s");
@@ -316,12 +316,14 @@ final class LogLineFieldCollector {
     /// The attributes of the line's resource, as KeyValues of a Resource. Call it once for a line.
     ByteSink resource() throws MalformedRequestException {
         if (has(Field.SERVICE)) {
-            long service = text[Field.SERVICE.ordinal()];
-            KeyValueWriter.text(ResourceTag.ATTRIBUTES, SERVICE_NAME, Slice.of(0, SERVICE_NAME.length),
-                    texts.array(), service, resource);
+            writeService(texts.array(), text[Field.SERVICE.ordinal()], resource);
         }
         origin.addTo(resource, 0);
         return resource;
+    }
+
+    static void writeService(byte[] in, long name, ByteSink resource) throws MalformedRequestException {
+        KeyValueWriter.text(ResourceTag.ATTRIBUTES, SERVICE_NAME, Slice.of(0, SERVICE_NAME.length), in, name, resource);
     }
 
     private void putText(int tag, Field field, ByteSink out) throws MalformedRequestException {

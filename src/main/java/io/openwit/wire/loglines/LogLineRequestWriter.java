@@ -10,8 +10,11 @@ import java.util.Arrays;
 /// Writes log lines as the records of an OTLP request. Consecutive records with the same resource share its messages.
 /// Reused; not thread-safe.
 public final class LogLineRequestWriter {
+    private static final int KEPT_BYTES = 4 << 10;
+
     /// Resource of the records before. Its messages are still open in the request if `open` is set.
     private byte[] openResource = {};
+    private int openLength;
 
     private boolean open;
     private int openLogs;
@@ -24,18 +27,25 @@ public final class LogLineRequestWriter {
 
     /// Appends a line that has been read.
     public void append(JsonLogLineReader line, ByteSink out) throws MalformedRequestException {
-        ByteSink resource = line.resource();
-        if (!open || !Arrays.equals(openResource, 0, openResource.length, resource.array(), 0, resource.length())) {
+        int record = openRecord(line.resource(), out);
+        line.write(out);
+        out.closeGuessed(record, ByteSink.ROW_LENGTH_BYTES);
+    }
+
+    /// @return where the record's content begins
+    int openRecord(ByteSink resource, ByteSink out) throws MalformedRequestException {
+        if (!open || !Arrays.equals(openResource, 0, openLength, resource.array(), 0, resource.length())) {
             close(out);
-            openResource = Arrays.copyOf(resource.array(), resource.length());
+            openLength = resource.length();
+            boolean fits = openLength <= openResource.length && openResource.length <= KEPT_BYTES;
+            openResource = fits ? openResource : new byte[openLength];
+            System.arraycopy(resource.array(), 0, openResource, 0, openLength);
             openLogs = out.openMessage(RequestTag.RESOURCE_ENTRIES);
-            out.putField(EntryTag.ENVELOPE, openResource, Slice.of(0, openResource.length));
+            out.putField(EntryTag.ENVELOPE, resource.array(), Slice.of(0, openLength));
             openScope = out.openMessage(EntryTag.CONTENT);
             open = true;
         }
-        int record = out.openGuessed(EntryTag.CONTENT, ByteSink.ROW_LENGTH_BYTES);
-        line.write(out);
-        out.closeGuessed(record, ByteSink.ROW_LENGTH_BYTES);
+        return out.openGuessed(EntryTag.CONTENT, ByteSink.ROW_LENGTH_BYTES);
     }
 
     /// Closes the open messages. Call it at the end, and before anything else is written to `out`.

@@ -46,6 +46,7 @@ public final class NdjsonTranscoder {
     private final JsonToAnyValue values = new JsonToAnyValue(json);
     private final SecretLogMemberFinder secrets = new SecretLogMemberFinder(json);
     private final JsonLogLineReader line = new JsonLogLineReader(json, secrets, MAX_GROWTH * MAX_LINE_BYTES);
+    private final PlainJsonLineReader plainLine = new PlainJsonLineReader(json, MAX_GROWTH * MAX_LINE_BYTES);
     private final OtlpJsonTranscoder requests = new OtlpJsonTranscoder();
     private final ByteSink scratch = new ByteSink(MAX_GROWTH * MAX_LINE_BYTES);
     private final LogLineRequestWriter records = new LogLineRequestWriter();
@@ -159,6 +160,7 @@ public final class NdjsonTranscoder {
         text = NO_TEXT;
         json.close();
         line.release();
+        plainLine.release();
         scratch.release();
         records.clear();
         criLines.release();
@@ -231,7 +233,7 @@ public final class NdjsonTranscoder {
             case "resourceLogs", "resource_logs" -> request(limit, out);
             case "resourceSpans", "resource_spans" -> "has spans: POST it to /v1/traces as application/json";
             case "resourceMetrics", "resource_metrics" -> "has metrics: POST it to /v1/metrics as application/json";
-            default -> record(limit, out);
+            default -> appendIfPlain(limit, out) ? "" : record(limit, out);
         };
     }
 
@@ -263,6 +265,16 @@ public final class NdjsonTranscoder {
             spareBytes -= limit - lineEnd();
             return "is not an OTLP request: " + e.getMessage();
         }
+    }
+
+    private boolean appendIfPlain(int limit, ByteSink out) throws MalformedRequestException {
+        json.open(text, at, Math.min(limit - at, MAX_LINE_BYTES));
+        if (!secrets.allowsAll() || !plainLine.read() || !isEnd(json.position())) {
+            return false;
+        }
+        plainLine.append(records, out);
+        at = json.position();
+        return true;
     }
 
     private String record(int limit, ByteSink out) throws MalformedRequestException {

@@ -38,6 +38,11 @@ public final class SecretLogMemberFinder {
         }
     }
 
+    /// Whether the rules let a field take any member.
+    boolean allowsAll() {
+        return secrets.isEmpty() && allowed == null;
+    }
+
     /// Sets whether the rules are ignored. A line that is read without them must not be written.
     void suspend(boolean suspended) {
         isSuspended = suspended;

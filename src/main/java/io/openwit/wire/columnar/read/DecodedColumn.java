@@ -149,7 +149,9 @@ public record DecodedColumn(
 
     /// Whether a text that is not null has these bytes.
     public boolean isText(int at, byte[] text) {
-        return Arrays.equals(bytes(), from(at), Slice.end(slice(at)), text, 0, text.length);
+        long its = slice(at);
+        return Slice.length(its) == text.length
+                && Arrays.equals(bytes(), Slice.at(its), Slice.end(its), text, 0, text.length);
     }
 
     /// Index of the first element of a list or a map. A null list has no elements.
@@ -164,7 +166,7 @@ public record DecodedColumn(
 
     /// The elements of all lists of this column, one list after another.
     public DecodedColumn elements() {
-        return members.getFirst();
+        return members.get(0);
     }
 
     /// A member of this column's structs.
@@ -204,8 +206,9 @@ public record DecodedColumn(
             return bool(one) == bool(other);
         }
         byte[] bytes = bytes();
-        return Arrays.equals(
-                bytes, from(one), from(one) + length(one), bytes, from(other), from(other) + length(other));
+        long first = slice(one);
+        long second = slice(other);
+        return Arrays.equals(bytes, Slice.at(first), Slice.end(first), bytes, Slice.at(second), Slice.end(second));
     }
 
     private boolean sameMembers(int one, int other) {

@@ -148,7 +148,8 @@ final class AttributesWriter {
             String name = new String(key, UTF_8);
             return map.members().stream().anyMatch(member -> member.name().equals(name) && !member.isNull(at));
         }
-        for (int i = map.first(at); i < map.end(at); i++) {
+        // Keys are sorted, and the callers look for one near the end.
+        for (int i = map.end(at) - 1, first = map.first(at); i >= first; i--) {
             if (map.keys().isText(i, key)) {
                 return true;
             }

@@ -105,7 +105,9 @@ final class EnclosingMessageStack {
     private void closeTo(int level) throws MalformedRequestException {
         while (depth > level) {
             depth--;
-            messages[depth].writeTail(firstRows[depth]);
+            if (tailBytes[depth] > 0) {
+                messages[depth].writeTail(firstRows[depth]);
+            }
             int size = out.out().length() - starts[depth];
             out.closeGuessed(starts[depth], lengthBytes[depth]);
             lengthBytes[depth] = 1 + ByteSink.extraLengthBytes(size);
@@ -146,8 +148,11 @@ final class EnclosingMessageStack {
                 if (before < 0 || row >= ends[i]) {
                     DecodedColumn column = columns[i];
                     changes = changes || !column.same(before, row);
-                    // After a change the values may alternate, and then it would not pay to look ahead.
-                    ends[i] = changes ? row + 1 : column.endOfRun(row, Math.min(row + LOOK_AHEAD_ROWS, column.count()));
+                    if (changes && before >= 0) {
+                        end = row; // the values may alternate, and then it would not pay to look ahead
+                        return true;
+                    }
+                    ends[i] = column.endOfRun(row, Math.min(row + LOOK_AHEAD_ROWS, column.count()));
                 }
                 end = Math.min(end, ends[i]);
             }
