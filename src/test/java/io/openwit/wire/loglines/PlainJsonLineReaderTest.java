@@ -50,12 +50,15 @@ class PlainJsonLineReaderTest {
             json.open(line, 0, line.length);
             if (plain.read()) {
                 ByteSink actual = new ByteSink(MAX_BYTES);
-                plain.append(new LogLineRequestWriter(), actual);
+                LogLineRequestWriter request = new LogLineRequestWriter();
+                plain.append(request, actual);
+                request.close(actual);
                 ByteSink expected = new ByteSink(MAX_BYTES);
                 json.open(line, 0, line.length);
                 general.read();
                 general.unwrap(true);
-                new LogLineRequestWriter().append(general, expected);
+                request.append(general, expected);
+                request.close(expected);
 
                 assertThat(contentOf(actual)).as("%s", members).isEqualTo(contentOf(expected));
                 compared++;
