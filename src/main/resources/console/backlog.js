@@ -12,7 +12,7 @@ const REFRESH_MILLIS = 3000;
 /** A WAL that lasts longer needs no warning. */
 const FILLING_SECONDS = 7 * 86400;
 
-const MEMBER_LEVELS = {ready: 'ok', lost: 'bad', overloaded: 'bad'};
+const MEMBER_LEVELS = {ready: 'ok', lost: 'bad', overloaded: 'bad', failing: 'bad', 'cut off': 'bad'};
 
 export function openBacklog(root, _parameters, visit) {
   const [own, others, kafka, members, outcome, plot] = [

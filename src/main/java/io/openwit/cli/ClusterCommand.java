@@ -6,33 +6,34 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 
 /// `cluster`.
 @Command(
         name = "cluster",
-        description = "Lists the nodes of the cluster as one node sees them: roles, state, load, share of the rows.")
+        description = "Lists the nodes of the cluster as one node sees them: roles, state, load, share of rows, alarms.")
 final class ClusterCommand extends AdminClientCommand {
     static final String PATH = "/api/cluster";
 
-    private static final String FORM = "%-16s %-38s %-10s %6s %8s %7s  %s%n";
+    private static final String FORM = "%-16s %-38s %-10s %6s %8s %7s  %-21s  %s";
 
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
         ClusterPage.Members page = admin.get(PATH, ClusterPage.Members.class);
         PrintWriter out = out();
-        out.printf(FORM, "node", "roles", "state", "used", "waiting", "share", "admin address");
+        out.println(FORM.formatted("node", "roles", "state", "used", "waiting", "share", "admin address", "alarms"));
         for (ClusterPage.Shown member : page.members()) {
-            out.printf(
-                    FORM,
+            out.println(FORM.formatted(
                     member.node(),
                     String.join(",", member.roles()) + (member.node().equals(page.leader()) ? " (leads)" : ""),
                     member.state(),
                     member.usedPercent() + " %",
                     member.waiting(),
                     member.sharePercent() + " %",
-                    adminAddress(member.doors()));
+                    adminAddress(member.doors()),
+                    String.join(",", member.alarms().orElse(List.of()))).stripTrailing());
         }
         return ExitCode.DONE;
     }

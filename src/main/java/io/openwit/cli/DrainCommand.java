@@ -75,6 +75,12 @@ class DrainCommand extends AdminClientCommand {
             throws CommandException, InterruptedException {
         ClusterPage.Shown member = page.members().stream().filter(of -> name.equals(of.node())).findAny().orElse(null);
         if (member == null || !member.alive()) {
+            boolean isEmpty = member != null
+                    && (member.drained().orElse(false) || !member.roles().contains(MemberRole.INGEST.label()));
+            if (drains() && !isEmpty) {
+                throw CommandException.failed(name + " does not answer, and has not reported that it is drained, so"
+                        + " its disk may have undelivered rows. It drains when it is back; then run this again");
+            }
             say(name + " is not running, and takes " + (drains() ? "no work" : "work") + " when it starts");
             return true;
         }

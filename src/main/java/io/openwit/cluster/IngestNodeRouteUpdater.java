@@ -22,6 +22,7 @@ import io.openwit.cluster.control.RoutingPlanner;
 import io.openwit.cluster.control.RoutingPlanner.Fitness;
 import io.openwit.gateway.IngestNodeRoute;
 import io.openwit.gateway.IngestNodeRoutes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Finds the ingest nodes through gossip, keeps a connection to each, and decides which of them take new rows.
 ///
-/// The thread `routing` steps it. [#current] and [#key] are thread-safe.
+/// The thread `routing` steps it. The other public methods are thread-safe.
 public final class IngestNodeRouteUpdater implements Stepper {
     /// How long a change in the cluster waits at most until it takes effect.
     static final long LOOK_NANOS = 250_000_000L;
@@ -51,7 +52,13 @@ public final class IngestNodeRouteUpdater implements Stepper {
     private final Supplier<ClusterView> cluster;
     private final Telemetry telemetry;
     private final ReroutedDuplicateLookup formerOwners;
+    private final KafkaOffsetClaimer claimer;
+    private final Clocks clocks;
     private final Map<NodeId, Link> links = new TreeMap<>();
+    private long steppedNanos;
+
+    private volatile Map<NodeId, Fitness> fitness = Map.of();
+    private volatile Duration silence = Duration.ZERO;
     private volatile @Nullable IngestNodeRoutes routes;
     private volatile @Nullable FingerprintKey key;
 
@@ -74,10 +81,20 @@ public final class IngestNodeRouteUpdater implements Stepper {
         /// Whether the node does not answer the requests of this gateway. Thread-safe, and asked for each batch.
         boolean isFailing();
 
+        /// Whether a stream to the node is open.
+        default boolean isConnected() {
+            return true;
+        }
+
+        /// Whether the node is not set up for this gateway, so that it is useless to wait for it.
+        default boolean isMisconfigured() {
+            return false;
+        }
+
         /// Empty until the node has told the key.
         Optional<FingerprintKey> fingerprintKey();
 
-        /// Answers the batches in flight with *Unavailable*. A direct call always gets its answer.
+        /// Answers the batches in flight with *Unavailable*, because the node hangs. A direct call keeps waiting.
         default void abandon(String why) {}
 
         /// Does nothing for the ingest node of this process, which is stopped after the gateway.
@@ -86,8 +103,9 @@ public final class IngestNodeRouteUpdater implements Stepper {
 
     /// One ingest node as this gateway knows it.
     ///
-    /// @param alive whether gossip heard the node when it was looked at last
-    private record Link(HostPort address, Connection connection, IngestNodeRoute route, boolean alive) {}
+    /// @param alive whether the node counts as heard by gossip
+    private record Link(
+            HostPort address, Connection connection, IngestNodeProbe probe, IngestNodeRoute route, boolean alive) {}
 
     public IngestNodeRouteUpdater(Connector connector, Supplier<ClusterView> cluster, Clocks clocks,
             Telemetry telemetry) {
@@ -95,6 +113,9 @@ public final class IngestNodeRouteUpdater implements Stepper {
         this.cluster = cluster;
         this.telemetry = telemetry;
         formerOwners = new ReroutedDuplicateLookup(clocks, telemetry.metrics());
+        claimer = new KafkaOffsetClaimer(clocks, telemetry);
+        this.clocks = clocks;
+        steppedNanos = clocks.monotonicNanos();
     }
 
     /// The present routes; null until an ingest node takes rows.
@@ -107,10 +128,26 @@ public final class IngestNodeRouteUpdater implements Stepper {
         return key;
     }
 
+    public KafkaOffsetClaimer claimer() {
+        return claimer;
+    }
+
+    /// The ingest nodes that do not answer this gateway.
+    public Set<NodeId> failing() {
+        return Set.copyOf(Maps.filterValues(fitness, Fitness.FAILING::equals).keySet());
+    }
+
+    /// How long no ingest node has answered.
+    public Duration silence() {
+        return silence;
+    }
+
     @Override
     public boolean step() {
-        ClusterView view = cluster.get();
-        List<Connection> lost = connect(view);
+        List<Connection> lost = probe();
+        ClusterView heard = cluster.get();
+        ClusterView view = new ClusterView(heard.members().stream().map(this::keepIfOthersAreSlow).toList());
+        lost.addAll(connect(view));
         disconnect(view);
         if (key == null) {
             links.values().stream()
@@ -122,10 +159,14 @@ public final class IngestNodeRouteUpdater implements Stepper {
         failing.removeIf(node -> !route(node).failing().getAsBoolean());
         Map<NodeId, Fitness> nodes = RoutingPlanner.fitness(view, RoutingPlanner.plan(view), failing);
         nodes.keySet().retainAll(links.keySet());
-        formerOwners.see(nodes, links.values().stream().filter(Link::alive).map(Link::connection).toList());
+        fitness = nodes;
+        claimer.see(view, Maps.transformValues(links, Link::connection), node -> link(node).probe().isHung());
+        // Another gateway may have left a node that this one keeps.
+        formerOwners.see(RoutingPlanner.fitness(heard, RoutingPlanner.plan(heard), failing),
+                links.values().stream().filter(Link::alive).map(Link::connection).toList());
         RoutingPlanner.table(nodes).ifPresent(table -> publish(table, nodes));
         // Clients wait for these answers. The new table comes first, so that no further batch takes their place.
-        lost.forEach(connection -> connection.abandon("the node does not answer gossip"));
+        lost.forEach(connection -> connection.abandon("the node does not answer"));
         report(nodes);
         return false;
     }
@@ -133,6 +174,40 @@ public final class IngestNodeRouteUpdater implements Stepper {
     @Override
     public void awaitWork(long maxNanos) {
         LockSupport.parkNanos(this, LOOK_NANOS);
+    }
+
+    /// @return the connections to the nodes that have been found to hang
+    private List<Connection> probe() {
+        long passedNanos = clocks.monotonicNanos() - steppedNanos;
+        steppedNanos += passedNanos;
+        links.forEach((node, link) -> {
+            if (link.probe().step(passedNanos)) {
+                claimer.answered(node);
+            }
+        });
+        silence = links.values().stream().map(link -> link.probe().silence()).min(Duration::compareTo).orElse(silence);
+        List<Connection> hung = new ArrayList<>();
+        links.forEach((node, link) -> {
+            if (link.probe().silence().isPositive() && link.probe().detectHang(standInsFor(node))) {
+                hung.add(link.connection());
+            }
+        });
+        return hung;
+    }
+
+    private List<IngestNodeProbe> standInsFor(NodeId node) {
+        return links.keySet().stream()
+                .filter(other -> !other.equals(node))
+                .filter(other -> fitness.get(other) == Fitness.FREE || fitness.get(other) == Fitness.FULL)
+                .map(other -> link(other).probe()).toList();
+    }
+
+    /// Gossip also loses nodes that are only slow. While others are slow too, the probe alone decides.
+    private SeenMember keepIfOthersAreSlow(SeenMember seen) {
+        Link link = links.get(seen.member().node());
+        boolean isKept = !seen.alive() && link != null && link.alive() && !link.route().failing().getAsBoolean()
+                && standInsFor(seen.member().node()).stream().anyMatch(IngestNodeProbe::isSlow);
+        return isKept ? new SeenMember(seen.member(), true, seen.heardNanos()) : seen;
     }
 
     /// Connects to new nodes, and to those with another address than before.
@@ -152,16 +227,17 @@ public final class IngestNodeRouteUpdater implements Stepper {
                     lost.add(known.connection());
                 }
                 links.put(member.node(),
-                        new Link(known.address(), known.connection(), known.route(), seen.alive()));
+                        new Link(known.address(), known.connection(), known.probe(), known.route(), seen.alive()));
                 continue;
             }
             if (known != null) {
                 known.connection().close();
             }
             Connection connection = connector.open(address.get(), member.node());
-            IngestNodeRoute route =
-                    new IngestNodeRoute(member.node().value(), formerOwners.around(connection), connection::isFailing);
-            links.put(member.node(), new Link(address.get(), connection, route, seen.alive()));
+            IngestNodeProbe probe = new IngestNodeProbe(connection);
+            IngestNodeLink node = new IngestNodeLink(connection, probe, formerOwners, claimer);
+            IngestNodeRoute route = new IngestNodeRoute(member.node().value(), node, node::isFailing);
+            links.put(member.node(), new Link(address.get(), connection, probe, route, seen.alive()));
         }
         return lost;
     }
@@ -232,7 +308,11 @@ public final class IngestNodeRouteUpdater implements Stepper {
     }
 
     private IngestNodeRoute route(NodeId node) {
-        return Objects.requireNonNull(links.get(node), () -> "no connection to " + node).route();
+        return link(node).route();
+    }
+
+    private Link link(NodeId node) {
+        return Objects.requireNonNull(links.get(node), () -> "no connection to " + node);
     }
 
     private void report(Map<NodeId, Fitness> nodes) {

@@ -16,10 +16,10 @@ import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Keeps the gossip addresses of the other members in a file, so that the next start finds them without a seed. Best
-/// effort: a node works without the file. Used by one thread at a time.
+/// Keeps the gossip addresses or the names of other members in a file for the next start. Best effort: a node works
+/// without the file. Used by one thread at a time.
 ///
-/// The first line is a checksum of the others, each of which is a HOST:PORT.
+/// The first line is a checksum of the others.
 public final class KnownMembersFile {
     private static final Logger LOG = Logger.getLogger(KnownMembersFile.class.getName());
 

@@ -64,7 +64,7 @@ public final class LocalMemberDescription {
             IngestRoutingExclusions exclusions) {
         return new Member(
                 config.get(NodeSettings.NODE_ID_KEY), own.epoch(), roles(), ports, state, capacity, waiting, exclusions,
-                Membership.PROTOCOL, Release.version());
+                Membership.PROTOCOL, Release.version(), own.health());
     }
 
     public Set<MemberRole> roles() {

@@ -1,8 +1,12 @@
 package io.openwit.cluster;
 
 import io.openwit.base.model.IngestRoutingExclusions;
+import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberState;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.telemetry.Alarms;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
@@ -17,6 +21,9 @@ public final class LocalMemberState {
     private final List<DoubleSupplier> buffers = new CopyOnWriteArrayList<>();
     private final List<Consumer<Boolean>> readinessListeners = new CopyOnWriteArrayList<>();
     private volatile Supplier<IngestRoutingExclusions> exclusions = () -> IngestRoutingExclusions.NONE;
+    private volatile Supplier<Set<String>> alarms = Set::of;
+    private volatile Supplier<Set<NodeId>> failing = Set::of;
+    private volatile boolean isCutOff;
     private volatile long epoch;
 
     /// Joining, ready or leaving, without regard to drains. Changed under the lock of `this`.
@@ -48,6 +55,26 @@ public final class LocalMemberState {
         exclusions = ofControlPlane;
     }
 
+    public void announceAlarms(Alarms own) {
+        alarms = () -> own.standing().keySet();
+    }
+
+    /// Announces the ingest nodes that do not answer the gateway of this process.
+    public void announceFailing(Supplier<Set<NodeId>> nodes) {
+        failing = nodes;
+    }
+
+    /// See [CutOffGatewayWatch].
+    public void setCutOff(boolean cutOff) {
+        isCutOff = cutOff;
+        publishReadiness();
+    }
+
+    /// Whether load balancers should send work to this node.
+    public boolean isReady() {
+        return state() == MemberState.READY && !isCutOff;
+    }
+
     /// Sets the epoch of this start, which is higher than that of any earlier start of the node.
     public void setEpoch(long ofThisStart) {
         epoch = ofThisStart;
@@ -69,7 +96,7 @@ public final class LocalMemberState {
 
     /// Tells the listeners whether the node takes work. Call this when the drain has changed.
     public synchronized void publishReadiness() {
-        boolean isReady = state() == MemberState.READY;
+        boolean isReady = isReady();
         readinessListeners.forEach(listener -> listener.accept(isReady));
     }
 
@@ -95,6 +122,11 @@ public final class LocalMemberState {
     /// How much of the fullest buffer is in use, 0 to 1.
     double usedShare() {
         return buffers.stream().mapToDouble(DoubleSupplier::getAsDouble).max().orElse(0);
+    }
+
+    Member.Health health() {
+        List<String> names = alarms.get().stream().map(name -> name.split(":", 2)[0]).distinct().toList();
+        return new Member.Health(names, failing.get(), drain.drains() && drain.isEmpty());
     }
 
     IngestRoutingExclusions plan() {

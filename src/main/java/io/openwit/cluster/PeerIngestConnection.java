@@ -88,6 +88,17 @@ final class PeerIngestConnection implements Connection {
     }
 
     @Override
+    public boolean isConnected() {
+        return reached().filter(Connection::isConnected).isPresent();
+    }
+
+    @Override
+    public boolean isMisconfigured() {
+        Reach now = reach();
+        return now != Reach.UNKNOWN && now != Reach.REACHED;
+    }
+
+    @Override
     public boolean isFailing() {
         return reached().map(Connection::isFailing).orElse(true);
     }
@@ -99,7 +110,7 @@ final class PeerIngestConnection implements Connection {
 
     @Override
     public void abandon(String why) {
-        open.ifPresent(connection -> connection.abandon(why));
+        reached().ifPresent(connection -> connection.abandon(why));
     }
 
     @Override

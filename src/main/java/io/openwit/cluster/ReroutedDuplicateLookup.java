@@ -18,10 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /// Recognises the retries of rows whose resource has moved to another ingest node.
@@ -30,10 +27,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
 /// they have, and sends their answers with the batch. A node that does not answer costs duplicates, never rows.
 /// `docs/internals/decisions/0015-ask-the-former-owner.md` shows why.
 ///
-/// The thread `routing` calls [#see]. The consumers are thread-safe.
+/// The thread `routing` calls [#see]. The other methods are thread-safe.
 final class ReroutedDuplicateLookup {
     /// How long a batch waits for all answers together.
-    static final Duration PATIENCE = Duration.ofSeconds(2);
+    static final Duration PATIENCE = Duration.ofSeconds(1);
 
     private final Clocks clocks;
     private final Metrics metrics;
@@ -69,28 +66,40 @@ final class ReroutedDuplicateLookup {
         }
     }
 
-    /// Sends batches over the connection, each with the rows that the other nodes have.
-    BatchConsumer around(Connection to) {
-        BatchConsumer node = to.consumer();
-        return batch -> {
-            TenantId tenant = batch.header().tenant();
-            Outcome outcome = node.consume(rerouted.contains(tenant) ? withAnswers(batch, to) : batch);
-            if (outcome instanceof Outcome.Unavailable || outcome instanceof Outcome.Throttled) {
-                // The batch may go to a stand-in next, while a retry of its rows comes here again.
-                rerouted.beginFor(tenant);
-            }
-            return outcome;
-        };
+    /// Sends a batch with the rows that the other nodes have. An exclusive batch has none, see [#lookUp].
+    Outcome send(Batch batch, Connection to, BatchConsumer node) {
+        TenantId tenant = batch.header().tenant();
+        boolean asks = rerouted.contains(tenant) && !batch.header().isExclusive();
+        Outcome outcome = node.consume(asks ? withAnswers(batch, to) : batch);
+        if (outcome instanceof Outcome.Unavailable || outcome instanceof Outcome.Throttled) {
+            // The batch may go to a stand-in next, while a retry of its rows comes here again.
+            rerouted.beginFor(tenant);
+        }
+        return outcome;
+    }
+
+    /// As [ClusterIngestNode#lookUp]. The batch's own node gets more time, because it refuses a batch with duplicates.
+    RowMask lookUp(BatchHeader header, Connection own) {
+        if (!rerouted.contains(header.tenant())) {
+            return RowMask.NONE;
+        }
+        Future<Optional<RowMask>> ofOwn = own.recognise(header.copy());
+        return askOthers(header, own)
+                .union(DuplicateLookup.await(ofOwn, IngestNodeProbe.MAX_PATIENCE.toNanos()).orElse(RowMask.NONE));
     }
 
     private Batch withAnswers(Batch batch, Connection to) {
+        return new Batch(batch.header(), batch.rows(), askOthers(batch.header(), to));
+    }
+
+    private RowMask askOthers(BatchHeader lent, Connection to) {
         List<Connection> others = living.stream().filter(owner -> !owner.equals(to)).toList();
         if (others.isEmpty()) {
-            return batch;
+            return RowMask.NONE;
         }
         long deadlineNanos = clocks.monotonicNanos() + PATIENCE.toNanos();
         // A lookup can outlast the batch, whose memory is reused.
-        BatchHeader header = batch.header().copy();
+        BatchHeader header = lent.copy();
         List<Lookup> lookups = new ArrayList<>();
         // A node that counts as failing is asked too, because throttled batches make it so when a drain begins. Without
         // a connection its lookup ends at once.
@@ -103,26 +112,15 @@ final class ReroutedDuplicateLookup {
         }
         RowMask elsewhere = RowMask.NONE;
         for (Lookup lookup : lookups) {
-            Optional<RowMask> answer = await(lookup, deadlineNanos);
+            Optional<RowMask> answer = DuplicateLookup.await(lookup.answer(), deadlineNanos - clocks.monotonicNanos());
+            if (!lookup.answer().isDone()) {
+                overdue.put(lookup.owner(), lookup.answer());
+            }
             metrics.questions.labelValues(answer.isPresent() ? "answered" : "unanswered").inc();
             elsewhere = elsewhere.union(answer.orElse(RowMask.NONE));
         }
         metrics.rowsFoundElsewhere.inc(elsewhere.count());
-        return new Batch(batch.header(), batch.rows(), elsewhere);
-    }
-
-    private Optional<RowMask> await(Lookup lookup, long deadlineNanos) {
-        try {
-            return lookup.answer().get(deadlineNanos - clocks.monotonicNanos(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException e) {
-            overdue.put(lookup.owner(), lookup.answer());
-            return Optional.empty();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return Optional.empty();
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("a duplicate check failed instead of ending without an answer", e);
-        }
+        return elsewhere;
     }
 
     /// Whether a retry of a tenant may reach another ingest node than the first copy did. Thread-safe.

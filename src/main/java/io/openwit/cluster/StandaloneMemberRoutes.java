@@ -79,6 +79,10 @@ public final class StandaloneMemberRoutes implements Stepper {
         return Objects.requireNonNull(routes.current(), "the own node is in the table if no other is");
     }
 
+    public IngestNodeRouteUpdater updater() {
+        return routes;
+    }
+
     /// Whether each living ingest node has been reached, or has turned out to be out of reach.
     public boolean hasTriedAll() {
         return hasTriedAll;
@@ -140,7 +144,7 @@ public final class StandaloneMemberRoutes implements Stepper {
         Member member = seen.member();
         return member.state() == MemberState.LEAVING
                 ? seen
-                : new SeenMember(with(member, member.ports(), MemberState.JOINING), seen.alive(), 0);
+                : new SeenMember(with(member, member.ports(), MemberState.JOINING), seen.alive(), seen.heardNanos());
     }
 
     /// This node, whatever gossip knows of it so far. It takes its share while it starts, because its ingest node is

@@ -250,9 +250,9 @@ public final class Gateway implements AutoCloseable {
     }
 
     /// Begins a run of Kafka records. It gets no larger than a batch, or than the tenant's quota allows in a second.
-    public RecordRun newRun(TenantId tenant, String source) throws BodyRejectedException {
+    public RecordRun newRun(KafkaAssignment assignment, TenantId tenant, String source) throws BodyRejectedException {
         TenantQuotaUsage use = quotas.of(tenant);
-        return new RecordRun(newBodyDespiteQuota(tenant, source),
+        return new RecordRun(assignment, newBodyDespiteQuota(tenant, source),
                 shared.config().keys().get(GatewaySettings.BATCH_SIZE),
                 use == null ? RecordRun.MAX_BYTES : use.bytesPerSecond());
     }

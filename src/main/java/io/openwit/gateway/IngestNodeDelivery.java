@@ -3,6 +3,7 @@ package io.openwit.gateway;
 import io.openwit.base.model.AsyncBatchConsumer;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
@@ -32,7 +33,7 @@ import java.util.logging.Logger;
 /// have the batch although it did not answer; storage drops the second copy, because both have the same origin.
 ///
 /// A batch that a node throttles for lack of room goes to another node too, within the limits of
-/// [FailedDeliveryAttempts].
+/// [FailedDeliveryAttempts]. In a cluster, Kafka's records take the [KafkaBatchDelivery] instead.
 final class IngestNodeDelivery {
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
 
@@ -70,8 +71,10 @@ final class IngestNodeDelivery {
         BatchInDelivery inFlight = new BatchInDelivery(key, batch, parts, OpenBatch.rowsOf(parts), attempts, to);
         if (to.node() instanceof AsyncBatchConsumer queue) {
             submit(queue, inFlight);
+        } else if (to.node() instanceof ClusterIngestNode && parts.stream().anyMatch(p -> p.request().isFetched())) {
+            onThread(inFlight, () -> settle(key, parts, deliverRecords(inFlight)));
         } else {
-            onThread(inFlight, () -> end(inFlight, consume(to, inFlight)));
+            onThread(inFlight, () -> end(inFlight, consume(to, batch)));
         }
     }
 
@@ -80,6 +83,20 @@ final class IngestNodeDelivery {
     /// @param first the node of the first attempt
     private record BatchInDelivery(Key key, Batch batch, List<Part> parts, int rows, FailedDeliveryAttempts attempts,
             IngestNodeRoute first) {}
+
+    private Outcome deliverRecords(BatchInDelivery inFlight) {
+        try {
+            KafkaBatchDelivery delivery = new KafkaBatchDelivery(shared, jitter,
+                    () -> new FailedDeliveryAttempts(inFlight.key, shared, refusals), inFlight.batch, inFlight.parts);
+            Outcome outcome = delivery.deliver(inFlight.first, IngestNodeDelivery::consume);
+            if (delivery.hasReleasedBatch()) {
+                shared.buffers().give(inFlight.batch.rows().array());
+            }
+            return outcome;
+        } catch (MalformedBatchException | RuntimeException | Error e) {
+            return failed(inFlight.first, inFlight.rows, e);
+        }
+    }
 
     private void submit(AsyncBatchConsumer queue, BatchInDelivery inFlight) {
         // A node that throws may have answered before, or may still answer. Only the first outcome counts.
@@ -99,7 +116,7 @@ final class IngestNodeDelivery {
     /// Runs on a thread of the ingest node, so it neither waits nor throws.
     private void answered(BatchInDelivery inFlight, Outcome answer) {
         try {
-            Outcome outcome = checked(inFlight.first, inFlight, answer);
+            Outcome outcome = checked(inFlight.first, inFlight.rows, answer);
             if (outcome instanceof Accepted) {
                 end(inFlight, outcome);
             } else {
@@ -162,7 +179,7 @@ final class IngestNodeDelivery {
         FailedDeliveryAttempts attempts = inFlight.attempts;
         IngestNodeRoute to = inFlight.first;
         int pauses = 0;
-        for (Outcome outcome = first;; outcome = consume(to, inFlight)) {
+        for (Outcome outcome = first;; outcome = consume(to, inFlight.batch)) {
             switch (outcome) {
                 case Accepted _,Rejected _ -> {
                     return outcome;
@@ -185,21 +202,21 @@ final class IngestNodeDelivery {
         }
     }
 
-    private static Outcome consume(IngestNodeRoute to, BatchInDelivery inFlight) {
+    private static Outcome consume(IngestNodeRoute to, Batch batch) {
         try {
-            return checked(to, inFlight, to.node().consume(inFlight.batch));
+            return checked(to, batch.header().rows(), to.node().consume(batch));
         } catch (RuntimeException | Error e) {
-            return failed(to, inFlight.rows, e);
+            return failed(to, batch.header().rows(), e);
         }
     }
 
-    private static Outcome checked(IngestNodeRoute to, BatchInDelivery inFlight, Outcome outcome) {
+    private static Outcome checked(IngestNodeRoute to, int rows, Outcome outcome) {
         if (outcome instanceof Accepted accepted
-                && accepted.rows() + accepted.duplicates() + accepted.rejected() != inFlight.rows) {
+                && accepted.rows() + accepted.duplicates() + accepted.rejected() != rows) {
             LOG.log(
                     Level.SEVERE,
                     "answer has a wrong number of rows: node={0} rows={1} answer={2}",
-                    new Object[] {to, inFlight.rows, accepted});
+                    new Object[] {to, rows, accepted});
             return new Unavailable("the ingest node's answer has a wrong number of rows");
         }
         return outcome;

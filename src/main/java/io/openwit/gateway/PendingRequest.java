@@ -1,5 +1,6 @@
 package io.openwit.gateway;
 
+import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
@@ -8,6 +9,7 @@ import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.wire.otlp.answer.FirstRejectedRows;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -38,6 +40,10 @@ final class PendingRequest {
     /// Set by the worker before it reports the outcome of reading.
     private Consumer<Outcome> beforeAnswer = _ -> {};
 
+    /// Set for a [#part] of a run.
+    private @Nullable KafkaAssignment assignment;
+    private volatile boolean mayBeStored;
+
     private volatile FirstRejectedRows firstRejections = FirstRejectedRows.NONE;
 
     /// @param run null unless the body has the values of a run
@@ -63,7 +69,27 @@ final class PendingRequest {
 
     /// A request of its own for some records of the run.
     PendingRequest part(RecordRun of, int from, int to, RequestBody values) {
-        return new PendingRequest(request.part(of, from, to, values), null, namer, true, _ -> {});
+        PendingRequest part = new PendingRequest(request.part(of, from, to, values), null, namer, true, _ -> {});
+        part.assignment = of.assignment();
+        return part;
+    }
+
+    /// Whether this is a [#part] of a run. Only then does it have an [#assignment] and [#records].
+    boolean isFetched() {
+        return assignment != null;
+    }
+
+    KafkaAssignment assignment() {
+        return Objects.requireNonNull(assignment);
+    }
+
+    SourceRange records() {
+        return Objects.requireNonNull(request.record());
+    }
+
+    /// Notes that an ingest node may have rows of this request, whatever the answer will be.
+    void noteMayBeStored() {
+        mayBeStored = true;
     }
 
     /// Whether both are a [#part] of the same submission.
@@ -131,6 +157,9 @@ final class PendingRequest {
     }
 
     private void complete(Outcome result) {
+        if (mayBeStored && !(result instanceof Accepted)) {
+            assignment().willRepeat(records());
+        }
         beforeAnswer.accept(result);
         namer.answered(result);
         answer.complete(result);

@@ -20,6 +20,7 @@ public final class RecordRun {
     /// A larger record has a run to itself, which spares the gateway a copy.
     private static final int MAX_JOINED_BYTES = 64 << 10;
 
+    private final KafkaAssignment assignment;
     private final RequestBody body;
     private final int maxRecords;
     private final long maxBytes;
@@ -30,10 +31,15 @@ public final class RecordRun {
     private @Nullable Outcome[] outcomes = {};
     private int size;
 
-    RecordRun(RequestBody body, int maxRecords, long maxBytes) {
+    RecordRun(KafkaAssignment assignment, RequestBody body, int maxRecords, long maxBytes) {
+        this.assignment = assignment;
         this.body = body;
         this.maxRecords = Math.min(maxRecords, JoinedRecords.MAX);
         this.maxBytes = Math.min(maxBytes, Math.min(MAX_BYTES, body.maxBytes() / 4));
+    }
+
+    KafkaAssignment assignment() {
+        return assignment;
     }
 
     /// The source closes the body when it has finished with the run.

@@ -221,9 +221,10 @@ final class AdminComponent {
 
     private NodeReadiness status(ClusterComponent cluster) {
         MemberState state = cluster.state().state();
+        boolean isReady = state == MemberState.READY && cluster.state().isReady();
         return new NodeReadiness(
-                state == MemberState.READY,
-                state.label(),
+                isReady,
+                state == MemberState.READY && !isReady ? "cut off" : state.label(),
                 cluster.drain().explain(),
                 self.value(),
                 wiring.role().label(),

@@ -15,8 +15,10 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ShutdownSteps;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
+import io.openwit.cluster.CutOffGatewayWatch;
 import io.openwit.cluster.DrainState;
 import io.openwit.cluster.DuplicateNodeCheck;
+import io.openwit.cluster.IngestNodeRouteUpdater;
 import io.openwit.cluster.LocalMemberDescription;
 import io.openwit.cluster.LocalMemberState;
 import io.openwit.cluster.control.ControlPlane;
@@ -66,6 +68,7 @@ final class ClusterComponent {
                 wiring.role().hasIngest() ? Duration.ZERO : GATEWAY_QUIET,
                 wiring.clocks());
         state = new LocalMemberState(drain);
+        state.announceAlarms(wiring.telemetry().alarms());
         LocalMemberDescription own =
                 new LocalMemberDescription(wiring.config(), state, wiring.ports()::addresses, wiring.clocks());
         gossip = GossipComponent.start(wiring, own);
@@ -163,6 +166,18 @@ final class ClusterComponent {
                 announce();
             }
         };
+    }
+
+    /// Starts the [CutOffGatewayWatch].
+    StepperThreads.Group watchForCutOff(IngestNodeRouteUpdater routes, Optional<KafkaComponent> kafka) {
+        CutOffGatewayWatch watch = new CutOffGatewayWatch(
+                wiring.get(NodeSettings.NODE_ID_KEY), routes::silence, view, wiring.telemetry().alarms(), isCutOff -> {
+                    state.setCutOff(isCutOff);
+                    kafka.ifPresent(source -> source.setCutOff(isCutOff));
+                });
+        StepperThreads.Group thread = wiring.threads();
+        thread.start("cut-off-watch", Job.every(CutOffGatewayWatch.PERIOD, wiring.clocks(), watch::step));
+        return thread;
     }
 
     /// Lets the page show no share for the ingest nodes that the gateway of this process cannot use.

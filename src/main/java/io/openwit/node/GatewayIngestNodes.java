@@ -32,12 +32,14 @@ import org.jspecify.annotations.Nullable;
 /// @param key computes the fingerprints of all rows
 /// @param clockSuspect whether the WAL of this process casts doubt on the wall clock
 /// @param outOfReach the ingest nodes of the cluster that get no rows from here because of how they are set up
+/// @param updater empty if the routes are fixed
 /// @param closing ends the connections
 record GatewayIngestNodes(
         Supplier<IngestNodeRoutes> routes,
         FingerprintKey key,
         BooleanSupplier clockSuspect,
         Predicate<NodeId> outOfReach,
+        Optional<IngestNodeRouteUpdater> updater,
         Runnable closing) {
     private static final Logger LOG = Logger.getLogger(GatewayIngestNodes.class.getName());
 
@@ -60,7 +62,8 @@ record GatewayIngestNodes(
                     ? IngestNodeRoutes.lone(name, own)
                     : IngestNodeRoutes.fixed(new RoutingTable(List.of(name)), List.of(own));
             return new GatewayIngestNodes(
-                    () -> routes, own.fingerprintKey(), clockSuspect, node -> !node.equals(own.node()), () -> {});
+                    () -> routes, own.fingerprintKey(), clockSuspect, node -> !node.equals(own.node()),
+                    Optional.empty(), () -> {});
         }
         IngestConnections connections = new IngestConnections(wiring);
         HostPort address =
@@ -69,10 +72,10 @@ record GatewayIngestNodes(
                 new StandaloneMemberRoutes.Own(own.node(), address, new LocalIngestConnection(own),
                         own.fencing()::hasEnded),
                 connections, cluster.get(), wiring.clocks(), wiring.telemetry());
-        connections.follow(routes);
+        connections.follow(routes, routes.updater().claimer());
         connections.await(routes::hasTriedAll, FIRST_CONNECTIONS.toMillis());
         return new GatewayIngestNodes(routes::current, own.fingerprintKey(), clockSuspect, routes::isOutOfReach,
-                connections::close);
+                Optional.of(routes.updater()), connections::close);
     }
 
     /// Connects, and waits until an ingest node has told the key.
@@ -89,15 +92,16 @@ record GatewayIngestNodes(
         if (listed.isEmpty()) {
             IngestNodeRouteUpdater routes =
                     new IngestNodeRouteUpdater(connections, cluster.get(), wiring.clocks(), wiring.telemetry());
-            connections.follow(routes);
-            return await(connections, routes::current, () -> Optional.ofNullable(routes.key()), " of the cluster");
+            connections.follow(routes, routes.claimer());
+            return await(connections, Optional.of(routes), routes::current,
+                    () -> Optional.ofNullable(routes.key()), " of the cluster");
         }
         try {
             List<IngestClient> clients = listed.stream().map(connections::open).toList();
             IngestNodeRoutes routes =
                     IngestNodeRoutes.fixed(new RoutingTable(listed.stream().map(HostPort::toString).toList()), clients);
             return await(
-                    connections, () -> routes,
+                    connections, Optional.empty(), () -> routes,
                     () -> clients.stream().flatMap(its -> its.fingerprintKey().stream()).findFirst(),
                     ": nodes=" + clients.size());
         } catch (RuntimeException e) {
@@ -108,9 +112,8 @@ record GatewayIngestNodes(
 
     /// Waits as long as it takes for routes and for the key.
     private static GatewayIngestNodes await(
-            IngestConnections connections, Supplier<@Nullable IngestNodeRoutes> routes,
-            Supplier<Optional<FingerprintKey>> key,
-            String which)
+            IngestConnections connections, Optional<IngestNodeRouteUpdater> updater,
+            Supplier<@Nullable IngestNodeRoutes> routes, Supplier<Optional<FingerprintKey>> key, String which)
             throws InterruptedException {
         BooleanSupplier isKnown = () -> routes.get() != null && key.get().isPresent();
         if (!connections.await(isKnown, SILENT_WAIT.toMillis())) {
@@ -119,6 +122,6 @@ record GatewayIngestNodes(
         }
         return new GatewayIngestNodes(
                 () -> Objects.requireNonNull(routes.get()), key.get().orElseThrow(), () -> false, _ -> false,
-                connections::close);
+                updater, connections::close);
     }
 }

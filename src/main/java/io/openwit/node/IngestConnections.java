@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
@@ -13,6 +14,9 @@ import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.cluster.IngestNodeRouteUpdater;
+import io.openwit.cluster.KafkaOffsetClaimer;
+import io.openwit.cluster.KnownMembersFile;
+import io.openwit.source.SourceSettings;
 import io.openwit.wire.bulk.IngestClient;
 import io.openwit.wire.bulk.IngestClientConfig;
 import io.openwit.wire.bulk.IngestLinkSettings;
@@ -20,6 +24,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -76,7 +81,12 @@ final class IngestConnections implements IngestNodeRouteUpdater.Connector {
     }
 
     /// Starts the thread that follows the cluster.
-    void follow(Stepper routes) {
+    void follow(Stepper routes, KafkaOffsetClaimer claimer) {
+        if (wiring.get(SourceSettings.KAFKA_ENABLED)) {
+            KnownMembersFile file = new KnownMembersFile(wiring.directory().resolve("ingest-nodes"), claimer::nodes);
+            claimer.expect(file.read());
+            routing.start("ingest-nodes-file", Job.every(Duration.ofSeconds(1), wiring.clocks(), file::step));
+        }
         routing.start("routing", routes);
     }
 
@@ -129,6 +139,11 @@ final class IngestConnections implements IngestNodeRouteUpdater.Connector {
         }
 
         @Override
+        public boolean isConnected() {
+            return client.connected();
+        }
+
+        @Override
         public boolean isFailing() {
             return client.isFailing();
         }
@@ -140,7 +155,7 @@ final class IngestConnections implements IngestNodeRouteUpdater.Connector {
 
         @Override
         public void abandon(String why) {
-            client.abandon(why);
+            client.abandonHung(why);
         }
 
         /// Batches without an answer are *Unavailable*.

@@ -25,8 +25,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Reads Kafka while the node takes work. A node that drains leaves its consumer group, so that others read its
-/// partitions. Thread-safe.
+/// Reads Kafka while the node takes work. A node that drains or is cut off leaves its consumer group, so that others
+/// read its partitions. Thread-safe.
 public final class KafkaComponent {
     private static final Logger LOG = Logger.getLogger(KafkaComponent.class.getName());
 
@@ -42,6 +42,8 @@ public final class KafkaComponent {
 
     /// Guarded by `this`.
     private boolean isStopped;
+    private boolean drains;
+    private volatile boolean isCutOff;
 
     private record Reader(KafkaSource source, StepperThreads.Group thread) {}
 
@@ -51,15 +53,27 @@ public final class KafkaComponent {
         this.wiring = wiring;
         this.gateway = gateway;
         this.deadLetters = deadLetters;
+        this.drains = drains;
         reader = drains ? null : join();
     }
 
     synchronized void drain(boolean wanted) {
+        drains = wanted;
+        update();
+    }
+
+    synchronized void setCutOff(boolean cutOff) {
+        isCutOff = cutOff;
+        update();
+    }
+
+    private void update() {
+        boolean reads = !drains && !isCutOff && !isStopped;
         Reader open = reader;
-        if (wanted && open != null) {
+        if (!reads && open != null) {
             reader = null;
             leave(open);
-        } else if (!wanted && open == null && !isStopped) {
+        } else if (reads && open == null) {
             try {
                 reader = join();
             } catch (CommandException e) {
@@ -75,7 +89,7 @@ public final class KafkaComponent {
 
     synchronized void stop() {
         isStopped = true;
-        drain(true);
+        update();
     }
 
     private Reader join() throws CommandException {
@@ -127,7 +141,7 @@ public final class KafkaComponent {
     /// A node that only drains would go on after a broken invariant in the last commit.
     private void close(KafkaSource source) {
         try {
-            source.close();
+            source.close(!isCutOff);
         } catch (Invariant.Broken e) {
             LOG.log(Level.SEVERE, "the last Kafka commit failed its check", e);
             wiring.fatal().accept(e.getMessage() + "; start the node again, and report this");

@@ -4,7 +4,6 @@ import io.openwit.admin.api.RejectedInputRecorder;
 import io.openwit.admin.api.SourceTokenChecker;
 import io.openwit.admin.erase.BucketErasureCoordinator;
 import io.openwit.base.erase.ErasureBucket;
-import io.openwit.base.model.MemberState;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
@@ -27,6 +26,7 @@ import io.openwit.storage.lake.Lake;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -47,7 +47,7 @@ final class Startup {
     private final ErasureComponent erasure;
     private final BucketErasureCoordinator buckets;
     private final ObjectStoreComponent objects;
-    private volatile Supplier<MemberState> state = () -> MemberState.JOINING;
+    private volatile BooleanSupplier readiness = () -> false;
     private LongSupplier followerLag = () -> 0;
     private Optional<PostgresComponent> postgres = Optional.empty();
 
@@ -93,7 +93,7 @@ final class Startup {
 
     /// Whether the node takes work. Thread-safe, and never blocks.
     boolean isReady() {
-        return state.get() == MemberState.READY;
+        return readiness.getAsBoolean();
     }
 
     /// Says that the node is not ready, and keeps its ports open for `shutdown.delay_ms`.
@@ -152,9 +152,11 @@ final class Startup {
         RejectedInputRecorder rejected = openRejectedInput();
         showAdminPages(cluster);
         shutdownSteps.add("refused input", rejected::stop);
-        GatewayComponent gateway = startGateway(GatewayIngestNodes.open(wiring, cluster.members()), cluster, rejected);
+        GatewayIngestNodes nodes = GatewayIngestNodes.open(wiring, cluster.members());
+        GatewayComponent gateway = startGateway(nodes, cluster, rejected);
         cluster.drain().waitFor(() -> gateway.gateway().waiting() == 0);
-        openClientSources(cluster, gateway, rejected);
+        Optional<KafkaComponent> kafka = openClientSources(cluster, gateway, rejected);
+        nodes.updater().ifPresent(routes -> shutdownSteps.add("cut-off", cluster.watchForCutOff(routes, kafka)::stop));
         replacePredecessor(cluster);
         return cluster;
     }
@@ -208,7 +210,7 @@ final class Startup {
         ClusterComponent cluster = new ClusterComponent(wiring);
         announcementSteps.add("cluster", cluster::announceStop);
         shutdownSteps.add("cluster", cluster::stop);
-        state = cluster.state()::state;
+        readiness = cluster.state()::isReady;
         openAdmin(cluster);
         return cluster;
     }
@@ -310,6 +312,7 @@ final class Startup {
         cluster.state().countWaiting(gateway.gateway()::waiting);
         cluster.state().countUse(gateway.gateway()::usedShare);
         cluster.state().onReadiness(gateway::ready);
+        nodes.updater().ifPresent(routes -> cluster.state().announceFailing(routes::failing));
         cluster.showOutOfReach(nodes.outOfReach());
         return gateway;
     }

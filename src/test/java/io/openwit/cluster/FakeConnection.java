@@ -2,9 +2,13 @@ package io.openwit.cluster;
 
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Outcome;
+import io.openwit.base.model.RowMask;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
 /// A connection to an ingest node whose state the test sets. It takes no batches.
 final class FakeConnection implements IngestNodeRouteUpdater.Connection, BatchConsumer {
@@ -13,6 +17,14 @@ final class FakeConnection implements IngestNodeRouteUpdater.Connection, BatchCo
     boolean isClosed;
     int abandoned;
     int batches;
+
+    /// What each lookup returns. An open future lets the node stand still.
+    CompletableFuture<Optional<RowMask>> answer = CompletableFuture.completedFuture(Optional.of(RowMask.NONE));
+
+    @Override
+    public Future<Optional<RowMask>> recognise(BatchHeader header) {
+        return answer;
+    }
 
     @Override
     public BatchConsumer consumer() {

@@ -8,27 +8,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.RowMask;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.ClusterIngestNode;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class IngestNodeRouteUpdaterTest {
+    private final ManualClocks clocks = new ManualClocks();
     private final Telemetry telemetry = new Telemetry(new ManualClocks(), OpenTelemetry.noop());
     private final Map<String, FakeConnection> connections = new HashMap<>();
     private ClusterView cluster = view();
     private final IngestNodeRouteUpdater routes =
-            new IngestNodeRouteUpdater(this::connect, () -> cluster, new ManualClocks(), telemetry);
+            new IngestNodeRouteUpdater(this::connect, () -> cluster, clocks, telemetry);
 
     @Test
     void gatewayHasNoRoutesUntilAnIngestNodeIsReady() {
@@ -139,6 +145,85 @@ class IngestNodeRouteUpdaterTest {
         see(ingest("n1", 1, "no-port", MemberState.READY), ingest("n2"));
 
         assertThat(routed()).containsExactly("n2");
+    }
+
+    @Test
+    void nodeThatStandsStillBesidePromptOnesIsLeftWithinThreeSecondsAndReturnsWithItsAnswer() {
+        see(ingest("n1"), ingest("n2"), ingest("n3"));
+        standStill("n1");
+
+        pass(2);
+        assertThat(routed()).hasSize(3);
+        pass(1);
+        assertThat(routed()).containsExactly("n2", "n3");
+        pass(60);
+        assertThat(routes.failing()).containsExactly(new NodeId("n1"));
+        assertThat(connection("n1").abandoned).isEqualTo(1);
+
+        goOn("n1");
+        pass(1);
+        assertThat(routed()).hasSize(3);
+    }
+
+    @Test
+    void slowNodeIsNotLeftForAnotherSlowOneEvenIfGossipLosesIt() {
+        see(ingest("n1"), ingest("n2"));
+        standStill("n1");
+        standStill("n2");
+
+        pass(4);
+        see(silent(ingest("n1")), ingest("n2"));
+        goOn("n2");
+        pass(2);
+
+        assertThat(telemetry.metrics().routingChanges.get()).isZero();
+        assertThat(connection("n1").abandoned).isZero();
+    }
+
+    @Test
+    void clientsGetAnAnswerBeforeTheirTimeoutIfAllNodesStandStill() {
+        see(ingest("n1"), ingest("n2"));
+        standStill("n1");
+        standStill("n2");
+
+        pass(9);
+
+        assertThat(connection("n1").abandoned).isEqualTo(1);
+        assertThat(routes.current().nodes().getFirst().node().consume(TestBatches.of("a")))
+                .isInstanceOf(Outcome.Unavailable.class);
+    }
+
+    @Test
+    void claimWaitsForANodeOfTheLastStartAndThenCountsItsRows() {
+        routes.claimer().expect(List.of("n1", "dead"));
+        see(ingest("n1"));
+        ClusterIngestNode node = (ClusterIngestNode) routes.current().nodes().getFirst().node();
+        BatchHeader header = TestBatches.of("a", "b").header();
+
+        pass(119);
+        assertThat(node.claim(header, true)).isEmpty();
+        pass(1);
+        assertThat(node.claim(header, true)).contains(new ClusterIngestNode.Claim(RowMask.NONE, false));
+        pass(180);
+        assertThat(node.claim(header, true)).contains(new ClusterIngestNode.Claim(RowMask.NONE, true));
+
+        assertThat(telemetry.metrics().possibleDuplicates.labelValues("node_not_asked").get()).isEqualTo(2);
+        assertThat(telemetry.alarms().standing().get("kafka-duplicates-possible")).endsWith("[dead]");
+    }
+
+    private void standStill(String node) {
+        connection(node).answer = new CompletableFuture<>();
+    }
+
+    private void goOn(String node) {
+        connection(node).answer.complete(Optional.of(RowMask.NONE));
+    }
+
+    private void pass(int seconds) {
+        for (int step = 0; step < 4 * seconds; step++) {
+            clocks.pass(IngestNodeRouteUpdater.LOOK_NANOS);
+            routes.step();
+        }
     }
 
     private void see(SeenMember... members) {

@@ -275,6 +275,9 @@ class MovedResourcesTest {
 
         @Override
         public Future<Optional<RowMask>> recognise(BatchHeader header) {
+            if (header.rows() == 0) {
+                return CompletableFuture.completedFuture(Optional.of(RowMask.NONE)); // a probe
+            }
             questions++;
             lastAsked = header;
             if (late != null) {

@@ -212,7 +212,7 @@ class RecordRunSimulationTest {
     /// @return for each record what became of it, and how many of its rows were rejected
     private List<String> read(Signal signal, RequestEncoding encoding, List<byte[]> topic, int from, int to)
             throws BodyRejectedException {
-        RecordRun run = at.gateway.newRun(GatewayFixture.ACME, "kafka");
+        RecordRun run = at.gateway.newRun(new KafkaAssignment(0, 0), GatewayFixture.ACME, "kafka");
         try (RequestBody body = run.body()) {
             for (int offset = from; offset < to; offset++) {
                 body.write(ByteBuffer.wrap(topic.get(offset)));

@@ -12,6 +12,7 @@ import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingTable;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Audit;
 import io.openwit.cluster.DrainState;
 import io.openwit.cluster.control.ControlPlaneStore;
@@ -49,10 +50,11 @@ public record ClusterPage(
 
     /// @param doors the open ports; named `doors` because it is a released JSON field
     /// @param waitsFor only the draining node itself knows what it waits for
+    /// @param drained whether the node has reported that a drain has emptied it; empty from releases up to 0.7.0
     public record Shown(
             String node, List<String> roles, String state, boolean alive, int usedPercent, int waiting,
             double sharePercent, String heard, Map<String, String> doors, long epoch, String program,
-            Optional<List<String>> waitsFor) {}
+            Optional<List<String>> waitsFor, Optional<List<String>> alarms, Optional<Boolean> drained) {}
 
     public void addTo(AdminServer routes) {
         routes.add(AdminPath.CLUSTER, _ -> members());
@@ -67,15 +69,24 @@ public record ClusterPage(
                 .filter(member -> exclusions.term() > 0 && member.plan().equals(exclusions))
                 .map(member -> member.node().value())
                 .findFirst();
-        // Gateways may know more: they also avoid nodes that fail their requests.
-        Map<NodeId, RoutingPlanner.Fitness> usable = RoutingPlanner.fitness(seen, exclusions, Set.of());
-        usable.keySet().removeIf(outOfReach);
-        List<String> working = RoutingPlanner.table(usable).map(RoutingTable::nodes).orElse(List.of());
-        return new Members(node.value(), leader.orElse(null), exclusions.term(),
-                seen.members().stream().map(member -> shown(member, exclusions, working)).toList());
+        // Each gateway has its own table. Without a gateway, the page shows the table that one would have.
+        List<Set<NodeId>> reports = seen.alive().stream()
+                .filter(member -> member.roles().contains(MemberRole.GATEWAY) && member.state() != MemberState.JOINING)
+                .map(member -> member.health().failing()).toList();
+        List<Set<NodeId>> failing = reports.isEmpty() ? List.of(Set.of()) : reports;
+        List<List<String>> tables = failing.stream().flatMap(its -> table(seen, exclusions, its).stream()).toList();
+        return new Members(node.value(), leader.orElse(null), exclusions.term(), seen.members().stream()
+                .map(member -> shown(member, state(member, exclusions, failing), tables)).toList());
     }
 
-    private static String state(SeenMember seen, IngestRoutingExclusions exclusions) {
+    /// The nodes that take the rows of a gateway; empty if it is cut off.
+    private Optional<List<String>> table(ClusterView seen, IngestRoutingExclusions exclusions, Set<NodeId> failing) {
+        Map<NodeId, RoutingPlanner.Fitness> usable = RoutingPlanner.fitness(seen, exclusions, Set.of());
+        usable.keySet().removeIf(outOfReach.or(failing::contains));
+        return RoutingPlanner.table(usable).map(RoutingTable::nodes);
+    }
+
+    private static String state(SeenMember seen, IngestRoutingExclusions exclusions, List<Set<NodeId>> failing) {
         Member member = seen.member();
         if (!seen.alive()) {
             return member.state() == MemberState.LEAVING ? "stopped" : "lost";
@@ -89,17 +100,25 @@ public record ClusterPage(
         if (exclusions.draining().contains(member.node())) {
             return "draining";
         }
+        if (failing.stream().allMatch(its -> its.contains(member.node()))) {
+            return "failing";
+        }
+        if (member.health().alarms().contains(Alarm.GATEWAY_CUT_OFF.label())) {
+            return "cut off";
+        }
         return exclusions.overloaded().contains(member.node()) ? "overloaded" : "ready";
     }
 
-    private Shown shown(SeenMember seen, IngestRoutingExclusions exclusions, List<String> working) {
+    private Shown shown(SeenMember seen, String state, List<List<String>> tables) {
         Member member = seen.member();
-        double sharePercent = working.contains(member.node().value()) ? 100.0 / working.size() : 0;
+        double sharePercent = tables.stream()
+                .mapToDouble(table -> table.contains(member.node().value()) ? 100.0 / table.size() : 0)
+                .average().orElse(0);
         List<String> awaited = member.node().equals(node) ? drain.waitsFor() : List.of();
         return new Shown(
                 member.node().value(),
                 member.roles().stream().sorted().map(MemberRole::label).toList(),
-                state(seen, exclusions),
+                state,
                 seen.alive(),
                 Member.IDLE - member.capacity(),
                 member.waiting(),
@@ -108,7 +127,9 @@ public record ClusterPage(
                 new TreeMap<>(member.ports()),
                 member.epoch(),
                 member.program(),
-                awaited.isEmpty() ? Optional.empty() : Optional.of(awaited));
+                awaited.isEmpty() ? Optional.empty() : Optional.of(awaited),
+                Optional.of(member.health().alarms()),
+                Optional.of(member.health().isDrained()));
     }
 
     /// Empties a node, or lets it take work again. Does not wait until it is empty.

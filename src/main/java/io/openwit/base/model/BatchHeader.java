@@ -30,7 +30,7 @@ import java.util.Optional;
 ///   48  tenant       ASCII, padded with zeros to a multiple of 8
 ///    ·  fingerprints rows × { high u64, low u64 }
 ///    ·  matchesAlone bit per row, lowest bit first, in u64 words
-///    ·  parts        parts × { high u64, low u64, rows u32, flags u32 (1: partMatches) }
+///    ·  parts        parts × { high u64, low u64, rows u32, flags u32 (1: partMatches, 2: isExclusive) }
 ///    ·  sources      each { partition u32, topicBytes u32, first i64, last i64,
 ///                           topic UTF-8 padded to a multiple of 8 }
 /// ```
@@ -53,6 +53,7 @@ public final class BatchHeader {
     private static final int PART_BYTES = 24;
     private static final int SOURCE_FIXED_BYTES = 24;
     private static final int PART_MATCHES = 1;
+    private static final int EXCLUSIVE = 2;
     private static final int NONE = -1;
 
     private final ByteBuffer bytes;
@@ -275,6 +276,19 @@ public final class BatchHeader {
 
     public List<SourceRange> sources() {
         return sources;
+    }
+
+    /// Whether the ingest node must store all rows or none, and must refuse offsets that another gateway has claimed.
+    /// A [DuplicateLookup] with such a header claims its offsets. Releases up to 0.7.0 ignore the flag.
+    public boolean isExclusive() {
+        return parts > 0 && (bytes.getInt(partsAt + 20) & EXCLUSIVE) != 0;
+    }
+
+    /// A [#copy] that [#isExclusive].
+    public BatchHeader exclusive() {
+        BatchHeader copy = copy();
+        copy.bytes.putInt(partsAt + 20, bytes.getInt(partsAt + 20) | EXCLUSIVE);
+        return copy;
     }
 
     /// Whether both batches may have rows of the same Kafka record.

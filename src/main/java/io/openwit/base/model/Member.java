@@ -1,5 +1,6 @@
 package io.openwit.base.model;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -22,9 +23,25 @@ public record Member(
         int waiting,
         IngestRoutingExclusions plan,
         int protocol,
-        String program) {
+        String program,
+        Health health) {
     /// The capacity of a member without work.
     public static final int IDLE = 100;
+
+    /// Releases up to 0.7.0 always report [#FINE].
+    ///
+    /// @param alarms the names of the node's alarms, without their subjects
+    /// @param failing the ingest nodes that do not answer the node's gateway
+    /// @param isDrained whether a drain has emptied the node, also while it stops
+    public record Health(List<String> alarms, Set<NodeId> failing, boolean isDrained) {
+        public static final Health FINE = new Health(List.of(), Set.of(), false);
+    }
+
+    /// A member that is [Health#FINE].
+    public Member(NodeId node, long epoch, Set<MemberRole> roles, Map<String, String> ports, MemberState state,
+            int capacity, int waiting, IngestRoutingExclusions plan, int protocol, String program) {
+        this(node, epoch, roles, ports, state, capacity, waiting, plan, protocol, program, Health.FINE);
+    }
 
     public Member {
         if (epoch < 0 || capacity < 0 || capacity > IDLE || waiting < 0 || protocol < 1) {

@@ -144,6 +144,10 @@ public enum Alarm {
             "The position file of a WAL reader (storage, an output, the archive or Postgres) cannot be read. That"
                     + " reader starts again at the oldest segment.",
             "Check the disk. No row is lost: their batches are sent again with the same ids."),
+    GATEWAY_CUT_OFF("gateway-cut-off", WARNING,
+            "No ingest node answers this gateway. If another gateway is healthy, this one is not ready and gives up"
+                    + " its Kafka partitions.",
+            "Check the network between this gateway and the ingest nodes."),
     GATEWAY_OF_ANOTHER_RELEASE("gateway-of-another-release", CRITICAL,
             "A gateway sends batches in a version that this ingest node does not know. The node does not accept them.",
             "Upgrade the older of the two nodes."),
@@ -184,6 +188,10 @@ public enum Alarm {
             "Check that the partition has a leader, and that the node can reach the address which this broker"
                     + " advertises. End a transaction that hangs, or raise a quota that pauses the partition. If no"
                     + " member has the partition, restart the nodes of the group."),
+    KAFKA_DUPLICATES_POSSIBLE("kafka-duplicates-possible", WARNING,
+            "This gateway has taken over Kafka records that an ingest node may have already, and has stored them"
+                    + " without that node's answer. The alarm names the node, and lasts for an hour.",
+            "`openwit_possible_duplicates_total` gives an upper limit for the rows. Start the node again."),
     KAFKA_PARTITION_STOPPED("kafka-partition-stopped", CRITICAL,
             "A record cannot be read, and `on_error` of its topic is `stop`.",
             "Restart the node when the record can be read, or set `on_error` to `dead_letter` to skip it."),
@@ -502,6 +510,9 @@ public enum Alarm {
             "If the earlier disk can be read, run the `wal replay` command that the alarm names. The alarm ends when"
                     + " OpenWit's storage has the rows. To accept the loss, or with a third-party Flight server, delete"
                     + " `DATA_DIR/losses/wal.missing`. See docs/recovery.md#a-lost-disk."),
+    WAL_STALLED("wal-stalled", WARNING,
+            "A write or an fsync of the WAL has not returned for seconds. Gateways use other nodes until it does.",
+            "Check the disk of the WAL."),
     WAL_SEGMENT_MISSING("wal-segment-missing", CRITICAL,
             "Another program has deleted a segment of the WAL.",
             "`./openwit wal verify DIR` shows which one. `./openwit archive restore`, once for each storage node, sends"

@@ -23,6 +23,7 @@ public final class InitialMetricSeries {
         String tenant = TenantId.DEFAULT.value();
         ofTenant(metrics, tenant);
         metrics.rowsInFlight.initLabelValues(tenant);
+        List.of("answer_lost", "node_not_asked").forEach(metrics.possibleDuplicates::initLabelValues);
         metrics.tenantBytesReceived.initLabelValues(tenant);
         QUOTAS.forEach(quota -> metrics.quotaRefused.initLabelValues(tenant, quota));
         for (String source : SOURCES) {

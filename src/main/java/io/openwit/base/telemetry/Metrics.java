@@ -428,6 +428,11 @@ public final class Metrics {
     public final Counter rowsFoundElsewhere = counter(
             "openwit_former_owner_rows_total", "rows",
             "Duplicate rows that a former owner of their resource has recognised");
+    public final Counter possibleDuplicates = counter(
+            "openwit_possible_duplicates_total", "rows",
+            "Rows for which this gateway could not rule out a second copy, by reason",
+            new Label("reason", "`node_not_asked` (rows from Kafka that a silent ingest node may have), or"
+                    + " `answer_lost` (other rows that an ingest node may have stored without answering)"));
     public final Gauge routedNodes = gauge(
             "openwit_routed_nodes", "nodes",
             "Ingest nodes to which this gateway sends new rows");

@@ -66,6 +66,9 @@ final class IsolatedNodeWatch {
             return "the name of seed " + seed + " does not resolve";
         }
         Optional<String> advertised = addresses.stream().flatMap(each -> discovery.answerer(each).stream()).findFirst();
+        if (advertised.filter(its -> its.equals(seed) || addresses.contains(its)).isPresent()) {
+            return "seed " + seed + " answers too slowly or too seldom";
+        }
         if (advertised.isPresent()) {
             return "seed " + seed + " answers, but not at its networking.advertise_address, " + advertised.get();
         }

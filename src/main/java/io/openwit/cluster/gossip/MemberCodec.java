@@ -13,14 +13,17 @@ import java.net.ProtocolException;
 import java.nio.BufferOverflowException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -64,6 +67,15 @@ final class MemberCodec {
     /// The time of the order for the node in the field before, which is [#PLAN_DRAINING] or [#PLAN_UNDRAINED].
     private static final byte PLAN_ORDER_TIME = 13;
 
+    /// Once for each alarm, and for each ingest node that fails the member's gateway, within [#MAX_HEALTH_BYTES].
+    private static final byte ALARM = 14;
+    private static final byte FAILING = 15;
+
+    /// Has no value.
+    private static final byte DRAINED = 16;
+
+    private static final int MAX_HEALTH_BYTES = 512;
+
     private MemberCodec() {}
 
     /// Writes a member with [#VERSION], whatever its own version says.
@@ -88,7 +100,21 @@ final class MemberCodec {
             throw new IllegalArgumentException(
                     "a node's description has at most " + MAX_BYTES + " bytes: " + member, e);
         }
+        put(out.limit(Math.min(MAX_BYTES, out.position() + MAX_HEALTH_BYTES)), member.health());
         return Arrays.copyOf(out.array(), out.position());
+    }
+
+    private static void put(ByteBuffer out, Member.Health health) {
+        BiConsumer<Byte, String> putIfRoom = (tag, text) -> {
+            if (out.remaining() >= 1 + Short.BYTES + text.getBytes(UTF_8).length) {
+                put(out, tag, text);
+            }
+        };
+        if (health.isDrained()) {
+            putIfRoom.accept(DRAINED, "");
+        }
+        health.alarms().forEach(name -> putIfRoom.accept(ALARM, name));
+        health.failing().stream().sorted().forEach(node -> putIfRoom.accept(FAILING, node.value()));
     }
 
     private static void put(ByteBuffer out, IngestRoutingExclusions exclusions) {
@@ -137,6 +163,9 @@ final class MemberCodec {
         private int capacity;
         private String program = "";
         private int waiting;
+        private final List<String> alarms = new ArrayList<>();
+        private final Set<NodeId> failing = new HashSet<>();
+        private boolean isDrained;
         private long term;
         private long revision;
         private final Set<NodeId> draining = new HashSet<>();
@@ -156,7 +185,8 @@ final class MemberCodec {
             IngestRoutingExclusions exclusions =
                     new IngestRoutingExclusions(term, revision, draining, overloaded, orders);
             return new Member(
-                    new NodeId(node), epoch, roles, ports, state, capacity, waiting, exclusions, version, program);
+                    new NodeId(node), epoch, roles, ports, state, capacity, waiting, exclusions, version, program,
+                    new Member.Health(List.copyOf(alarms), Set.copyOf(failing), isDrained));
         }
 
         private void field(byte tag, byte[] value) {
@@ -184,6 +214,9 @@ final class MemberCodec {
                     orders.put(of, new DrainCommandRecord(draining.contains(of), ByteBuffer.wrap(value).getLong()));
                 }
                 case PLAN_OVERLOADED -> overloaded.add(new NodeId(new String(value, UTF_8)));
+                case ALARM -> alarms.add(new String(value, UTF_8));
+                case FAILING -> failing.add(new NodeId(new String(value, UTF_8)));
+                case DRAINED -> isDrained = true;
                 default -> {
                     // A field of a later version.
                 }

@@ -52,6 +52,9 @@ final class AssignedPartitions {
     PartitionReadState remove(KafkaPartition partition) {
         recent = null;
         PartitionReadState reader = readers.remove(partition);
+        if (reader != null) {
+            reader.assignment().revoke();
+        }
         telemetry.metrics().kafkaPartitions.set(readers.size());
         telemetry.metrics().kafkaLag.remove(partition.topic(), Integer.toString(partition.number()));
         telemetry.alarms().clear(Alarm.KAFKA_PARTITION_STOPPED, partition.toString());

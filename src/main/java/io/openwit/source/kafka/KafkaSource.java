@@ -369,10 +369,16 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// the gateway is closed.
     @Override
     public void close() {
+        close(true);
+    }
+
+    /// @param awaitsAnswers false if no ingest node answers
+    public void close(boolean awaitsAnswers) {
         long end = clocks.monotonicNanos() + END_LIMIT.toNanos();
         partitions.pauseAll(END_LIMIT, "the node is stopping");
         try {
-            runs.awaitAnswers(partitions.all(), END_LIMIT);
+            partitions.all().forEach(reader -> reader.assignment().revoke());
+            runs.awaitAnswers(partitions.all(), awaitsAnswers ? END_LIMIT : Duration.ZERO);
             rejectedRecords.keepAll(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
             throwIfBroken();
             commitLast(end);

@@ -1,6 +1,7 @@
 package io.openwit.source.kafka;
 
 import io.openwit.base.model.Invariant;
+import io.openwit.gateway.KafkaAssignment;
 import io.openwit.source.kafka.KafkaClient.Range;
 import io.openwit.source.kafka.KafkaClient.TopicId;
 import io.openwit.source.kafka.SettledOffsetTracker.State;
@@ -26,6 +27,7 @@ final class PartitionReadState {
     private final SettledOffsetTracker offsets;
 
     private final PartitionRuns runs = new PartitionRuns();
+    private final KafkaAssignment assignment;
 
     /// The rule with the signal and the tenant that the topic's name gives.
     private final TopicMapping.Streams streams;
@@ -79,11 +81,13 @@ final class PartitionReadState {
     private String pausedWhy = "";
 
     /// @param begin first offset to read
+    /// @param end of the partition
     /// @param known progress of the partition so far
     /// @param isCommitted whether the group knows that progress; otherwise it is committed at once, or a restart would
     ///     begin elsewhere
-    PartitionReadState(KafkaPartition partition, TopicMapping rule, long begin, CommittedPartitionProgress known,
-            boolean isCommitted) {
+    PartitionReadState(KafkaPartition partition, TopicMapping rule, long begin, long end,
+            CommittedPartitionProgress known, boolean isCommitted) {
+        assignment = new KafkaAssignment(end, CommittedPartitionProgress.MAX_BEHIND);
         this.partition = partition;
         this.rule = rule;
         offsets = new SettledOffsetTracker(begin, known);
@@ -110,6 +114,10 @@ final class PartitionReadState {
     /// @throws IllegalArgumentException as in [TopicMapping#streamOf]
     TopicMapping.Stream streamOf(List<KafkaRecord.Header> headers) {
         return stream == null ? streams.of(headers) : stream;
+    }
+
+    KafkaAssignment assignment() {
+        return assignment;
     }
 
     PartitionRuns runs() {

@@ -128,7 +128,7 @@ final class RunSubmitter {
         int expectedBytes = run == null ? 0 : Math.min(run.records().body().length(), RecordRun.MAX_BYTES);
         boolean isNew = false;
         if (run == null || isApart || !run.hasRoomFor(offset, value)) {
-            RecordRun records = gateway.newRun(stream.tenant(), KafkaSource.SOURCE);
+            RecordRun records = gateway.newRun(reader.assignment(), stream.tenant(), KafkaSource.SOURCE);
             run = new FetchedRun(reader.partition(), stream, records, isApart);
             isNew = true;
         }

@@ -317,6 +317,6 @@ final class StartOffsetChooser {
         boolean holds = isKnown && !hasShrunk;
         CommittedPartitionProgress progress = holds ? known : new CommittedPartitionProgress(begin, "");
         return new PartitionReadState(
-                partition, ruleOf(partition).orElseThrow(), begin, progress, holds && committed != null);
+                partition, ruleOf(partition).orElseThrow(), begin, end, progress, holds && committed != null);
     }
 }

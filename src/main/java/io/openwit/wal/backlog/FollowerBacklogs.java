@@ -11,8 +11,11 @@ import io.openwit.wal.WalStartupReplay;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -45,6 +48,9 @@ public final class FollowerBacklogs implements OnDemandStepper {
 
         /// All rows behind [#startPosition].
         long rows;
+
+        /// Those of them that earlier starts have left.
+        long earlierRows;
 
         /// The value of `openwit_follower_rows_total`.
         long finishedRows;
@@ -90,7 +96,19 @@ public final class FollowerBacklogs implements OnDemandStepper {
             LOG.log(Level.WARNING, "rows missing from the metrics of the backlog: first={0} end={1} reason={2}",
                     new Object[] {from, countedTo, FailureText.of(e)});
         }
+        if (hasCountedAll) {
+            logReplay();
+        }
         return !hasCountedAll;
+    }
+
+    private synchronized void logReplay() {
+        Map<String, Long> rows = new TreeMap<>();
+        watched.stream().filter(each -> each.earlierRows > 0)
+                .forEach(each -> rows.put(each.follower.name(), each.earlierRows));
+        if (!rows.isEmpty()) {
+            LOG.info("WAL replay: rows=" + Collections.max(rows.values()) + " followers=" + rows);
+        }
     }
 
     @Override
@@ -105,6 +123,7 @@ public final class FollowerBacklogs implements OnDemandStepper {
         counter.add(first, end, rows, arrivalNanos);
         for (Watched each : watched) {
             each.rows += first >= each.startPosition ? rows : 0;
+            each.earlierRows += first >= each.startPosition && counter == earlier ? rows : 0;
         }
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.wal.ingest;
 
+import io.openwit.base.model.Outcome;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalClock;
 import java.util.ArrayList;
@@ -44,7 +45,8 @@ final class CommitGroup {
         bytes += batch.bytes();
     }
 
-    /// Deduplicates all batches in the order in which they will stand in the WAL.
+    /// Deduplicates all batches in the order in which they will stand in the WAL. A batch that the deduplicator refuses
+    /// is answered, and leaves the group.
     ///
     /// @param stamp the time of this group, which decides which fingerprints are too old to match
     void deduplicate(Deduplicator deduplicator, WalClock.Stamp stamp) {
@@ -55,8 +57,16 @@ final class CommitGroup {
                 deduplicator.touch(batches.get(i).batch().header());
             }
             for (int i = from; i < to; i++) {
-                entries.add(deduplicator.deduplicate(batches.get(i).batch()));
+                PendingWalAppend pending = batches.get(i);
+                if (deduplicator.refusal(pending.batch().header()) instanceof Outcome refusal) {
+                    pending.answer(refusal);
+                } else {
+                    entries.add(deduplicator.deduplicate(pending.batch()));
+                }
             }
+        }
+        if (entries.size() < batches.size()) {
+            batches.removeIf(pending -> pending.outcome() != null);
         }
     }
 

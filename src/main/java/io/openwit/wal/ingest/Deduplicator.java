@@ -2,7 +2,9 @@ package io.openwit.wal.ingest;
 
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.Invariant;
+import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
@@ -19,6 +21,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /// Decides for each row whether it repeats an earlier row in the WAL. Batches are checked in WAL order, by the thread
 /// `wal-writer`.
@@ -44,6 +47,7 @@ final class Deduplicator implements AutoCloseable {
     private final DedupWindow rows;
     private final DedupWindow parts;
     private final KafkaRecordWindow records;
+    private final KafkaOffsetClaims claims = new KafkaOffsetClaims();
     private final Gauges rowsGauges;
     private final Gauges partsGauges;
     private long reportedRows;
@@ -180,6 +184,25 @@ final class Deduplicator implements AutoCloseable {
             }
         }
         touched += rows.touch();
+    }
+
+    /// Why an [exclusive][BatchHeader#isExclusive] batch must not be stored; null for any other batch.
+    @Nullable
+    Outcome refusal(BatchHeader header) {
+        // A node that does not sync its WAL must not name its rows in a lookup, so it removes the duplicates itself.
+        if (!header.isExclusive() || !config.wal().syncOnWrite()) {
+            return null;
+        }
+        int known = recognise(header).count();
+        if (known == header.rows()) {
+            return null;
+        }
+        return claims.isClaimedByAnother(header) ? DuplicateLookup.CLAIMED
+                : known > 0 ? DuplicateLookup.PARTLY_KNOWN : null;
+    }
+
+    void claim(BatchHeader header) {
+        claims.claim(header);
     }
 
     /// Finds the duplicates in a batch, and adds its new fingerprints to the windows. Call [#touch] before.

@@ -21,6 +21,7 @@ import io.openwit.wal.Wal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -287,11 +288,15 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
 
     // --- duplicate lookups
 
-    /// A node also answers while it drains or is full. It does not answer with `sync_on_write: false`: another node
+    /// A node also answers while it drains or is full. It names no rows with `sync_on_write: false`: another node
     /// would acknowledge rows that a power cut can still take from this one.
     @Override
     public Future<Optional<RowMask>> recognise(BatchHeader header) {
-        return config.wal().syncOnWrite() ? writeLoop.ask(header) : NO_ANSWER;
+        if (config.wal().syncOnWrite() || header.rows() == 0) {
+            return writeLoop.ask(header);
+        }
+        // Kafka's records would wait for an answer to their claim.
+        return header.isExclusive() ? CompletableFuture.completedFuture(Optional.of(RowMask.NONE)) : NO_ANSWER;
     }
 
     // --- identity

@@ -8,9 +8,11 @@ import io.openwit.base.telemetry.ThrottleAlarm;
 import io.openwit.wal.Wal;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// Raises the alarms that say why the ingest node throttles batches: the WAL has no room, or its writer is too slow.
+/// Raises the alarms that say why the ingest node throttles batches: the WAL has no room, or its writer is too slow
+/// or stands still.
 ///
 /// Any thread may report a throttled batch. The thread `wal-watch` calls [#look].
 final class IngestThrottleAlarms {
@@ -19,7 +21,10 @@ final class IngestThrottleAlarms {
 
     private static final String SHARE = "the tenant with the largest backlog has used its share of the WAL";
 
+    private static final Duration STALL = Duration.ofSeconds(2);
+
     private final Wal wal;
+    private final Alarms alarms;
     private final TenantWalShares shares;
     private final Clocks clocks;
     private final ThrottleAlarm full;
@@ -28,11 +33,19 @@ final class IngestThrottleAlarms {
     private final AtomicBoolean wasFull = new AtomicBoolean();
     private volatile @Nullable NoRoom last;
 
+    /// Odd while the writer is inside a step.
+    private final AtomicLong progress = new AtomicLong();
+
+    /// The progress at the last look, and since when it is unchanged.
+    private long seenProgress;
+    private long seenNanos;
+
     /// @param tenant null if a batch of this size has no room whatever its tenant is
     private record NoRoom(String why, long frameBytes, @Nullable TenantId tenant, long nanos) {}
 
     IngestThrottleAlarms(Wal wal, TenantWalShares shares, Clocks clocks, Alarms alarms) {
         this.wal = wal;
+        this.alarms = alarms;
         this.shares = shares;
         this.clocks = clocks;
         full = new ThrottleAlarm(alarms, Alarm.WAL_FULL, "", Duration.ZERO, clocks);
@@ -56,12 +69,31 @@ final class IngestThrottleAlarms {
         wasSlow.set(true);
     }
 
+    /// The writer calls this before and after each step.
+    void writerProgresses() {
+        progress.incrementAndGet();
+    }
+
     void look() {
+        checkStall();
         String why = whyFull();
         full.look(why == null
                 ? null
                 : why + wal.room().holders().map(names -> "; the WAL waits for " + names).orElse(""));
         slow.look(wasSlow.getAndSet(false) ? "the disk of the WAL takes batches more slowly than they arrive" : null);
+    }
+
+    private void checkStall() {
+        long now = clocks.monotonicNanos();
+        long present = progress.get();
+        if (present != seenProgress || present % 2 == 0) {
+            seenProgress = present;
+            seenNanos = now;
+            alarms.clear(Alarm.WAL_STALLED);
+        } else if (now - seenNanos >= STALL.toNanos()) {
+            alarms.raise(Alarm.WAL_STALLED, "a write or an fsync of the WAL has not returned for "
+                    + Duration.ofNanos(now - seenNanos).toSeconds() + " s; check the disk");
+        }
     }
 
     /// A throttled batch counts for as long as its retry would be throttled too.

@@ -123,9 +123,12 @@ final class WriteLoop implements Stepper {
             failAll();
             return false;
         }
+        throttles.writerProgresses();
         try {
             wal.room().lookAtVolume();
-            answerLookups();
+            if (!lookups.isEmpty()) {
+                lookups.answer(this::answer);
+            }
             queue.take(group, wal.erased());
             if (group.isEmpty()) {
                 // This takes no stamp, because a stamp can end the suspicion of the clock without any evidence.
@@ -139,6 +142,8 @@ final class WriteLoop implements Stepper {
             // After any failure it is unknown which bytes are durable.
             poison(e);
             return false;
+        } finally {
+            throttles.writerProgresses();
         }
     }
 
@@ -159,16 +164,18 @@ final class WriteLoop implements Stepper {
     }
 
     /// Runs between two groups, when every fingerprint in the windows belongs to a forced frame.
-    private void answerLookups() {
-        if (lookups.isEmpty()) {
-            return;
-        }
-        // A node that drains writes no group, and its fingerprints must expire nevertheless.
-        deduplicator.moveTo(wal.stamp().logAgeNanos());
-        lookups.answer(this::answer);
-    }
-
     private void answer(BatchHeader header, Consumer<Optional<RowMask>> answer) {
+        if (header.rows() > 0) {
+            // A node that drains writes no group, and its fingerprints must expire nevertheless.
+            deduplicator.moveTo(wal.stamp().logAgeNanos());
+        }
+        if (header.isExclusive()) {
+            if (queue.sharesOffsetsWith(header)) {
+                answer.accept(Optional.empty()); // the answer would be outdated at once, so the gateway asks again
+                return;
+            }
+            deduplicator.claim(header);
+        }
         // The WAL of a replaced process may never reach storage.
         Optional<RowMask> known =
                 processGuard.whyNot() == null ? Optional.of(deduplicator.recognise(header)) : Optional.empty();
@@ -198,6 +205,10 @@ final class WriteLoop implements Stepper {
         Deduplicator.Mark before = deduplicator.mark();
         group.deduplicate(deduplicator, stamp);
         deduplicator.report();
+        if (group.isEmpty()) {
+            finish(0);
+            return;
+        }
         try {
             writtenEnd = wal.append(stamp, group.entries()).bytes();
             deduplicator.written(wal.lastGroup());

@@ -2,12 +2,15 @@ package io.openwit.wal.ingest;
 
 import io.openwit.base.fairness.TenantCapacityLimiter;
 import io.openwit.base.fairness.TenantFairQueue;
+import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.MessagePassingQueue;
 import org.jctools.queues.atomic.MpscAtomicArrayQueue;
@@ -99,6 +102,14 @@ final class WriteQueue {
                 group.add(batch);
             }
         }
+    }
+
+    /// Whether a waiting batch may have rows of the same Kafka records.
+    synchronized boolean sharesOffsetsWith(BatchHeader header) {
+        sortArrived();
+        List<PendingWalAppend> all = new ArrayList<>();
+        waiting.forEach(all::add);
+        return all.stream().anyMatch(pending -> pending.batch().header().sharesOffsetsWith(header));
     }
 
     private void sortArrived() {

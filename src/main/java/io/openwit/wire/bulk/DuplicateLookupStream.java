@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import org.jspecify.annotations.Nullable;
 
 /// The gateway's end of one stream of duplicate lookups to an ingest node. Lookups that are open when it ends get no
 /// answer.
@@ -85,11 +84,6 @@ final class DuplicateLookupStream extends ClientCall.Listener<AppendResponse> im
             fail("sending failed: " + FailureText.of(e));
         }
         return lookup.answer();
-    }
-
-    /// The first lookup without an answer; null if there is none.
-    synchronized @Nullable Object oldest() {
-        return open.peek();
     }
 
     /// Whether the stream has ended, and another one may do better. That is not so if the node is of a release that

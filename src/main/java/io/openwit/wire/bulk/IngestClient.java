@@ -73,8 +73,6 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
     private final RandomGenerator random;
     private final ManagedChannel channel;
     private final IngestNodeFailureDetector failureDetector;
-    private final HungNodeDetector hungBatches;
-    private final HungNodeDetector hungLookups;
     private final Wakeup wakeup = new Wakeup();
     private final ReentrantLock connecting = new ReentrantLock();
     private volatile @Nullable IngestClientStream stream;
@@ -113,8 +111,6 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         this.telemetry = telemetry;
         this.random = random;
         failureDetector = new IngestNodeFailureDetector(clocks);
-        hungBatches = new HungNodeDetector(clocks);
-        hungLookups = new HungNodeDetector(clocks);
         retryNanos = clocks.monotonicNanos();
         ChannelCredentials credentials = config.tls()
                 .map(tls -> NettySslContextChannelCredentials.create(tls.forGrpc()))
@@ -245,6 +241,12 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         }
     }
 
+    /// As [#abandon], for a node that hangs. It then counts as failing, for longer each time until it accepts a batch.
+    public void abandonHung(String why) {
+        failureDetector.hangs();
+        abandon(why);
+    }
+
     /// Whether there is a stream to the node.
     public boolean connected() {
         IngestClientStream present = stream;
@@ -256,15 +258,9 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         return Optional.ofNullable(hello).map(Hello::key);
     }
 
-    /// Opens a stream if there is none and the pause is over. This takes at most the connect timeout. If other nodes
-    /// can take the batches of this one, also looks whether it hangs.
+    /// Opens a stream if there is none and the pause is over. This takes at most the connect timeout.
     @Override
     public boolean step() {
-        IngestClientStream present = stream;
-        if (present != null && config.node().isPresent() && isOverdue(present) && !saysHello()) {
-            failureDetector.hangs();
-            present.giveUp("the node answers neither batches nor a hello");
-        }
         if (doubtful && !trying.get() && connected() && clocks.monotonicNanos() - connectedNanos >= QUIET_NANOS) {
             doubtful = false;
             // No batch has waited for an answer since.
@@ -274,17 +270,6 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
             return false;
         }
         return liveStream() != null;
-    }
-
-    /// A lookup counts too: while batches for other nodes wait for it, this node may get no batch.
-    private boolean isOverdue(IngestClientStream present) {
-        boolean batchIsDue = hungBatches.isDue(present.oldest());
-        boolean lookupIsDue = hungLookups.isDue(present.alive() ? oldestLookup() : null);
-        return batchIsDue || lookupIsDue;
-    }
-
-    private synchronized @Nullable Object oldestLookup() {
-        return lookups == null ? null : lookups.oldest();
     }
 
     @Override
@@ -345,21 +330,6 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return null;
-        }
-    }
-
-    /// Whether the node answers a further stream. This takes at most [IngestClientConfig#helloTimeout].
-    private boolean saysHello() {
-        IngestClientStream further = newStream();
-        try {
-            further.open(headers(), config.helloTimeout());
-            further.giveUp("the node has said hello");
-            return true;
-        } catch (IOException | UncheckedIOException e) {
-            return false;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return true;
         }
     }
 

@@ -15,7 +15,6 @@ import java.util.function.Supplier;
 /// @param answerTimeout how long a batch waits for room, and then for its answer; if no answer comes, the stream is
 ///     ended
 /// @param connectTimeout how long connecting may take, including the node's hello
-/// @param helloTimeout after which a node hangs that also does not answer batches
 /// @param backoff the average pauses between attempts to connect
 /// @param tls empty for a node without TLS
 /// @param node the node that is expected at the address; empty if any node will do
@@ -26,7 +25,6 @@ public record IngestClientConfig(
         long maxBytesInFlight,
         Duration answerTimeout,
         Duration connectTimeout,
-        Duration helloTimeout,
         Backoff backoff,
         Optional<ClientTls> tls,
         Optional<NodeId> node) {
@@ -48,7 +46,6 @@ public record IngestClientConfig(
                 DEFAULT_MAX_BYTES_IN_FLIGHT,
                 DEFAULT_ANSWER_TIMEOUT,
                 DEFAULT_CONNECT_TIMEOUT,
-                HungNodeDetector.HELLO_TIMEOUT,
                 new Backoff(DEFAULT_MIN_BACKOFF, DEFAULT_MAX_BACKOFF),
                 tls,
                 node);

@@ -52,7 +52,9 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
     private final AtomicBoolean failed = new AtomicBoolean();
 
     /// A batch without an answer.
-    private record Sent(CompletableFuture<Outcome> answer, long bytes) {}
+    ///
+    /// @param rowsAtRisk the rows that may be stored twice if the answer is lost
+    private record Sent(CompletableFuture<Outcome> answer, long bytes, int rowsAtRisk) {}
 
     /// @param node the node's label in metrics
     IngestClientStream(
@@ -107,7 +109,7 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
             if (end != null) {
                 return ended(end);
             }
-            sent.add(new Sent(answer, bytes));
+            sent.add(new Sent(answer, bytes, batch.header().sources().isEmpty() ? batch.header().rows() : 0));
             bytesInFlight += bytes;
             metrics.bulkBytesInFlight.labelValues(node).inc(bytes);
             // The stream is open since the hello, so gRPC copies the batch's bytes before this returns.
@@ -142,17 +144,6 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
             return new Unavailable("interrupted before the answer came");
         } catch (ExecutionException e) {
             throw new IllegalStateException("answers are completed with outcomes only", e);
-        }
-    }
-
-    /// Stands for the first batch without an answer; null if there is none.
-    @Nullable
-    Object oldest() {
-        lock.lock();
-        try {
-            return sent.peek();
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -234,6 +225,7 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
             lock.unlock();
         }
         hello.completeExceptionally(new IOException(describe(status)));
+        metrics.possibleDuplicates.labelValues("answer_lost").inc(unanswered.stream().mapToInt(Sent::rowsAtRisk).sum());
         unanswered.forEach(batch -> batch.answer.complete(ended(status)));
     }
 

@@ -35,7 +35,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -162,16 +161,9 @@ public final class IngestServer implements AutoCloseable {
     }
 
     private static AppendResponse await(Future<Optional<RowMask>> lookup) {
-        try {
-            return lookup.get()
-                    .<AppendResponse>map(rows -> new Recognised(ByteBuffer.wrap(rows.encoded())))
-                    .orElse(NO_ANSWER);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return NO_ANSWER;
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("a duplicate check failed instead of ending without an answer", e);
-        }
+        return DuplicateLookup.await(lookup, Long.MAX_VALUE)
+                .<AppendResponse>map(rows -> new Recognised(ByteBuffer.wrap(rows.encoded())))
+                .orElse(NO_ANSWER);
     }
 
     private ServerCall.Listener<byte[]> open(ServerCall<byte[], AppendResponse> call, ServerStream stream) {

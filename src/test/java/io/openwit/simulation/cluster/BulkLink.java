@@ -9,6 +9,7 @@ import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RowMask;
 import io.openwit.cluster.IngestNodeRouteUpdater;
 import io.openwit.simulation.cluster.History.Sending;
+import io.openwit.wire.bulk.IngestClientConfig;
 import io.openwit.wire.bulk.ObservedHealth;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -22,11 +23,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// The link from a gateway to one ingest node, in place of `IngestClient` and `IngestServer`. A cut link loses its
-/// messages without notice. A paused node gets them when it resumes, even if the gateway has given up by then.
+/// The link from a gateway to one ingest node, in place of `IngestClient` and `IngestServer`. A cut link or a
+/// paused node delays the messages, and they may arrive even if the gateway has given up by then.
 final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer {
-    /// The gateway gives up a stream after this time without an answer. Source: docs/reference/cluster.md, "What happens when".
-    private static final Duration HANGS_AFTER = Duration.ofSeconds(3);
 
     private static final Outcome NO_ANSWER = new Outcome.Unavailable("the ingest node does not answer");
 
@@ -47,6 +46,9 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
     /// The last answer that has taken too long. A stream answers in order, so no later one comes before it.
     private Future<?> overdue = CompletableFuture.completedFuture(true);
 
+    /// The messages that wait for the link, as in the buffers of TCP.
+    private final List<Runnable> delayed = new ArrayList<>();
+
     private boolean wasConnected;
     private boolean isClosed;
 
@@ -63,6 +65,11 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
 
     /// Opens a stream if there is none.
     void connect() {
+        if (isUp()) {
+            List<Runnable> due = List.copyOf(delayed);
+            delayed.clear();
+            due.forEach(Runnable::run);
+        }
         if (peer.isPresent() || isClosed) {
             return;
         }
@@ -75,14 +82,14 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
         wasConnected = true;
         node.process().atEnd(() -> gateway.after(latency(), () -> {
             if (peer.equals(Optional.of(node))) {
-                abandon("the connection was reset");
+                endStream();
             }
         }));
     }
 
     /// Whether the node would answer a question at this moment.
     boolean works() {
-        return peer.isPresent() && peer.get().answers() && isUp() && overdue.isDone();
+        return peer.isPresent() && peer.get().answers() && isUp() && delayed.isEmpty() && overdue.isDone();
     }
 
     /// A standalone member calls its own ingest node, which never counts as failing.
@@ -110,6 +117,11 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
         Batch sent = new Batch(batch.header().copy(), rows.order(batch.rows().order()), batch.storedElsewhere());
         CompletableFuture<Outcome> answer = new CompletableFuture<>();
         call((node, back) -> node.append(sent, sending, back), answer, NO_ANSWER);
+        gateway.after(IngestClientConfig.DEFAULT_ANSWER_TIMEOUT, () -> {
+            if (!answer.isDone() && !isDirect()) {
+                endStream();
+            }
+        });
         Outcome outcome = gateway.turns().await(answer, NO_ANSWER);
         switch (outcome) {
             case Outcome.Accepted _,Outcome.Rejected _ -> health.answered();
@@ -169,12 +181,6 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
             inFlight.remove(giveUp);
             answer.complete(value);
         })));
-        gateway.after(HANGS_AFTER, () -> {
-            if (!answer.isDone() && !isDirect()) {
-                health.hangs();
-                abandon("the node hangs");
-            }
-        });
     }
 
     private void reply(Runnable arrival) {
@@ -183,8 +189,11 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
 
     private void transmit(NodeId sender, NodeId receiver, SimulatedProcess ofReceiver, Runnable arrival) {
         timeline.after(latency(), () -> {
-            if (around.carries(sender, receiver)) {
+            boolean isBehind = isUp() && !delayed.isEmpty();
+            if (around.carries(sender, receiver) && !isBehind) {
                 ofReceiver.run(arrival);
+            } else {
+                delayed.add(() -> ofReceiver.run(arrival));
             }
         });
     }
@@ -204,7 +213,22 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
     }
 
     @Override
+    public boolean isConnected() {
+        return peer.isPresent();
+    }
+
+    @Override
     public void abandon(String why) {
+        if (!isDirect()) {
+            health.hangs();
+            endStream();
+        }
+    }
+
+    private void endStream() {
+        if (timeline.oneIn(2)) {
+            delayed.clear();
+        }
         peer = Optional.empty();
         inFlight.forEach(Runnable::run);
         inFlight.clear();
@@ -213,6 +237,6 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
     @Override
     public void close() {
         isClosed = true;
-        abandon("the link is closed");
+        endStream();
     }
 }

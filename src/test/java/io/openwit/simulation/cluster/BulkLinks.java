@@ -87,7 +87,7 @@ final class BulkLinks implements IngestNodeRouteUpdater.Connector {
     }
 
     void asked(BatchHeader about) {
-        firstQuestion.putIfAbsent(about.origin().orElseThrow(), timeline.now());
+        about.origin().ifPresent(origin -> firstQuestion.putIfAbsent(origin, timeline.now()));
     }
 
     void failed(Batch batch) {

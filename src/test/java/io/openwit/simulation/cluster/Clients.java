@@ -21,11 +21,11 @@ final class Clients {
     private int unfinished;
     private boolean isBusy;
 
-    Clients(Surroundings around) {
+    Clients(Surroundings around, Requests requests) {
         this.around = around;
         timeline = around.timeline();
         history = around.history();
-        requests = new Requests(timeline);
+        this.requests = requests;
     }
 
     /// Whether each request was acknowledged or given up.
@@ -115,6 +115,7 @@ final class Clients {
         }
 
         private void answered(Outcome outcome) {
+            attempt.answeredNanos = timeline.now();
             switch (outcome) {
                 case Outcome.Accepted accepted when accepted.rejected() == 0 -> attempt.isAccepted = true;
                 case Outcome.Throttled _,Outcome.Unavailable _ -> {

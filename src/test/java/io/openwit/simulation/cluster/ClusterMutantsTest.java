@@ -98,6 +98,23 @@ class ClusterMutantsTest {
         assertFinds(Oracle.LOST, changing("gateway.RequestDedupNamer", "inheritedOrNew", RETURN_ARGUMENT));
     }
 
+    @Test
+    void findsKafkaBatchesThatReturnUnderANewName() throws ReflectiveOperationException {
+        assertFinds(KafkaTopic.TWICE, changing("gateway.PendingRequest", "isFetched", RETURN_FALSE));
+    }
+
+    @Test
+    @Tag(Effort.NIGHTLY)
+    void findsALateBatchOfTheFormerReader() throws ReflectiveOperationException {
+        assertFinds(KafkaTopic.TWICE, changing("wal.ingest.KafkaOffsetClaims", "isClaimedByAnother", RETURN_FALSE));
+    }
+
+    @Test
+    @Tag(Effort.NIGHTLY)
+    void findsAGatewayThatStaysWithAHungDisk() throws ReflectiveOperationException {
+        assertFinds(ClusterRun.WAITED, changing("cluster.IngestNodeProbe", "detectHang", RETURN_FALSE));
+    }
+
     private static ClassDesc described(Class<?> type) {
         return ClassDesc.of(type.getName());
     }

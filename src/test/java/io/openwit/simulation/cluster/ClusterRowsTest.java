@@ -51,7 +51,7 @@ class ClusterRowsTest {
     private static void assertChecksHadWork(Map<String, Integer> counts) {
         assertThat(counts).containsKeys(
                 ClusterRun.ONE_FULL, Oracle.EQUAL_EVENTS, Oracle.ONCE, Oracle.ONCE_ELSEWHERE, Oracle.ONCE_REMEMBERED,
-                Oracle.ONCE_BY_ORIGIN, Oracle.counted(Twice.NO_IDENTITY));
+                Oracle.ONCE_BY_ORIGIN, Oracle.counted(Twice.NO_IDENTITY), KafkaTopic.READ_AGAIN);
         int twiceDespiteIdentity = Stream.of(Twice.values())
                 .filter(excuse -> excuse != Twice.NO_IDENTITY)
                 .mapToInt(excuse -> counts.getOrDefault(Oracle.counted(excuse), 0))
@@ -60,7 +60,7 @@ class ClusterRowsTest {
         if (Effort.isNightly()) {
             assertThat(counts.keySet())
                     .containsAll(Stream.of(Twice.values()).map(Oracle::counted).toList())
-                    .contains("join", "kill", "power cut", "pause", "drain", "removal", "disk full",
+                    .contains("join", "kill", "power cut", "pause", "drain", "removal", "disk full", "hung disk", "cut off",
                             "storage out of reach", "power cut of storage", "batches lost", "answers of a node lost");
         }
     }

@@ -17,6 +17,8 @@ final class ClusterRun {
     static final String REFUSED = "refused with one full node";
     static final String STILL_USED = "a full node still gets batches";
 
+    static final String WAITED = "clients waited too long";
+
     /// Count of the runs in which one of three nodes has refused batches for room.
     static final String ONE_FULL = "one of three nodes full";
 
@@ -44,6 +46,7 @@ final class ClusterRun {
     private final Surroundings around;
     private final Clients clients;
     private final Faults faults;
+    private final KafkaTopic topic;
     private final List<String> violations = new ArrayList<>();
 
     /// @param trace every batch that was written, with its time
@@ -72,7 +75,9 @@ final class ClusterRun {
         this.seed = seed;
         timeline = new Timeline(seed);
         around = new Surroundings(timeline, directory);
-        clients = new Clients(around);
+        Requests requests = new Requests(timeline);
+        clients = new Clients(around, requests);
+        topic = new KafkaTopic(around, requests);
         faults = new Faults(around);
     }
 
@@ -85,6 +90,9 @@ final class ClusterRun {
             if (seed % 4 == 0) {
                 fillOneNode();
             } else {
+                if (seed % CLUSTERS.size() == 1) {
+                    checkWaits();
+                }
                 causeFaults();
             }
             finish();
@@ -123,6 +131,48 @@ final class ClusterRun {
         send(Duration.ofSeconds(3), false);
     }
 
+    /// One fault of "What happens when" in docs/reference/cluster.md hits a cluster with separate roles.
+    private void checkWaits() {
+        List<Machine> machines = List.copyOf(around.machines().values());
+        List<Machine> nodes = machines.subList(0, 3);
+        switch ((int) (seed % 4)) {
+            case 1 -> {
+                for (int turn = 0; turn < 12; turn++) {
+                    SimulatedProcess node = nodes.get(turn % nodes.size()).process();
+                    timeline.after(Duration.ofSeconds(2L * turn), node::suspend);
+                    timeline.after(Duration.ofSeconds(2L * turn + 4), node::resume);
+                }
+                expectAnswers("each node stands still in turn", Duration.ofSeconds(26), Duration.ofMillis(5_500));
+            }
+            case 2 -> {
+                RunningIngest node = nodes.getFirst().ingest().orElseThrow();
+                node.setSyncTime(LONGEST_END);
+                expectAnswers("a disk begins to hang", Duration.ofSeconds(4), Duration.ofSeconds(4));
+                expectAnswers("a disk still hangs", Duration.ofSeconds(10), Duration.ofMillis(1_500));
+                node.setSyncTime(Duration.ZERO);
+            }
+            default -> {
+                nodes.forEach(node -> around.cut().add(new Way(machines.getLast().name(), node.name())));
+                send(Duration.ofSeconds(6), false);
+                expectAnswers("a gateway is cut off", Duration.ofSeconds(10), Duration.ofSeconds(1));
+                around.cut().clear();
+            }
+        }
+    }
+
+    /// Sends for some time. Each attempt must be accepted within the limit.
+    private void expectAnswers(String event, Duration time, Duration limit) {
+        long began = timeline.now();
+        send(time, false);
+        pass(limit, TICK);
+        around.history().attempts.values().stream().flatMap(List::stream)
+                .filter(attempt -> attempt.nanos >= began && attempt.nanos < began + time.toNanos())
+                .filter(attempt -> !attempt.isAccepted || attempt.answeredNanos - attempt.nanos > limit.toNanos())
+                .findFirst().ifPresent(attempt -> violations.add("%s when %s: from %d to %d ms, accepted %s".formatted(
+                        WAITED, event, attempt.nanos / 1_000_000, attempt.answeredNanos / 1_000_000,
+                        attempt.isAccepted)));
+    }
+
     /// Faults hit a cluster that has just started, and then one that has been calm for long. The first fault after the
     /// calm is one that only a single gateway sees.
     private void causeFaults() {
@@ -142,6 +192,12 @@ final class ClusterRun {
             if (!timeline.oneIn(4)) {
                 timeline.after(timeline.millis(0, TICK.toMillis()), clients::sendNew);
             }
+            if (seed % 4 != 0 && timeline.oneIn(2)) {
+                topic.produce();
+            }
+            if (withFaults && timeline.oneIn(30)) {
+                timeline.after(timeline.millis(0, TICK.toMillis()), topic::rebalance);
+            }
             if (withFaults && timeline.oneIn(10)) {
                 timeline.after(timeline.millis(0, TICK.toMillis()), faults::causeOne);
             }
@@ -154,6 +210,7 @@ final class ClusterRun {
         for (long ticks = time.dividedBy(tick); ticks > 0; ticks--) {
             around.machines().values().forEach(Machine::tick);
             around.storage().tick();
+            topic.tick();
             timeline.pass(tick);
         }
     }
@@ -168,11 +225,13 @@ final class ClusterRun {
         }
         around.storage().cutPower();
         around.storage().start();
-        violations.addAll(new Oracle(around.history()).judge(around.storage().copies()));
+        Map<Row, List<StorageMachine.Copy>> stored = around.storage().copies();
+        violations.addAll(topic.judge(stored));
+        violations.addAll(new Oracle(around.history()).judge(stored));
     }
 
     private boolean isIdle() {
-        return clients.areDone() && around.machines().values().stream()
+        return clients.areDone() && topic.isRead() && around.machines().values().stream()
                 .flatMap(machine -> machine.ingest().stream())
                 .allMatch(ingest -> ingest.process().hasEnded() || ingest.isEmpty());
     }

@@ -38,7 +38,7 @@ final class Faults {
             return;
         }
         Machine machine = free.get(timeline.random().nextInt(free.size()));
-        switch (timeline.random().nextInt(machine.hasIngest() ? 11 : 5)) {
+        switch (timeline.random().nextInt(machine.hasIngest() ? 14 : 5)) {
             case 0 -> join();
             case 1 -> crash(machine, false);
             case 2 -> during("pause", machine, machine.process()::suspend, machine.process()::resume);
@@ -48,8 +48,24 @@ final class Faults {
             case 6, 7 -> drain(machine);
             case 8 -> during("disk full", machine, () -> RunningIngest.fill(machine.disk()),
                     () -> machine.disk().capacity(Long.MAX_VALUE));
+            case 11 -> slowDisk("hung disk", machine, LONGEST);
+            case 12 -> slowDisk("slow disk", machine, timeline.millis(300, 4_000));
+            case 13 -> cutOffGateway();
             default -> cut(new Way(machine.name(), Surroundings.STORAGE), "storage out of reach");
         }
+    }
+
+    private void slowDisk(String fault, Machine machine, Duration syncTime) {
+        RunningIngest node = machine.ingest().orElseThrow();
+        during(fault, machine, () -> node.setSyncTime(syncTime), () -> node.setSyncTime(Duration.ZERO));
+    }
+
+    /// One gateway loses all its batches, or all their answers.
+    private void cutOffGateway() {
+        NodeId gateway = any(machine -> machine.gateway().isPresent());
+        boolean losesAnswers = timeline.oneIn(2);
+        around.machines().keySet().stream().filter(node -> !node.equals(gateway))
+                .forEach(node -> cut(losesAnswers ? new Way(node, gateway) : new Way(gateway, node), "cut off"));
     }
 
     private void during(String fault, Machine machine, Runnable begin, Runnable end) {

@@ -31,6 +31,8 @@ final class History {
         final SimulatedProcess gateway;
         final long nanos;
 
+        long answeredNanos = NEVER;
+
         /// When the gateway refused the request as retryable.
         long refusedNanos = NEVER;
 

@@ -110,6 +110,7 @@ final class Machine {
             Path drainFile = around.directory().resolve(name + ".drain");
             drain = new DrainState(name, drainFile, Duration.ZERO, process);
             state = new LocalMemberState(drain);
+            state.announceAlarms(process.telemetry().alarms());
             ingest = role.hasIngest() ? Optional.of(new RunningIngest(name, process, disk, around)) : Optional.empty();
         } catch (IOException e) {
             throw new UncheckedIOException(name + " does not start", e);

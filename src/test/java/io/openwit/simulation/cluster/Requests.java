@@ -59,6 +59,11 @@ final class Requests {
         return request(last);
     }
 
+    /// The value of a Kafka record. All its events are new.
+    Request record(Signal signal) {
+        return request(fresh(TENANTS.getFirst(), signal));
+    }
+
     /// A new request that can share a batch with another one.
     Request beside(Request other) {
         return request(fresh(other.tenant(), other.signal()));

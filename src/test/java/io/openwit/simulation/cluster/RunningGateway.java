@@ -1,8 +1,11 @@
 package io.openwit.simulation.cluster;
 
+import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Stepper;
+import io.openwit.cluster.CutOffGatewayWatch;
 import io.openwit.cluster.IngestNodeRouteUpdater;
 import io.openwit.cluster.StandaloneMemberRoutes;
 import io.openwit.gateway.ExportRequest;
@@ -10,7 +13,9 @@ import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.GatewayKeys;
 import io.openwit.gateway.IngestNodeRoutes;
+import io.openwit.gateway.KafkaAssignment;
 import io.openwit.gateway.PendingAnswer;
+import io.openwit.gateway.RecordRun;
 import io.openwit.gateway.RejectedRowSink;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.access.Caller;
@@ -20,7 +25,10 @@ import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -39,7 +47,10 @@ final class RunningGateway {
     private final Stepper routing;
     private final BooleanSupplier hasRoutes;
     private final Gateway gateway;
+    private final IngestNodeRouteUpdater updater;
+    private final Optional<CutOffGatewayWatch> cutOff;
     private boolean hasOpened;
+    private boolean isAside;
 
     RunningGateway(Machine machine, Supplier<ClusterView> view, Surroundings around) {
         process = machine.process();
@@ -51,14 +62,20 @@ final class RunningGateway {
             StandaloneMemberRoutes ofMember =
                     new StandaloneMemberRoutes(own, links, view, process, process.telemetry());
             routing = ofMember;
+            updater = ofMember.updater();
+            cutOff = Optional.empty();
             routes = ofMember::current;
             hasRoutes = ofMember::hasTriedAll;
         } else {
             IngestNodeRouteUpdater ofGateway = new IngestNodeRouteUpdater(links, view, process, process.telemetry());
             routing = ofGateway;
+            updater = ofGateway;
+            cutOff = Optional.of(new CutOffGatewayWatch(
+                    machine.name(), ofGateway::silence, view, process.telemetry().alarms(), its -> isAside = its));
             routes = ofGateway::current;
             hasRoutes = () -> ofGateway.current() != null && ofGateway.key() != null;
         }
+        machine.gateway().ifPresent(before -> updater.claimer().expect(before.updater.claimer().nodes()));
         gateway = new Gateway(
                 CONFIG,
                 null,
@@ -80,7 +97,7 @@ final class RunningGateway {
 
     /// Whether clients can connect.
     boolean isOpen() {
-        return hasOpened && !process.hasEnded();
+        return hasOpened && !isAside && !process.hasEnded();
     }
 
     /// Passes a request to the gateway, as a source does.
@@ -100,6 +117,25 @@ final class RunningGateway {
         }
     }
 
+    /// Passes a run of records to the gateway, as the Kafka source does.
+    CompletableFuture<Outcome> submit(KafkaAssignment assignment, SourceRange offsets, List<Request> records) {
+        try {
+            Request first = records.getFirst();
+            RecordRun run = gateway.newRun(assignment, first.tenant(), "kafka");
+            for (Request record : records) {
+                run.body().write(record.body(), 0, record.body().length);
+                run.add(offsets.first() + run.size(), 0);
+            }
+            ExportRequest request = new ExportRequest(new Caller(first.tenant(), "kafka", EnumSet.allOf(Signal.class)),
+                    first.signal(), RequestEncoding.PROTOBUF, run.body(), null, offsets, 0, false, "kafka");
+            process.after(Duration.ZERO, this::work);
+            process.after(BATCH_TIMEOUT.dividedBy(4), this::work);
+            return gateway.submit(request, run).outcome().whenComplete((_, _) -> run.body().close());
+        } catch (BodyRejectedException e) {
+            throw new AssertionError("the records of the simulation cannot fill a gateway", e);
+        }
+    }
+
     private void work() {
         gateway.workers().getFirst().step();
     }
@@ -107,6 +143,7 @@ final class RunningGateway {
     void tick() {
         links.tick();
         routing.step();
+        cutOff.ifPresent(CutOffGatewayWatch::step);
         hasOpened |= hasRoutes.getAsBoolean();
         work();
     }

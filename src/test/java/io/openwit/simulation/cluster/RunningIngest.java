@@ -59,6 +59,13 @@ final class RunningIngest {
     /// One for each batch and question without an answer. Each passes the answer on if it is there, and says so.
     private final List<BooleanSupplier> unanswered = new ArrayList<>();
 
+    /// How long each fsync takes, and when the present one ends.
+    private Duration syncTime = Duration.ZERO;
+    private long busyUntilNanos;
+
+    /// The batches among [#unanswered].
+    private int appends;
+
     RunningIngest(NodeId name, SimulatedProcess process, SimulatedDisk disk, Surroundings around) throws IOException {
         this.name = name;
         this.process = process;
@@ -118,11 +125,17 @@ final class RunningIngest {
 
     /// After a long pause, a process answers only when it knows that it was not replaced.
     boolean answers() {
-        return process.runs() && node().fencing().whyNot() == null;
+        return process.runs() && timeline.now() >= busyUntilNanos && node().fencing().whyNot() == null;
+    }
+
+    /// Makes the disk slow or lets it hang. Zero repairs it at once.
+    void setSyncTime(Duration time) {
+        syncTime = time;
+        busyUntilNanos = timeline.now() + time.toNanos();
     }
 
     boolean isEmpty() {
-        return unanswered.isEmpty() && handoff.lagBytes() == 0;
+        return appends == 0 && handoff.lagBytes() == 0;
     }
 
     /// Takes a batch from a gateway.
@@ -132,6 +145,7 @@ final class RunningIngest {
             answer.accept(call.outcome().orElseThrow());
             return;
         }
+        appends++;
         awaitWriter(() -> {
             if (process.hasEnded()) {
                 note(sending, false);
@@ -141,6 +155,7 @@ final class RunningIngest {
                 note(sending, accepted.duplicates() == 0);
             }
             call.outcome().ifPresent(answer);
+            appends -= call.outcome().isPresent() ? 1 : 0;
             return call.outcome().isPresent();
         });
     }
@@ -166,6 +181,10 @@ final class RunningIngest {
     }
 
     private void write() {
+        if (timeline.now() < busyUntilNanos) {
+            return;
+        }
+        busyUntilNanos = timeline.now() + syncTime.toNanos();
         node.stepWriter();
         unanswered.removeIf(BooleanSupplier::getAsBoolean);
         process.run(this::handOff);

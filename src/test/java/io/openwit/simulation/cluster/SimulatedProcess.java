@@ -94,7 +94,8 @@ final class SimulatedProcess implements Clocks {
     void end() {
         hasEnded = true;
         postponed.clear();
-        atEnd.forEach(Runnable::run);
+        // The blocked tasks come last, because they run until their links and partitions are gone.
+        atEnd.reversed().forEach(Runnable::run);
         atEnd.clear();
     }
 

@@ -34,7 +34,7 @@ class CommitInvariantsTest {
     private final SourceFixture fixture = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
     private final PartitionReadState reader =
-            new PartitionReadState(PARTITION, RULE, 0, new CommittedPartitionProgress(0, ""), true);
+            new PartitionReadState(PARTITION, RULE, 0, 0, new CommittedPartitionProgress(0, ""), true);
 
     @AfterEach
     void close() {

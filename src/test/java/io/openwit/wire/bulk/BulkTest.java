@@ -601,7 +601,6 @@ class BulkTest {
                 maxBytesInFlight,
                 answerTimeout,
                 Duration.ofSeconds(5),
-                HungNodeDetector.HELLO_TIMEOUT,
                 new Backoff(Duration.ofMillis(10), Duration.ofMillis(50)), Optional.empty(), Optional.empty());
     }
 
@@ -617,7 +616,6 @@ class BulkTest {
                 IngestClientConfig.DEFAULT_MAX_BYTES_IN_FLIGHT,
                 IngestClientConfig.DEFAULT_ANSWER_TIMEOUT,
                 IngestClientConfig.DEFAULT_CONNECT_TIMEOUT,
-                HungNodeDetector.HELLO_TIMEOUT,
                 new Backoff(Duration.ofMillis(20), Duration.ofMillis(100)), Optional.empty(), Optional.empty()));
     }
 

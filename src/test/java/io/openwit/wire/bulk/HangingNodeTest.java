@@ -81,10 +81,9 @@ class HangingNodeTest {
         network = new CutProxy(server.port());
     }
 
-    private void connect(Duration helloTimeout) {
+    private void connect() {
         IngestClientConfig config = new IngestClientConfig(
                 "127.0.0.1", network.port(), () -> "", 1 << 20, LIMIT, Duration.ofSeconds(2),
-                helloTimeout,
                 new Backoff(IngestClientConfig.DEFAULT_MIN_BACKOFF, IngestClientConfig.DEFAULT_MAX_BACKOFF),
                 Optional.empty(), Optional.of(NODE));
         client = new IngestClient(config, clocks, telemetry, threads, new Random(1));
@@ -105,7 +104,7 @@ class HangingNodeTest {
 
     @Test
     void aKilledNodeIsLeftOutWithinASecond() {
-        connect(LIMIT);
+        connect();
         server.close();
         await().atMost(LIMIT).until(() -> !client.connected());
 
@@ -115,7 +114,7 @@ class HangingNodeTest {
     /// The port of a node that stops closes before gossip has told the gateway.
     @Test
     void aNodeThatWasConnectedRaisesTheAlarmOnlyIfItStaysAway() {
-        connect(LIMIT);
+        connect();
         server.close();
         await().atMost(LIMIT).until(() -> !client.connected());
 
@@ -145,13 +144,14 @@ class HangingNodeTest {
     }
 
     @Test
-    void aNodeThatSaysNoHelloEitherIsLeftOutAndItsBatchesCanGoElsewhere() throws Exception {
-        connect(Duration.ofMillis(200));
+    void aNodeThatHangsIsLeftOutAndItsBatchesCanGoElsewhere() throws Exception {
+        connect();
         Future<Outcome> answer = send();
         network.lose(CutProxy.Direction.ANSWERS);
 
-        // The wait for the hello passes in real time, and is shorter in this test.
-        assertThat(timeUntilFailing().plus(HungNodeDetector.HELLO_TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
+        client.abandonHung("the node does not answer");
+
+        assertThat(client.isFailing()).isTrue();
         assertThat(answer.get(LIMIT.toSeconds(), SECONDS)).isInstanceOf(Unavailable.class);
 
         network.endConnections();
@@ -162,25 +162,13 @@ class HangingNodeTest {
         });
     }
 
-    /// Batches for other nodes wait for the question, so the next batch for this node may come seconds later.
-    @Test
-    void aNodeThatHangsOverAQuestionIsLeftOutAsSoon() {
-        connect(Duration.ofMillis(200));
-        network.lose(CutProxy.Direction.ANSWERS);
-
-        var _ = client.recognise(header());
-        client.step(); // sees the question for the first time
-
-        assertThat(timeUntilFailing().plus(HungNodeDetector.HELLO_TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
-    }
-
     @Test
     void aNodeWithASlowDiskKeepsItsBatches() throws Exception {
-        connect(LIMIT);
+        connect();
         Future<Outcome> answer = send();
 
         for (int i = 0; i < 3; i++) {
-            stepAfterPatience();
+            stepAfterASecond();
         }
 
         assertThat(client.isFailing()).isFalse();
@@ -198,7 +186,6 @@ class HangingNodeTest {
         Batch batch = new Batch(header(), ByteBuffer.allocate(100));
         Future<Outcome> answer = threads.submit(() -> client.consume(batch));
         assertThat(arrived.await(LIMIT.toSeconds(), SECONDS)).isTrue();
-        client.step(); // sees the batch for the first time
         return answer;
     }
 
@@ -213,8 +200,8 @@ class HangingNodeTest {
         return passed;
     }
 
-    private void stepAfterPatience() {
-        passedNanos.addAndGet(HungNodeDetector.PATIENCE.toNanos());
+    private void stepAfterASecond() {
+        passedNanos.addAndGet(SECONDS.toNanos(1));
         client.step();
     }
 }

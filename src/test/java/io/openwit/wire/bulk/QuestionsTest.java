@@ -193,7 +193,7 @@ class QuestionsTest {
 
     private IngestClient connect(int port) {
         IngestClientConfig config = new IngestClientConfig(
-                "127.0.0.1", port, () -> TOKEN, 1 << 20, LIMIT, LIMIT, HungNodeDetector.HELLO_TIMEOUT,
+                "127.0.0.1", port, () -> TOKEN, 1 << 20, LIMIT, LIMIT,
                 new Backoff(Duration.ofMillis(10), Duration.ofMillis(50)),
                 Optional.empty(), Optional.of(NODE));
         IngestClient client = new IngestClient(config, clocks, telemetry, threads, new Random(1));

@@ -58,6 +58,9 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
     private final Map<Signal, FlightSendQueue> usual = new EnumMap<>(Signal.class);
     private final Map<Signal, FlightSendQueue> alone = new EnumMap<>(Signal.class);
 
+    /// Whether the endpoint has answered a batch since the start.
+    private boolean hasAnswered;
+
     /// The send queues for batches that are sent alone come first.
     private final List<FlightSendQueue> sendQueues = new ArrayList<>();
 
@@ -179,6 +182,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
     }
 
     private void answered(TimedFlightPutStream stream, FlightDelivery delivery, long now) {
+        hasAnswered = true;
         stream.sendQueue.recovered();
         if (delivery.state() instanceof FlightDelivery.InFlight sent) {
             context.recipient.countBytes(delivery.signal, sent.bytes());
@@ -266,7 +270,8 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
     }
 
     private String noAnswers() {
-        return "; for servers without answers set " + keys + ".acknowledge: per_stream";
+        return hasAnswered ? ""
+                : "; if the server is not OpenWit and sends no answers, set " + keys + ".acknowledge: per_stream";
     }
 
     private void breakOff(TimedFlightPutStream stream, long now, String why) {

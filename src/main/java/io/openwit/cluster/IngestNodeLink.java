@@ -1,0 +1,40 @@
+package io.openwit.cluster;
+
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.RowMask;
+import io.openwit.cluster.IngestNodeRouteUpdater.Connection;
+import io.openwit.gateway.ClusterIngestNode;
+import io.openwit.gateway.ClusterIngestNode.Claim;
+import java.util.Optional;
+
+/// One ingest node of the cluster as a gateway uses it. Thread-safe.
+record IngestNodeLink(
+        Connection connection, IngestNodeProbe probe, ReroutedDuplicateLookup formerOwners, KafkaOffsetClaimer claimer)
+        implements
+            ClusterIngestNode {
+
+    boolean isFailing() {
+        return probe.isHung() || connection.isFailing();
+    }
+
+    @Override
+    public Outcome consume(Batch batch) {
+        // The node may be found to hang while the batch waits for the lookups.
+        return formerOwners.send(batch, connection, asked -> probe.isHung()
+                ? new Unavailable("the ingest node does not answer")
+                : connection.consumer().consume(asked));
+    }
+
+    @Override
+    public RowMask lookUp(BatchHeader header) {
+        return formerOwners.lookUp(header, connection);
+    }
+
+    @Override
+    public Optional<Claim> claim(BatchHeader header, boolean mayWait) {
+        return claimer.claim(header, connection, mayWait);
+    }
+}

@@ -1,0 +1,183 @@
+package io.openwit.cluster;
+
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.ClusterView.SeenMember;
+import io.openwit.base.model.DuplicateLookup;
+import io.openwit.base.model.MemberRole;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RowMask;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.cluster.IngestNodeRouteUpdater.Connection;
+import io.openwit.gateway.ClusterIngestNode;
+import io.openwit.gateway.ClusterIngestNode.Claim;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Future;
+import java.util.function.Predicate;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Claims Kafka offsets at all ingest nodes that may have their records, including those that are down.
+///
+/// The thread `routing` calls [#answered] and [#see]. The other methods are thread-safe.
+public final class KafkaOffsetClaimer {
+    /// Limits one wait for the answers. The batch then asks again.
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    /// A node that has been down for this long has only records that are committed or were taken over.
+    private static final Duration MEMORY = Duration.ofMinutes(5);
+
+    private static final Duration ALARM_TIME = Duration.ofHours(1);
+
+    private static final Logger LOG = Logger.getLogger(KafkaOffsetClaimer.class.getName());
+
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+
+    /// When each node answered last, or became known.
+    private final Map<NodeId, Long> answeredNanos = new ConcurrentSkipListMap<>();
+
+    /// The nodes that have answered, also before this start.
+    private final Set<NodeId> reached = ConcurrentHashMap.newKeySet();
+
+    /// The silent nodes for which the log says that records wait.
+    private final Set<NodeId> logged = ConcurrentHashMap.newKeySet();
+
+    private volatile List<Holder> holders = List.of();
+    private volatile long alarmNanos;
+
+    /// When the gateway last reached no node at all. Then each node gets the whole limit to return.
+    private volatile long cutOffNanos;
+
+    /// @param connection null if the node is known not to answer
+    /// @param isAwaited whether records wait for its answer
+    private record Holder(NodeId node, @Nullable Connection connection, boolean isAwaited) {}
+
+    KafkaOffsetClaimer(Clocks clocks, Telemetry telemetry) {
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+        cutOffNanos = clocks.monotonicNanos();
+    }
+
+    /// Adds the [#nodes] of the gateway's last start. Gossip does not name a node that died before this start.
+    public void expect(List<String> nodes) {
+        nodes.forEach(node -> answered(new NodeId(node)));
+    }
+
+    public List<String> nodes() {
+        return reached.stream().map(NodeId::value).sorted().toList();
+    }
+
+    void answered(NodeId node) {
+        answeredNanos.put(node, clocks.monotonicNanos());
+        reached.add(node);
+        logged.remove(node);
+    }
+
+    /// @param connections all that are open
+    void see(ClusterView view, Map<NodeId, Connection> connections, Predicate<NodeId> isHung) {
+        long now = clocks.monotonicNanos();
+        view.members().stream()
+                .filter(seen -> seen.alive() || clocks.wallNanos() - seen.heardNanos() < MEMORY.toNanos() / 2)
+                .map(SeenMember::member).filter(member -> member.roles().contains(MemberRole.INGEST))
+                .forEach(member -> answeredNanos.putIfAbsent(member.node(), now));
+        List<Holder> found = new ArrayList<>();
+        answeredNanos.forEach((node, since) -> {
+            Connection connection = connections.get(node);
+            Optional<SeenMember> seen = view.find(node);
+            boolean answers = connection != null && connection.isConnected() && !isHung.test(node);
+            // A standalone node that stops commits its records, and hands its partitions over at the same time.
+            boolean hasHandedOver = !answers && seen.map(SeenMember::member)
+                    .filter(its -> its.state() == MemberState.LEAVING && its.roles().contains(MemberRole.GATEWAY))
+                    .isPresent();
+            if (hasHandedOver || now - since >= MEMORY.toNanos() && seen.filter(SeenMember::alive).isEmpty()) {
+                answeredNanos.remove(node);
+                reached.remove(node);
+                logged.remove(node);
+            } else {
+                boolean isAwaited = now - since < ClusterIngestNode.CLAIM_LIMIT.toNanos()
+                        && (reached.contains(node) || connection == null || !connection.isMisconfigured());
+                found.add(new Holder(node, answers ? connection : null, isAwaited));
+            }
+        });
+        holders = found;
+        if (found.stream().allMatch(holder -> holder.connection == null)) {
+            cutOffNanos = now;
+            answeredNanos.replaceAll((_, _) -> now);
+        }
+        if (now - alarmNanos >= ALARM_TIME.toNanos()) {
+            telemetry.alarms().clear(Alarm.KAFKA_DUPLICATES_POSSIBLE);
+        }
+    }
+
+    /// As [ClusterIngestNode#claim].
+    ///
+    /// The batch's own node comes first. So of two gateways that claim at the same time, at least one loses its claim
+    /// at its own node, or sees the rows of the other.
+    Optional<Claim> claim(BatchHeader plain, Connection own, boolean isBatchYoung) {
+        boolean mayWait =
+                isBatchYoung || clocks.monotonicNanos() - cutOffNanos < ClusterIngestNode.CLAIM_LIMIT.toNanos();
+        List<Holder> all = holders;
+        // Without its own node the batch cannot be stored, so it loses nothing by waiting.
+        if (all.stream().noneMatch(holder -> own.equals(holder.connection))) {
+            return Optional.empty();
+        }
+        for (Holder holder : all) {
+            if (mayWait && holder.isAwaited && holder.connection == null) {
+                if (logged.add(holder.node)) {
+                    LOG.info("Kafka's records wait for an ingest node that may have them already: node=" + holder.node
+                            + " limit_seconds=" + ClusterIngestNode.CLAIM_LIMIT.toSeconds());
+                }
+                return Optional.empty();
+            }
+        }
+        BatchHeader header = plain.exclusive();
+        List<Holder> silent = new ArrayList<>();
+        Map<Boolean, List<Holder>> byOwn =
+                all.stream().collect(Collectors.partitioningBy(each -> own.equals(each.connection)));
+        RowMask known = ask(header, byOwn.getOrDefault(true, List.of()), silent)
+                .union(ask(header, byOwn.getOrDefault(false, List.of()), silent));
+        if (!silent.isEmpty() && known.count() < header.rows()) {
+            if (mayWait && silent.stream().anyMatch(Holder::isAwaited)) {
+                return Optional.empty();
+            }
+            report(header.rows() - known.count(), silent);
+        }
+        return Optional.of(new Claim(known, silent.isEmpty()));
+    }
+
+    /// @param silent gets the nodes that do not answer
+    private RowMask ask(BatchHeader header, List<Holder> nodes, List<Holder> silent) {
+        long deadlineNanos = clocks.monotonicNanos() + PATIENCE.toNanos();
+        List<Future<Optional<RowMask>>> lookups = nodes.stream()
+                .map(node -> node.connection == null ? DuplicateLookup.NO_ANSWER : node.connection.recognise(header))
+                .toList();
+        RowMask known = RowMask.NONE;
+        for (int i = 0; i < nodes.size(); i++) {
+            Optional<RowMask> answer = DuplicateLookup.await(lookups.get(i), deadlineNanos - clocks.monotonicNanos());
+            known = known.union(answer.orElse(RowMask.NONE));
+            if (answer.isEmpty()) {
+                silent.add(nodes.get(i));
+            }
+        }
+        return known;
+    }
+
+    private void report(int rows, List<Holder> silent) {
+        alarmNanos = clocks.monotonicNanos();
+        telemetry.metrics().possibleDuplicates.labelValues("node_not_asked").inc(rows);
+        telemetry.alarms().raise(Alarm.KAFKA_DUPLICATES_POSSIBLE, "records from Kafka may be stored twice, because"
+                + " these ingest nodes have not said which they have: " + silent.stream().map(Holder::node).toList());
+    }
+}

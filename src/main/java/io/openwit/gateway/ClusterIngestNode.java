@@ -1,0 +1,29 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.RowMask;
+import java.time.Duration;
+import java.util.Optional;
+
+/// An ingest node for which others may stand in, so that any of them may have the rows of a batch. Thread-safe; all
+/// methods block.
+public interface ClusterIngestNode extends BatchConsumer {
+    /// How long Kafka's records wait for an ingest node that may have them. A restart usually takes less.
+    Duration CLAIM_LIMIT = Duration.ofMinutes(2);
+
+    /// @param known the rows that an ingest node has
+    /// @param isComplete whether all ingest nodes have answered
+    record Claim(RowMask known, boolean isComplete) {}
+
+    /// The rows that this node or another one has, as far as they answer in time. Asks only if resources may have
+    /// moved, or a node has refused a batch of the tenant.
+    RowMask lookUp(BatchHeader header);
+
+    /// Claims the Kafka offsets of a batch at all ingest nodes. If the claim is incomplete, counts the rows as possible
+    /// duplicates.
+    ///
+    /// @param mayWait whether the batch has waited for less than [#CLAIM_LIMIT]
+    /// @return empty if the batch has to wait for a node, and to ask again
+    Optional<Claim> claim(BatchHeader header, boolean mayWait);
+}
