@@ -48,6 +48,9 @@ public final class KafkaOffsetClaimer {
     /// When each node answered last, or became known.
     private final Map<NodeId, Long> answeredNanos = new ConcurrentSkipListMap<>();
 
+    /// Since when each drained node has been empty. Owned by the thread `routing`.
+    private final Map<NodeId, Long> drainedNanos = new HashMap<>();
+
     /// The nodes that have answered, also before this start.
     private final Set<NodeId> reached = ConcurrentHashMap.newKeySet();
 
@@ -92,15 +95,16 @@ public final class KafkaOffsetClaimer {
                 .filter(seen -> seen.alive() || clocks.wallNanos() - seen.heardNanos() < MEMORY.toNanos() / 2)
                 .map(SeenMember::member).filter(member -> member.roles().contains(MemberRole.INGEST))
                 .forEach(member -> answeredNanos.putIfAbsent(member.node(), now));
+        Set<NodeId> drained = view.members().stream().map(SeenMember::member).filter(its -> its.health().isDrained())
+                .map(Member::node).collect(Collectors.toSet());
+        drainedNanos.keySet().retainAll(drained);
+        drained.forEach(node -> drainedNanos.putIfAbsent(node, now));
         List<Holder> found = new ArrayList<>();
         answeredNanos.forEach((node, since) -> {
             Connection connection = connections.get(node);
             Optional<SeenMember> seen = view.find(node);
             boolean answers = connection != null && connection.isConnected() && !isHung.test(node);
-            // A standalone node that stops commits its records, and hands its partitions over at the same time.
-            boolean hasHandedOver = !answers && seen.map(SeenMember::member)
-                    .filter(its -> its.state() == MemberState.LEAVING && its.roles().contains(MemberRole.GATEWAY))
-                    .isPresent();
+            boolean hasHandedOver = !answers && seen.filter(its -> hasHandedOver(its.member(), now)).isPresent();
             if (hasHandedOver || now - since >= MEMORY.toNanos() && seen.filter(SeenMember::alive).isEmpty()) {
                 answeredNanos.remove(node);
                 reached.remove(node);
@@ -119,6 +123,12 @@ public final class KafkaOffsetClaimer {
         if (now - alarmNanos >= ALARM_TIME.toNanos()) {
             telemetry.alarms().clear(Alarm.KAFKA_DUPLICATES_POSSIBLE);
         }
+    }
+
+    /// Whether the records of a node are committed. A standalone node commits its own when it stops.
+    private boolean hasHandedOver(Member member, long now) {
+        return member.state() == MemberState.LEAVING && member.roles().contains(MemberRole.GATEWAY)
+                || now - drainedNanos.getOrDefault(member.node(), now) >= ClusterIngestNode.CLAIM_LIMIT.toNanos();
     }
 
     /// As [ClusterIngestNode#claim].

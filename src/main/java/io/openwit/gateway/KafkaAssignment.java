@@ -10,8 +10,8 @@ public final class KafkaAssignment {
     /// An earlier reader may have sent the records before this offset.
     private long inheritedEnd;
 
-    /// This reader may have sent some records before this offset, and then had to read them again.
-    private long refusedEnd;
+    /// Some records before this offset were sent in part and then refused, or a successor may have sent them.
+    private long suspectEnd;
 
     private boolean isRevoked;
 
@@ -32,7 +32,7 @@ public final class KafkaAssignment {
     }
 
     synchronized boolean mayRepeat(SourceRange records) {
-        return records.first() < Math.max(inheritedEnd, refusedEnd);
+        return records.first() < Math.max(inheritedEnd, suspectEnd);
     }
 
     /// Notes that no ingest node has these records, so that no earlier reader came far beyond them.
@@ -40,8 +40,8 @@ public final class KafkaAssignment {
         inheritedEnd = Math.min(inheritedEnd, records.last() + maxInFlight);
     }
 
-    /// Notes that the records come again, although some of their rows may be stored.
-    synchronized void willRepeat(SourceRange records) {
-        refusedEnd = Math.max(refusedEnd, records.last() + 1);
+    /// Notes that rows of these records may be stored under another origin.
+    public synchronized void suspect(SourceRange records) {
+        suspectEnd = Math.max(suspectEnd, records.last() + 1);
     }
 }

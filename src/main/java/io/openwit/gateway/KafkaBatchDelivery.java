@@ -85,7 +85,7 @@ final class KafkaBatchDelivery {
             if (batch == null) {
                 return accepted(new Accepted(0, 0, 0, ""));
             }
-            if (pauses > 0 && requests.stream().anyMatch(request -> request.assignment().isRevoked())) {
+            if (requests.stream().anyMatch(request -> request.assignment().isRevoked())) {
                 return new Unavailable("a partition of the batch was revoked");
             }
             Outcome outcome = maySend ? send.apply(to, new Batch(batch.header().exclusive(), batch.rows())) : null;

@@ -158,7 +158,7 @@ final class PendingRequest {
 
     private void complete(Outcome result) {
         if (mayBeStored && !(result instanceof Accepted)) {
-            assignment().willRepeat(records());
+            assignment().suspect(records());
         }
         beforeAnswer.accept(result);
         namer.answered(result);

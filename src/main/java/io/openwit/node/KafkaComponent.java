@@ -33,6 +33,8 @@ public final class KafkaComponent {
     /// The name of the thread that reads Kafka.
     public static final String LOOP = "kafka";
 
+    private static final Duration REJOIN_INTERVAL = Duration.ofSeconds(10);
+
     private final Wiring wiring;
     private final Gateway gateway;
     private final InputDeadLetterStore deadLetters;
@@ -55,6 +57,7 @@ public final class KafkaComponent {
         this.deadLetters = deadLetters;
         this.drains = drains;
         reader = drains ? null : join();
+        wiring.loops().start("kafka-rejoin", Job.every(REJOIN_INTERVAL, wiring.clocks(), this::update));
     }
 
     synchronized void drain(boolean wanted) {
@@ -67,7 +70,7 @@ public final class KafkaComponent {
         update();
     }
 
-    private void update() {
+    private synchronized void update() {
         boolean reads = !drains && !isCutOff && !isStopped;
         Reader open = reader;
         if (!reads && open != null) {
@@ -77,7 +80,7 @@ public final class KafkaComponent {
             try {
                 reader = join();
             } catch (CommandException e) {
-                LOG.severe("Kafka is not read again until the node is restarted: " + e.getMessage());
+                LOG.severe("Kafka is not read, and the node tries again: " + e.getMessage());
             }
         }
     }

@@ -377,7 +377,6 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         long end = clocks.monotonicNanos() + END_LIMIT.toNanos();
         partitions.pauseAll(END_LIMIT, "the node is stopping");
         try {
-            partitions.all().forEach(reader -> reader.assignment().revoke());
             runs.awaitAnswers(partitions.all(), awaitsAnswers ? END_LIMIT : Duration.ZERO);
             rejectedRecords.keepAll(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
             throwIfBroken();

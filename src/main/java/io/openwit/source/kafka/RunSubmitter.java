@@ -41,6 +41,13 @@ final class RunSubmitter {
     /// How often a record on which our own code fails is tried before `on_error` decides.
     private static final int MAX_TRIES = 4;
 
+    /// A process that has stood still for this long may have lost its partitions. Source: the broker's default of
+    /// `group.min.session.timeout.ms`.
+    private static final Duration MIN_SESSION = Duration.ofSeconds(6);
+
+    /// Its client fetches on until it learns that, which takes less than this.
+    private static final Duration NOTICE_LIMIT = Duration.ofSeconds(30);
+
     private final Gateway gateway;
     private final AssignedPartitions partitions;
     private final FetchLimiter limiter;
@@ -56,6 +63,9 @@ final class RunSubmitter {
     /// The internal error that was logged last. All records of a batch have the same one.
     private @Nullable Throwable loggedError;
 
+    private long submittedNanos;
+    private long suspectUntilNanos;
+
     private volatile boolean isClosed;
 
     private record Answer(PartitionReadState reader, FetchedRun run, Outcome outcome) {}
@@ -68,6 +78,8 @@ final class RunSubmitter {
         this.rejectedRecords = rejectedRecords;
         this.clocks = clocks;
         this.metrics = metrics;
+        submittedNanos = clocks.monotonicNanos();
+        suspectUntilNanos = submittedNanos;
     }
 
     /// Adds a record to the open run of its partition, tenant and signal.
@@ -156,6 +168,10 @@ final class RunSubmitter {
     /// @param withOpen whether the open runs take no further records
     void submitDue(boolean withOpen) {
         long now = clocks.monotonicNanos();
+        if (now - submittedNanos >= MIN_SESSION.toNanos()) {
+            suspectUntilNanos = now + NOTICE_LIMIT.toNanos();
+        }
+        submittedNanos = now;
         for (PartitionReadState reader : holders) {
             if (partitions.find(reader.partition()) != reader) {
                 evict(reader);
@@ -173,6 +189,9 @@ final class RunSubmitter {
 
     private void submit(PartitionReadState reader, FetchedRun run) {
         ExportRequest request = run.request(reader.rule(), gateway);
+        if (submittedNanos - suspectUntilNanos < 0) {
+            reader.assignment().suspect(Objects.requireNonNull(request.record()));
+        }
         gateway.submit(request, run.records()).outcome().thenAccept(outcome -> {
             request.trace().end(outcome);
             answers.add(new Answer(reader, run, outcome));

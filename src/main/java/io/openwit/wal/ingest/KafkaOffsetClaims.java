@@ -20,7 +20,7 @@ final class KafkaOffsetClaims {
     /// Beyond this many partitions, the one with the oldest claim is forgotten.
     static final int MAX_PARTITIONS = 4_096;
 
-    /// Beyond this many ranges in a partition, the lowest two are merged. If their gateways differ, both lose them.
+    /// Before a claim, a partition's lowest ranges are merged down to this number. Different gateways both lose theirs.
     static final int MAX_RANGES = 8;
 
     private static final long NO_GATEWAY = Long.MIN_VALUE;
@@ -41,7 +41,11 @@ final class KafkaOffsetClaims {
             while (claims.asMapOfRanges().size() >= MAX_RANGES) {
                 mergeLowest(claims);
             }
-            claims.putCoalescing(offsetsOf(source), gatewayOf(header));
+        }
+        // The merges come first, so that a claim with many ranges does not undo itself.
+        for (SourceRange source : header.sources()) {
+            Objects.requireNonNull(gateways.get(new Partition(source)))
+                    .putCoalescing(offsetsOf(source), gatewayOf(header));
         }
         while (gateways.size() > MAX_PARTITIONS) {
             gateways.pollFirstEntry();
