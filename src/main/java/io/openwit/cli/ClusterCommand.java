@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 /// `cluster`.
 @Command(
         name = "cluster",
-        description = "Lists the nodes of the cluster as one node sees them: roles, state, load, share of rows, alarms.")
+        description = "Lists the cluster's nodes as one node sees them: roles, state, load, share of rows, alarms.")
 final class ClusterCommand extends AdminClientCommand {
     static final String PATH = "/api/cluster";
 

@@ -2,6 +2,7 @@ package io.openwit.node;
 
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.disk.FileSystemDisk;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.StepperThreads;

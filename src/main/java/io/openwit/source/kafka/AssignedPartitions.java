@@ -112,7 +112,7 @@ final class AssignedPartitions {
     }
 
     /// Makes the client drop what it has fetched of a partition and fetch it again, unless the partition is paused.
-    void fetchAgain(PartitionReadState reader) {
+    void seekToPosition(PartitionReadState reader) {
         if (!reader.paused()) {
             resume(reader);
         }

@@ -124,7 +124,7 @@ final class BrokerHealthChecker {
             return;
         }
         Set<String> names = missing.stream().flatMap(rule -> rule.topic().stream()).collect(Collectors.toSet());
-        Set<String> hidden = client.hidden(names)
+        Set<String> hidden = client.unauthorizedTopics(names)
                 .completeOnTimeout(Set.of(), CHECK_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         if (there.isEmpty()) {

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 record CommittedPartitionProgress(long next, String behind) {
     /// Limits how far behind [#next] a settled record can be noted. Brokers keep texts of up to 4,096 characters
     /// (`offset.metadata.max.bytes`).
-    static final int MAX_BEHIND = 24_000;
+    static final int MAX_AHEAD = 24_000;
 
     private static final String VERSION = "openwit1:";
 
-    /// @param settled distances from `next`; all are below [#MAX_BEHIND]
+    /// @param settled distances from `next`; all are below [#MAX_AHEAD]
     static CommittedPartitionProgress of(long next, BitSet settled) {
         if (settled.isEmpty()) {
             return new CommittedPartitionProgress(next, "");
@@ -61,7 +61,7 @@ record CommittedPartitionProgress(long next, String behind) {
     /// The last unsettled record before `end`. `end` has to be above [#next].
     long lastOpen(long end) {
         long distance = end - 1 - next;
-        return distance > MAX_BEHIND ? end - 1 : next + settled().previousClearBit((int) distance);
+        return distance > MAX_AHEAD ? end - 1 : next + settled().previousClearBit((int) distance);
     }
 
     /// The settled records as distances from [#next]. Empty if another program wrote the text, or if it belongs to

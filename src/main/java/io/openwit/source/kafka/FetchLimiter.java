@@ -63,7 +63,7 @@ final class FetchLimiter {
     ///
     /// @param evict drops the unsent runs of a partition
     /// @return whether the source may poll
-    boolean update(long now, Consumer<PartitionReadState> evict) {
+    boolean pauseAndResume(long now, Consumer<PartitionReadState> evict) {
         throttled.clear();
         for (PartitionReadState reader : partitions.all()) {
             if (reader.runs().throttledTenant() instanceof TenantId tenant) {

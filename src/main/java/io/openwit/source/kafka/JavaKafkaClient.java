@@ -133,15 +133,15 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Set<String>> hidden(Set<String> asked) {
-        return queries.hidden(asked);
+    public CompletableFuture<Set<String>> unauthorizedTopics(Set<String> asked) {
+        return queries.unauthorizedTopics(asked);
     }
 
     @Override
-    public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
+    public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
         // Acts one survey late, so that [RecreatedTopicWatch] has committed the start of the new topic by then.
         isOutdated |= hasRecreatedTopic;
-        return queries.survey(topics, own).thenApply(survey -> {
+        return queries.describeTopics(topics, own).thenApply(survey -> {
             survey.topicIds().forEach((topic, id) -> {
                 if (!id.equals(topicIds.computeIfAbsent(topic, _ -> id))) {
                     hasRecreatedTopic = true;
@@ -157,7 +157,7 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public void rejoin() {
+    public void enforceRebalance() {
         isOutdated = true;
     }
 
@@ -240,7 +240,7 @@ final class JavaKafkaClient implements KafkaClient {
         }
     }
 
-    /// Leaves the group and joins it with a new consumer, after [#rejoin] or because a topic was recreated.
+    /// Leaves the group and joins it with a new consumer, after [#enforceRebalance] or because a topic was recreated.
     ///
     /// A consumer keeps the leader epochs of the old topic's partitions, and resets only those that the new topic has
     /// when it first sees it. It ignores partitions that are added later, because their epochs are lower. It then
@@ -396,7 +396,7 @@ final class JavaKafkaClient implements KafkaClient {
         if (failure == null) {
             offsets.forEach((partition, next) -> to.committed(own(partition), progress(next)));
         } else {
-            to.notCommitted(failure(failure));
+            to.onCommitFailed(failure(failure));
         }
     }
 

@@ -90,8 +90,8 @@ final class KafkaAdminQueries implements AutoCloseable {
                 });
     }
 
-    /// Answers [KafkaClient#hidden].
-    CompletableFuture<Set<String>> hidden(Set<String> topics) {
+    /// Answers [KafkaClient#unauthorizedTopics].
+    CompletableFuture<Set<String>> unauthorizedTopics(Set<String> topics) {
         Admin admin = admin();
         if (admin == null) {
             return CompletableFuture.completedFuture(Set.of());
@@ -121,8 +121,8 @@ final class KafkaAdminQueries implements AutoCloseable {
                 (end, _) -> end.map(its -> its.offset()));
     }
 
-    /// Answers [KafkaClient#survey]. The later steps run on the admin client's thread.
-    CompletableFuture<BrokerTopicMetadata> survey(Pattern subscription, Set<KafkaPartition> own) {
+    /// Answers [KafkaClient#describeTopics]. The later steps run on the admin client's thread.
+    CompletableFuture<BrokerTopicMetadata> describeTopics(Pattern subscription, Set<KafkaPartition> own) {
         Admin admin = admin();
         if (admin == null) {
             return CompletableFuture.completedFuture(BrokerTopicMetadata.NONE);

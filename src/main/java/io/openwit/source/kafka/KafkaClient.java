@@ -25,19 +25,19 @@ public interface KafkaClient extends AutoCloseable {
     CompletableFuture<Map<String, TopicId>> topicIds(Set<String> topics);
 
     /// Asks which of these topics the node has no permission to see, whether they exist or not. Does not wait.
-    CompletableFuture<Set<String>> hidden(Set<String> topics);
+    CompletableFuture<Set<String>> unauthorizedTopics(Set<String> topics);
 
     /// Asks the brokers about all subscribed topics and about the group. Does not wait.
     ///
     /// @param own the partitions whose ends are wanted
     /// @return never fails; completes with [BrokerTopicMetadata#NONE] if the brokers do not answer
-    CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own);
+    CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own);
 
     /// Whether the consumer has joined its group, with or without partitions, and has not lost its place since.
     boolean isMember();
 
     /// Makes the next poll leave the group and join it again, which starts a rebalance.
-    void rejoin();
+    void enforceRebalance();
 
     /// Asks how many partitions a topic has.
     int partitionCount(String topic) throws KafkaFailure;
@@ -58,7 +58,7 @@ public interface KafkaClient extends AutoCloseable {
     /// Commits the progress of each partition.
     ///
     /// @param wait whether to return only when the broker has confirmed it; otherwise a later poll calls
-    ///     [Receiver#committed] or [Receiver#notCommitted]
+    ///     [Receiver#committed] or [Receiver#onCommitFailed]
     void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure;
 
     /// Asks for the progress that was committed last. One request asks for all partitions, as it may wait behind a
@@ -131,7 +131,7 @@ public interface KafkaClient extends AutoCloseable {
         void committed(KafkaPartition partition, CommittedPartitionProgress progress);
 
         /// A commit has failed.
-        void notCommitted(KafkaFailure why);
+        void onCommitFailed(KafkaFailure why);
 
         /// The next records of the partition cannot be read at this time. No record of it comes until
         /// [KafkaClient#resume].

@@ -45,10 +45,6 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// Fewer bytes than this in [#LINGER] are few.
     private static final int FEW_BYTES = 256 << 10;
 
-    /// How long a partition pauses when too many records wait behind an unsettled one. That one is usually settled
-    /// soon.
-    private static final Duration TOO_FAR_PAUSE = Duration.ofMillis(250);
-
     /// Limits the wait for the records in flight when the node stops or loses partitions.
     private static final Duration END_LIMIT = Duration.ofSeconds(10);
 
@@ -139,10 +135,10 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         long now = clocks.monotonicNanos();
         try {
             // Polls first, and even if everything else fails: the group removes a member that does not poll.
-            fetchAndSubmit(now);
+            pollAndSubmit(now);
             rejectedRecords.keep();
             damagedBatches.step();
-            startOffsets.place(partitions::begin);
+            startOffsets.initPositions(partitions::begin);
             commits.check(now);
             if (commits.isDue(now)) {
                 commits.commit(partitions.all(), false);
@@ -165,9 +161,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         }
     }
 
-    private void fetchAndSubmit(long now) throws KafkaFailure {
+    private void pollAndSubmit(long now) throws KafkaFailure {
         runs.settleAnswers();
-        if (!limiter.update(now, runs::evict)) {
+        if (!limiter.pauseAndResume(now, runs::evict)) {
             runs.submitDue(true);
             telemetry.loopTimes().enter(State.BLOCKED);
             runs.awaitAnswer(IDLE_POLL);
@@ -255,7 +251,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             // The brokers have lost the partition's end, so the offsets from here on belong to new records.
             client.pause(reader.partition());
             partitions.remove(reader.partition());
-            startOffsets.goBack(reader, record.offset());
+            startOffsets.seekBack(reader, record.offset());
             return;
         }
         partitions.readable(reader.partition());
@@ -266,7 +262,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             case WAITING -> runs.add(reader, record);
             case NEW -> {
                 if (reader.isTooFar(record.offset())) {
-                    partitions.pause(reader, TOO_FAR_PAUSE, "too many records wait behind an unsettled one");
+                    partitions.pause(reader, Duration.ZERO, "too many records wait behind an unsettled one");
                 } else {
                     runs.add(reader, record);
                 }
@@ -335,7 +331,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void notCommitted(KafkaFailure why) {
+    public void onCommitFailed(KafkaFailure why) {
         commits.failed(why);
     }
 

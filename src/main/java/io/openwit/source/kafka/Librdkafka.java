@@ -209,7 +209,7 @@ final class Librdkafka {
     static Map<String, String> defaults(int version) {
         // A consumer needs `message.max.bytes` only as the lower limit of `fetch.max.bytes`.
         Map<String, String> all = new HashMap<>(Map.of("message.max.bytes", "1000"));
-        // See LibrdkafkaFetcher. Older versions look at a full queue only once a second, so they need a long one.
+        // See LibrdkafkaFetchScheduler. Older versions look at a full queue only once a second, and need a long one.
         if (version >= WITH_WAKEUP) {
             all.put("queued.min.messages", "1");
             all.put("fetch.wait.max.ms", "100");

@@ -52,7 +52,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private final Arena arena = Arena.ofShared();
     private final MemorySegment client;
     private final LibrdkafkaRecord message = new LibrdkafkaRecord(arena);
-    private final LibrdkafkaFetcher fetcher;
+    private final LibrdkafkaFetchScheduler fetcher;
 
     /// The assigned partitions that the library reads, paused or not.
     private final Set<KafkaPartition> assigned = new HashSet<>();
@@ -94,7 +94,7 @@ final class LibrdkafkaClient implements KafkaClient {
             int error = (int) library.pollConsumer.call(client);
             check(error, "rd_kafka_poll_set_consumer");
             subscribe();
-            fetcher = new LibrdkafkaFetcher(library, client, properties, arena, this::end);
+            fetcher = new LibrdkafkaFetchScheduler(library, client, properties, arena, this::end);
         } catch (KafkaFailure | RuntimeException | Error e) {
             arena.close();
             throw e;
@@ -190,12 +190,13 @@ final class LibrdkafkaClient implements KafkaClient {
             // If a single partition has failed, its element has the same error.
             if (error != Librdkafka.NO_ERROR
                     && elements.stream().allMatch(element -> element.error() == Librdkafka.NO_ERROR)) {
-                to.notCommitted(failure(error, errorText(error)));
+                to.onCommitFailed(failure(error, errorText(error)));
                 return;
             }
             for (Element element : elements) {
                 if (element.error() != Librdkafka.NO_ERROR) {
-                    to.notCommitted(failure(element.error(), element.partition() + ": " + errorText(element.error())));
+                    to.onCommitFailed(
+                            failure(element.error(), element.partition() + ": " + errorText(element.error())));
                 } else if (element.offset() >= 0) {
                     to.committed(element.partition(), element.progress());
                 }
@@ -450,13 +451,13 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Set<String>> hidden(Set<String> asked) {
-        return queries.hidden(asked);
+    public CompletableFuture<Set<String>> unauthorizedTopics(Set<String> asked) {
+        return queries.unauthorizedTopics(asked);
     }
 
     @Override
-    public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
-        return queries.survey(topics, own);
+    public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
+        return queries.describeTopics(topics, own);
     }
 
     @Override
@@ -465,7 +466,7 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
-    public void rejoin() {
+    public void enforceRebalance() {
         mustRejoin = true;
     }
 

@@ -87,7 +87,7 @@ final class PartitionReadState {
     ///     begin elsewhere
     PartitionReadState(KafkaPartition partition, TopicMapping rule, long begin, long end,
             CommittedPartitionProgress known, boolean isCommitted) {
-        assignment = new KafkaAssignment(end, CommittedPartitionProgress.MAX_BEHIND);
+        assignment = new KafkaAssignment(end, CommittedPartitionProgress.MAX_AHEAD);
         this.partition = partition;
         this.rule = rule;
         offsets = new SettledOffsetTracker(begin, known);

@@ -65,7 +65,7 @@ final class SettledOffsetTracker {
 
     /// Whether a record is so far behind the first unsettled one that a commit could not tell that it is settled.
     boolean isTooFar(long offset) {
-        return isOpen() && offset - next >= CommittedPartitionProgress.MAX_BEHIND;
+        return isOpen() && offset - next >= CommittedPartitionProgress.MAX_AHEAD;
     }
 
     /// The progress to commit.

@@ -164,7 +164,7 @@ final class StalledPartitionWatch {
         if (answer == null && (needsSurvey || now - nextSurveyNanos >= 0)) {
             needsSurvey = false;
             nextSurveyNanos = now + SURVEY_NANOS;
-            answer = client.survey(Set.copyOf(assigned));
+            answer = client.describeTopics(Set.copyOf(assigned));
         }
     }
 
@@ -181,7 +181,7 @@ final class StalledPartitionWatch {
         neverAssigned.retainAll(metadata.unassigned());
         if (!neverAssigned.isEmpty() && now - joinedNanos >= SURVEY_NANOS / 2) {
             neverAssigned.clear();
-            client.rejoin();
+            client.enforceRebalance();
         }
     }
 
@@ -213,7 +213,7 @@ final class StalledPartitionWatch {
             evidence.quietSinceNanos = now;
         } else if (now - evidence.quietSinceNanos >= FETCH_AGAIN_NANOS) {
             evidence.quietSinceNanos = now;
-            partitions.fetchAgain(reader);
+            partitions.seekToPosition(reader);
         }
     }
 

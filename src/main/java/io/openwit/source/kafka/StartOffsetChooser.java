@@ -111,7 +111,7 @@ final class StartOffsetChooser {
 
     /// Reads a partition again from `offset`, because the brokers have lost its end and given the offsets to new
     /// records.
-    void goBack(PartitionReadState reader, long offset) {
+    void seekBack(PartitionReadState reader, long offset) {
         KafkaPartition partition = reader.partition();
         LOG.log(Level.WARNING, "the brokers have lost the end of a partition: {0} read again from={1}", new Object[] {
             partition, Long.toString(offset)
@@ -184,7 +184,7 @@ final class StartOffsetChooser {
     /// and a partition that fails alone is tried again later. So it delays the others by one timeout at most.
     ///
     /// @param begun takes each partition that the node reads from this call on
-    void place(Consumer<PartitionReadState> begun) {
+    void initPositions(Consumer<PartitionReadState> begun) {
         List<KafkaPartition> due = due();
         if (due.isEmpty()) {
             return;
@@ -228,7 +228,7 @@ final class StartOffsetChooser {
         Set<String> checked = new HashSet<>();
         for (KafkaPartition partition : asked) {
             if (!fromEarliest && !committed.containsKey(partition) && checked.add(partition.topic())) {
-                committed.putAll(skipHistory(partition.topic()));
+                committed.putAll(commitEndOffsets(partition.topic()));
             }
         }
         committed.keySet().retainAll(Set.copyOf(asked));
@@ -239,7 +239,7 @@ final class StartOffsetChooser {
     /// partition without an offset was added later, and has no history to skip.
     ///
     /// @return the group's offsets in the topic
-    private Map<KafkaPartition, CommittedPartitionProgress> skipHistory(String topic) throws KafkaFailure {
+    private Map<KafkaPartition, CommittedPartitionProgress> commitEndOffsets(String topic) throws KafkaFailure {
         List<KafkaPartition> all = IntStream.range(0, client.partitionCount(topic))
                 .mapToObj(number -> new KafkaPartition(topic, number)).toList();
         Map<KafkaPartition, CommittedPartitionProgress> known = client.committed(all);

@@ -17,7 +17,7 @@ import java.util.logging.Logger;
 /// CLUSTER_ID`. The brokers delete a group's offsets together with their topic, so only this file tells a recreated
 /// topic from a new one after a restart. Not thread-safe.
 ///
-/// The file serves only an alarm, so a failure to read or write it is logged and stops nothing.
+/// Best effort: a failure to read or write it is logged and stops nothing.
 public final class TopicIdFile {
     private static final Logger LOG = Logger.getLogger(TopicIdFile.class.getName());
     private static final String KIND = "kafka-topics";

@@ -60,7 +60,8 @@ class ClusterRowsTest {
         if (Effort.isNightly()) {
             assertThat(counts.keySet())
                     .containsAll(Stream.of(Twice.values()).map(Oracle::counted).toList())
-                    .contains("join", "kill", "power cut", "pause", "drain", "removal", "disk full", "hung disk", "cut off",
+                    .contains("join", "kill", "power cut", "pause", "drain", "removal", "disk full",
+                            "hung disk", "cut off",
                             "storage out of reach", "power cut of storage", "batches lost", "answers of a node lost");
         }
     }

@@ -67,13 +67,13 @@ class CommittedPartitionProgressTest {
             offset++;
         }
 
-        assertThat(offset).isEqualTo((1L << 40) + CommittedPartitionProgress.MAX_BEHIND);
+        assertThat(offset).isEqualTo((1L << 40) + CommittedPartitionProgress.MAX_AHEAD);
         TopicId topic = new TopicId("4L6g3nShT-eMCtK--X86sw", "lr3mTc1BRNeVvEdYwqgGtA");
         CommittedPartitionProgress told = offsets.progress().in(topic);
         assertThat(told.behind()).hasSizeBetween(MAX_TEXT / 2, MAX_TEXT);
         assertThat(told.settled()).isEqualTo(offsets.progress().settled());
         assertThat(told.topic()).isEqualTo(topic);
-        assertThat(offsets.progress().settled().cardinality()).isEqualTo(CommittedPartitionProgress.MAX_BEHIND - 1);
+        assertThat(offsets.progress().settled().cardinality()).isEqualTo(CommittedPartitionProgress.MAX_AHEAD - 1);
     }
 
     /// MirrorMaker changes the offset but not the metadata.

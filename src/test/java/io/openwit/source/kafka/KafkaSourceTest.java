@@ -1403,7 +1403,7 @@ abstract class KafkaSourceTest {
         Semaphore ends = new Semaphore(0);
         around = inner -> new TroubledClient(inner) {
             @Override
-            public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
+            public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
                 return CompletableFuture.completedFuture(BrokerTopicMetadata.NONE);
             }
 
@@ -1435,7 +1435,8 @@ abstract class KafkaSourceTest {
         await().atMost(LIMIT).until(() -> committed(0) == 1);
         try (var queries =
                 new KafkaAdminQueries(Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic))) {
-            Supplier<BrokerTopicMetadata> survey = () -> queries.survey(Pattern.compile(topic), Set.of(first)).join();
+            Supplier<BrokerTopicMetadata> survey =
+                    () -> queries.describeTopics(Pattern.compile(topic), Set.of(first)).join();
 
             await().atMost(LIMIT).untilAsserted(() -> assertThat(survey.get()).satisfies(
                     its -> assertThat(its.ends()).isEqualTo(Map.of(first, 1L)),

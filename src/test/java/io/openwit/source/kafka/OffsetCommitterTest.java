@@ -65,7 +65,7 @@ class OffsetCommitterTest {
     void manyPartitionsWithLongTextsAreSeveralCommits() throws KafkaFailure {
         List<PartitionReadState> readers = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
-            readers.add(heldUp(i, CommittedPartitionProgress.MAX_BEHIND - 1));
+            readers.add(heldUp(i, CommittedPartitionProgress.MAX_AHEAD - 1));
         }
         commits.commit(readers, true);
 

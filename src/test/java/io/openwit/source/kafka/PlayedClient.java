@@ -46,12 +46,12 @@ class PlayedClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Set<String>> hidden(Set<String> topics) {
+    public CompletableFuture<Set<String>> unauthorizedTopics(Set<String> topics) {
         return CompletableFuture.completedFuture(Set.of());
     }
 
     @Override
-    public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
+    public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
         return CompletableFuture.completedFuture(survey);
     }
 
@@ -61,7 +61,7 @@ class PlayedClient implements KafkaClient {
     }
 
     @Override
-    public void rejoin() {}
+    public void enforceRebalance() {}
 
     @Override
     public int partitionCount(String topic) {

@@ -59,8 +59,8 @@ class RecreatedTopicWatchTest {
         startOffsets.add(PARTITION);
     }
 
-    private void place() {
-        startOffsets.place(partitions::begin);
+    private void initPositions() {
+        startOffsets.initPositions(partitions::begin);
     }
 
     /// Simulates a request to the brokers that returns this id.
@@ -76,7 +76,7 @@ class RecreatedTopicWatchTest {
     }
 
     private long toRead() {
-        place();
+        initPositions();
         PartitionReadState reader = partitions.find(PARTITION);
         return reader == null ? -1 : reader.toRead();
     }
@@ -84,7 +84,7 @@ class RecreatedTopicWatchTest {
     @Test
     void aTopicWithAnotherIdIsReadFromItsBeginningWhateverTheGroupKnows() throws Exception {
         begin();
-        place();
+        initPositions();
         partitions.all().forEach(reader -> reader.sawEnd(120));
         say("one");
         say("one");
@@ -113,7 +113,7 @@ class RecreatedTopicWatchTest {
         begin();
         say("one");
         say("other");
-        place();
+        initPositions();
         partitions.all().forEach(reader -> reader.inFlight(10));
         say("one");
         say("other");
@@ -125,7 +125,7 @@ class RecreatedTopicWatchTest {
     @Test
     void aTopicOfAnotherClusterGoesOnWhereThisOneWas() throws Exception {
         begin();
-        place();
+        initPositions();
         say("one");
         say("mirror", "copy");
 
@@ -139,7 +139,7 @@ class RecreatedTopicWatchTest {
         begin();
         say("one");
         client.range = new Range(0, 50);
-        place();
+        initPositions();
         partitions.all().forEach(reader -> reader.inFlight(0));
         say("other");
 
@@ -158,7 +158,7 @@ class RecreatedTopicWatchTest {
             topics.check(now);
             if (id.equals("one")) {
                 client.range = new Range(0, 50);
-                place();
+                initPositions();
                 partitions.all().forEach(reader -> reader.inFlight(0));
             }
             topics.check(now);
@@ -171,7 +171,7 @@ class RecreatedTopicWatchTest {
     void aBrokerThatIsBehindDoesNotOutweighTheGroup() throws Exception {
         begin();
         client.committed.put(PARTITION, new CommittedPartitionProgress(100, "").in(new TopicId("cluster", "other")));
-        place();
+        initPositions();
         say("one");
         say("other");
         say("one");
@@ -184,7 +184,7 @@ class RecreatedTopicWatchTest {
     void theGroupTellsOfWhichTopicItsOffsetIs() throws Exception {
         begin();
         client.committed.put(PARTITION, new CommittedPartitionProgress(100, "").in(new TopicId("cluster", "one")));
-        place();
+        initPositions();
         assertThat(toRead()).isEqualTo(100);
         say("other");
         assertThat(toRead()).as("a broker may be behind").isEqualTo(100);
@@ -207,14 +207,14 @@ class RecreatedTopicWatchTest {
     /// Reads the topic `one`, and restarts the node. The brokers then have this commit; null for none.
     private void restartWith(@Nullable CommittedPartitionProgress committed) throws KafkaFailure {
         begin();
-        place();
+        initPositions();
         say("one");
         partitions.remove(PARTITION);
         client.committed.compute(PARTITION, (_, _) -> committed);
         startOffsets = startOffsets(false);
         start();
         startOffsets.add(PARTITION);
-        place();
+        initPositions();
     }
 
     @Test

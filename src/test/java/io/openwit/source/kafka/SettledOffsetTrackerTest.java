@@ -20,7 +20,7 @@ class SettledOffsetTrackerTest {
     @Test
     void recordsThatWaitAndAreSettledOutOfOrderTakeLittleMemory() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        int records = CommittedPartitionProgress.MAX_BEHIND;
+        int records = CommittedPartitionProgress.MAX_AHEAD;
         long before = threads.getCurrentThreadAllocatedBytes();
 
         for (int offset = 0; offset < records; offset++) {

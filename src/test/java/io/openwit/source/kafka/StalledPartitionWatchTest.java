@@ -46,8 +46,8 @@ class StalledPartitionWatchTest {
         }
 
         @Override
-        public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
-            return hangs ? new CompletableFuture<>() : super.survey(own);
+        public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
+            return hangs ? new CompletableFuture<>() : super.describeTopics(own);
         }
     };
     private final AssignedPartitions partitions = new AssignedPartitions(client, source.clocks, source.telemetry);

@@ -38,7 +38,7 @@ class StartOffsetChooserTest {
         client.range = range;
         startOffsets.add(PARTITION);
         List<PartitionReadState> begun = new ArrayList<>();
-        startOffsets.place(begun::add);
+        startOffsets.initPositions(begun::add);
         return begun.getFirst();
     }
 

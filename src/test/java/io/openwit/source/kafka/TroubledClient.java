@@ -35,13 +35,13 @@ class TroubledClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Set<String>> hidden(Set<String> topics) {
-        return inner.hidden(topics);
+    public CompletableFuture<Set<String>> unauthorizedTopics(Set<String> topics) {
+        return inner.unauthorizedTopics(topics);
     }
 
     @Override
-    public CompletableFuture<BrokerTopicMetadata> survey(Set<KafkaPartition> own) {
-        return inner.survey(own);
+    public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
+        return inner.describeTopics(own);
     }
 
     @Override
@@ -50,8 +50,8 @@ class TroubledClient implements KafkaClient {
     }
 
     @Override
-    public void rejoin() {
-        inner.rejoin();
+    public void enforceRebalance() {
+        inner.enforceRebalance();
     }
 
     @Override

@@ -1,5 +1,18 @@
 package io.openwit.wal.ingest;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.GatewayBatchName;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
 class KafkaOffsetClaimsTest {
     private final KafkaOffsetClaims claims = new KafkaOffsetClaims();
 

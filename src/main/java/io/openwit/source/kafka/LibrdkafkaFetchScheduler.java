@@ -22,7 +22,7 @@ import java.util.function.Function;
 ///   have waited longest get a *turn*: an empty queue of their own, which later joins the shared one.
 ///
 /// Source: `rd_kafka_toppar_fetch_decide` and `rd_kafka_broker_active_toppar_add` of librdkafka.
-final class LibrdkafkaFetcher implements AutoCloseable {
+final class LibrdkafkaFetchScheduler implements AutoCloseable {
     /// Most partitions with a turn at a time. Each may hold one fetch.
     private static final int MAX_TURNS = 2;
 
@@ -53,7 +53,7 @@ final class LibrdkafkaFetcher implements AutoCloseable {
 
     /// @param arena outlives this object
     /// @param ends as [KafkaClient#end]
-    LibrdkafkaFetcher(Librdkafka library, MemorySegment client, Map<String, String> properties, Arena arena,
+    LibrdkafkaFetchScheduler(Librdkafka library, MemorySegment client, Map<String, String> properties, Arena arena,
             Function<KafkaPartition, OptionalLong> ends) {
         this.library = library;
         this.client = client;
