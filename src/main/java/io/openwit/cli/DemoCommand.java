@@ -9,7 +9,9 @@ import io.openwit.cli.bench.BenchDirectory;
 import io.openwit.cli.bench.BenchNode;
 import io.openwit.cli.bench.DiscardingFlightServer;
 import io.openwit.cli.client.AdminClient;
+import io.openwit.cli.demo.ClusterDemo;
 import io.openwit.cli.demo.Demo;
+import io.openwit.cli.demo.DemoCluster;
 import io.openwit.cli.demo.DemoLake;
 import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.cli.demo.ShopTraffic;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -52,12 +55,18 @@ final class DemoCommand extends Subcommand {
             description = "Also start a Kafka broker, and send a third of the load through it. Starts more slowly.")
     private boolean kafka;
 
+    @Option(names = "--cluster",
+            description = "Show a failover instead. Starts Kafka, Postgres, a gateway, two ingest nodes, storage and a"
+                    + " control node as processes, and kills an ingest node after --seconds of load. With --serve, it"
+                    + " prints their process ids and configuration files. Not with --lake or --port.")
+    private boolean cluster;
+
     @Option(names = "--lake",
             description = "Store the rows in Iceberg tables, in a temporary directory that stays, and print how to read"
                     + " them with PyIceberg and DuckDB.")
     private boolean lake;
 
-    @Option(names = "--keep", description = "Keep the directory of the node, and print its path.")
+    @Option(names = "--keep", description = "Keep the directory of the node or cluster, and print its path.")
     private boolean keep;
 
     @Option(names = "--serve",
@@ -76,13 +85,18 @@ final class DemoCommand extends Subcommand {
         if (seconds < 1 || seconds > MAX_SECONDS) {
             throw new ParameterException(spec.commandLine(), "--seconds must be 1 to " + MAX_SECONDS);
         }
+        if (cluster && (lake || port != null)) {
+            throw new ParameterException(spec.commandLine(), "--cluster cannot be combined with --lake or --port");
+        }
         JvmFlagChecker.check();
         // Only failures are logged, because the demo prints to the same screen.
         Logger.getLogger("io.openwit").setLevel(LOG.isLoggable(Level.FINE) ? Level.FINE : Level.WARNING);
         Path directory = Files.createTempDirectory("openwit-demo-");
         try (StopSignalInterrupter signal = StopSignalInterrupter.listen(STOP_LIMIT)) {
-            try (KafkaBrokerProcess broker = kafka ? startBroker(directory.resolve("broker")) : null) {
-                return run(directory, broker, signal);
+            try (KafkaBrokerProcess broker = kafka || cluster ? startBroker(directory.resolve("broker")) : null) {
+                return cluster && broker != null
+                        ? runCluster(directory, broker, signal)
+                        : run(directory, broker, signal);
             } finally {
                 signal.beginCleaning();
                 cleanUp(directory);
@@ -95,6 +109,26 @@ final class DemoCommand extends Subcommand {
         return new KafkaBrokerProcess(Files.createDirectory(directory), "");
     }
 
+    private int runCluster(Path directory, KafkaBrokerProcess broker, StopSignalInterrupter signal)
+            throws CommandException, InterruptedException, IOException {
+        try (DemoCluster nodes = new DemoCluster(Main.class, directory, broker)) {
+            try {
+                ClusterDemo demo = new ClusterDemo(nodes, out());
+                if (!demo.run(Duration.ofSeconds(seconds))) {
+                    return ExitCode.FAILED;
+                }
+                if (serve) {
+                    demo.printProcesses();
+                    say("\nthe cluster keeps running with light traffic; Ctrl-C ends it");
+                    sendUntilInterrupted(nodes.sources());
+                }
+                return ExitCode.DONE;
+            } finally {
+                signal.beginCleaning();
+            }
+        }
+    }
+
     private int run(Path directory, @Nullable KafkaBrokerProcess broker, StopSignalInterrupter signal)
             throws CommandException, ConfigException, InterruptedException, IOException {
         List<String> settings = new ArrayList<>(List.of("processing.wal.segment_bytes=32MiB"));
@@ -105,7 +139,7 @@ final class DemoCommand extends Subcommand {
             settings.addAll(ShopTraffic.settings(directory));
         }
         if (broker != null) {
-            settings.addAll(broker.asSource(Demo.GROUP, "otlp_{signal}_{tenant}"));
+            settings.addAll(broker.asSource(Demo.GROUP, Demo.TOPICS));
         }
         try (DiscardingFlightServer backend = new DiscardingFlightServer()) {
             settings.add(DiscardingFlightServer.asOutput(backend.port(), Demo.SAMPLING));
@@ -150,7 +184,11 @@ final class DemoCommand extends Subcommand {
         say("\nthe node keeps running with light traffic; Ctrl-C ends it");
         say("in a terminal: ./openwit top" + (url.equals(AdminClient.DEFAULT_URL) ? "" : " --url " + url));
         say("console: " + url + "/");
-        try (ShopTraffic traffic = new ShopTraffic(node.ports(), new SystemClocks())) {
+        sendUntilInterrupted(node.ports());
+    }
+
+    private void sendUntilInterrupted(Map<String, String> ports) {
+        try (ShopTraffic traffic = new ShopTraffic(ports, new SystemClocks())) {
             traffic.run();
         } catch (InterruptedException _) {
             say("stopping …");

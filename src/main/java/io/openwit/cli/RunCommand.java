@@ -87,7 +87,7 @@ public final class RunCommand extends Subcommand {
     @Option(names = "--print-heap", hidden = true)
     private boolean printHeap;
 
-    /// The training of the AOT cache inherits the user's environment, whose settings are not meant for it.
+    /// The training of the AOT cache and the demo inherit the user's environment, whose settings are not for them.
     @Option(names = "--ignore-environment", hidden = true)
     private boolean ignoresEnvironment;
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag(Effort.WIDE)
 class DemoTest {
     /// Starts the demo with the class path of a user. The class path of the tests would contain a Kafka broker.
-    private static Process launch(Path directory, String... arguments) throws Exception {
+    static Process launch(Path directory, String... arguments) throws Exception {
         NodeProcess.How how = new NodeProcess.How(
                 List.of(), List.of("-Djava.io.tmpdir=" + directory),
                 Path.of("target", "classes") + ":" + Path.of("target", "lib", "*"));

@@ -53,12 +53,13 @@ class PackageTest {
     /// The first line starts a node, and the others run when it is ready. The next block is the query's result.
     /// Namespaces keep the default ports free, and end the node with the script.
     @Test
-    void theFirstBlockOfTheReadmeRunsAsItIsWritten() throws Exception {
+    void theQuickStartOfTheReadmeRunsAsItIsWritten() throws Exception {
         Needs.root();
         Needs.tool("ip", "iproute2");
         Needs.tool("curl", "curl");
         List<String> blocks = Pattern.compile("(?ms)^```\\w*\n(.*?)^```")
-                .matcher(Files.readString(Path.of("README.md"))).results().map(block -> block.group(1)).toList();
+                .matcher(Files.readString(Path.of("README.md"))).results().map(block -> block.group(1))
+                .dropWhile(block -> !block.startsWith("./openwit run")).toList();
         String[] terminals = blocks.getFirst().split("\n", 2);
         Path home = unpack(Files.createDirectory(directory.resolve("package")));
 

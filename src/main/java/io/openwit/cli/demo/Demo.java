@@ -40,6 +40,9 @@ public record Demo(
     /// The consumer group of the node.
     public static final String GROUP = "demo";
 
+    /// The pattern of the topics to which the load writes.
+    public static final String TOPICS = "otlp_{signal}_{tenant}";
+
     /// The keys of the node's one output.
     public static final String SAMPLING =
             "signals: [traces], select: {sample: 0.1, keep_traces: {spans: status_code = 2, wait: 1s}}";
@@ -118,9 +121,7 @@ public record Demo(
     public boolean run() throws CommandException, IOException, InterruptedException {
         long begun = System.nanoTime();
         if (broker != null) {
-            for (Signal signal : Signal.values()) {
-                broker.create("otlp_" + signal.label() + "_" + TenantId.DEFAULT, PARTITIONS);
-            }
+            createTopics(broker);
         }
         say("starting a node with these stages …");
         say(STAGES, broker == null ? "gRPC, HTTP" : "Kafka, gRPC, HTTP");
@@ -157,6 +158,12 @@ public record Demo(
             }
             Map<Signal, Long> stored = books.stream().collect(Collectors.toMap(Books::signal, Books::stored));
             return verdict(books, complete) && (lake.isEmpty() || lake.get().show(stored, out));
+        }
+    }
+
+    static void createTopics(KafkaBrokerProcess broker) throws IOException, InterruptedException {
+        for (Signal signal : Signal.values()) {
+            broker.create("otlp_" + signal.label() + "_" + TenantId.DEFAULT, PARTITIONS);
         }
     }
 

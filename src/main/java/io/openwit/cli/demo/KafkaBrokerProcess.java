@@ -44,13 +44,7 @@ public class KafkaBrokerProcess implements AutoCloseable {
 
     private static final Duration START_LIMIT = Duration.ofSeconds(120);
     private static final long LOOK_MILLIS = 50;
-    private static final int LINES_TOLD = 20;
     private static final String CLUSTER = "4L6g3nShT-eMCtK--X86sw";
-
-    /// Kills the broker when its standard input ends, because the system closes that pipe when this process ends. The
-    /// broker ignores signals to the whole group, such as Ctrl-C, because this process has to end first.
-    private static final String UNTIL_INPUT_ENDS =
-            "trap '' INT TERM HUP; exec 3<&0; { read -r _ <&3; kill -9 $$; } & exec \"$@\" 3<&- </dev/null";
 
     private final Path directory;
     private final int port;
@@ -125,21 +119,13 @@ public class KafkaBrokerProcess implements AutoCloseable {
 
     private Process java(String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(
-                "/bin/sh",
-                "-c",
-                UNTIL_INPUT_ENDS,
-                "kafka",
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx192m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 jars().resolve("*") + ":" + System.getProperty("java.class.path")));
         command.addAll(List.of(arguments));
-        return new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("out.txt").toFile()))
-                .start();
+        return DemoChildProcesses.startJava(command, directory.resolve("out.txt"), false);
     }
 
     private static Path jars() {
@@ -149,9 +135,8 @@ public class KafkaBrokerProcess implements AutoCloseable {
     }
 
     private String lastWords() throws IOException {
-        List<String> lines = Files.readAllLines(directory.resolve("out.txt"));
         return "the Kafka broker with the jars in " + jars() + " does not start:\n"
-                + String.join("\n", lines.subList(Math.max(0, lines.size() - LINES_TOLD), lines.size()));
+                + DemoChildProcesses.lastLines(directory.resolve("out.txt"));
     }
 
     /// HOST:PORT, the same after a restart.
@@ -206,7 +191,7 @@ public class KafkaBrokerProcess implements AutoCloseable {
                 .all());
         return ends.entrySet().stream().allMatch(end -> {
             OffsetAndMetadata next = committed.get(end.getKey());
-            return next != null && next.offset() == end.getValue().offset();
+            return (next == null ? 0 : next.offset()) == end.getValue().offset();
         });
     }
 
