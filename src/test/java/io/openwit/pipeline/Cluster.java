@@ -60,6 +60,7 @@ final class Cluster implements AutoCloseable {
     final PostgresProcess postgres;
     private final CutProxy toPostgres;
     private final Site site;
+    private final Map<String, Map<String, String>> overrides;
     private final Path directory;
     private final Path secret;
     private final String seeds;
@@ -71,6 +72,13 @@ final class Cluster implements AutoCloseable {
     ///
     /// @param victims the nodes that the test kills or pauses, or that run elsewhere
     Cluster(Path directory, Site site, String... victims) throws IOException {
+        this(directory, site, Map.of(), victims);
+    }
+
+    /// @param overrides further settings, by the name of the node
+    Cluster(Path directory, Site site, Map<String, Map<String, String>> overrides, String... victims)
+            throws IOException {
+        this.overrides = overrides;
         processes = Effort.isNightly() ? ROLES.keySet() : Set.of(victims);
         this.directory = directory;
         this.site = site;
@@ -136,6 +144,7 @@ final class Cluster implements AutoCloseable {
         if ("ingest".equals(role)) {
             settings.put("handoff.flight.endpoint", "grpc://" + node("s1").server("flight"));
         }
+        settings.putAll(overrides.getOrDefault(name, Map.of()));
         return settings;
     }
 
