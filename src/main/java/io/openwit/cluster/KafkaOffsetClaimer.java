@@ -67,7 +67,9 @@ public final class KafkaOffsetClaimer {
 
     /// @param connection null if the node is known not to answer
     /// @param isAwaited whether records wait for its answer
-    private record Holder(NodeId node, @Nullable Connection connection, boolean isAwaited) {}
+    /// @param hasStopped whether it is a standalone node that has stopped, and has committed its own records. Its
+    ///     partitions always move then, so its silence raises no alarm
+    private record Holder(NodeId node, @Nullable Connection connection, boolean isAwaited, boolean hasStopped) {}
 
     KafkaOffsetClaimer(Clocks clocks, Telemetry telemetry) {
         this.clocks = clocks;
@@ -106,15 +108,22 @@ public final class KafkaOffsetClaimer {
             Connection connection = connections.get(node);
             Optional<SeenMember> seen = view.find(node);
             boolean answers = connection != null && connection.isConnected() && !isHung.test(node);
-            boolean hasHandedOver = !answers && seen.filter(its -> hasHandedOver(its.member(), now)).isPresent();
-            if (hasHandedOver || now - since >= MEMORY.toNanos() && seen.filter(SeenMember::alive).isEmpty()) {
+            boolean isRetired =
+                    !answers && now - drainedNanos.getOrDefault(node, now) >= ClusterIngestNode.CLAIM_LIMIT.toNanos();
+            if (isRetired || now - since >= MEMORY.toNanos() && seen.filter(SeenMember::alive).isEmpty()) {
                 answeredNanos.remove(node);
                 reached.remove(node);
                 logged.remove(node);
             } else {
-                boolean isAwaited = now - since < ClusterIngestNode.CLAIM_LIMIT.toNanos()
+                boolean hasStopped = seen.map(SeenMember::member)
+                        .filter(its -> its.state() == MemberState.LEAVING && its.roles().contains(MemberRole.GATEWAY))
+                        .isPresent();
+                boolean isAwaited = !hasStopped && now - since < ClusterIngestNode.CLAIM_LIMIT.toNanos()
                         && (reached.contains(node) || connection == null || !connection.isMisconfigured());
-                found.add(new Holder(node, answers ? connection : null, isAwaited));
+                if (hasStopped) {
+                    reached.remove(node);
+                }
+                found.add(new Holder(node, answers ? connection : null, isAwaited, hasStopped));
             }
         });
         holders = found;
@@ -125,12 +134,6 @@ public final class KafkaOffsetClaimer {
         if (now - alarmNanos >= ALARM_TIME.toNanos()) {
             telemetry.alarms().clear(Alarm.KAFKA_DUPLICATES_POSSIBLE);
         }
-    }
-
-    /// Whether the records of a node are committed. A standalone node commits its own when it stops.
-    private boolean hasHandedOver(Member member, long now) {
-        return member.state() == MemberState.LEAVING && member.roles().contains(MemberRole.GATEWAY)
-                || now - drainedNanos.getOrDefault(member.node(), now) >= ClusterIngestNode.CLAIM_LIMIT.toNanos();
     }
 
     /// As [ClusterIngestNode#claim].
@@ -187,8 +190,11 @@ public final class KafkaOffsetClaimer {
     }
 
     private void report(int rows, List<Holder> silent) {
-        alarmNanos = clocks.monotonicNanos();
         telemetry.metrics().possibleDuplicates.labelValues("node_not_asked").inc(rows);
+        if (silent.stream().allMatch(Holder::hasStopped)) {
+            return;
+        }
+        alarmNanos = clocks.monotonicNanos();
         telemetry.alarms().raise(Alarm.KAFKA_DUPLICATES_POSSIBLE, "records from Kafka may be stored twice, because"
                 + " these ingest nodes have not said which they have: " + silent.stream().map(Holder::node).toList());
     }
