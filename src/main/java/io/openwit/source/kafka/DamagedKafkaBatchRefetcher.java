@@ -30,7 +30,7 @@ final class DamagedKafkaBatchRefetcher {
 
     /// Handles a partition whose next batch is damaged.
     ///
-    /// @param batch as in [KafkaClient.Receiver#damaged]
+    /// @param batch as in [KafkaClient.Receiver#onDamagedBatch]
     void add(PartitionReadState reader, long batch, String why) {
         DamagedKafkaBatchEndFinder damaged = reader.damagedBatch();
         if (damaged != null) {

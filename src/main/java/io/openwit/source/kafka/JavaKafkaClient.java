@@ -197,13 +197,13 @@ final class JavaKafkaClient implements KafkaClient {
                     consumer.seek(partition, next.offset()); // as librdkafka does by itself
                 } else {
                     consumer.pause(Set.of(partition));
-                    to.outOfRange(own(partition));
+                    to.onOffsetOutOfRange(own(partition));
                 }
             }
         } catch (FencedInstanceIdException e) {
             end = KafkaFailure.fenced(words(e));
             // The client would go on reading partitions that belong to another member.
-            to.revoked(consumer.assignment().stream().map(JavaKafkaClient::own).toList(), true);
+            to.onPartitionsRevoked(consumer.assignment().stream().map(JavaKafkaClient::own).toList(), true);
             throw end;
         } catch (TopicAuthorizationException e) {
             List<KafkaPartition> forbidden = consumer.assignment().stream()
@@ -213,16 +213,17 @@ final class JavaKafkaClient implements KafkaClient {
             if (forbidden.isEmpty()) {
                 throw failure(e);
             }
-            forbidden.forEach(partition -> to.unreadable(partition, words(e)));
+            forbidden.forEach(partition -> to.onFetchError(partition, words(e)));
         } catch (KafkaException e) {
             TopicPartition partition = unread(e).orElseThrow(() -> failure(e));
             forget(partition);
             String words = words(e);
             Matcher damaged = DAMAGED.matcher(words);
             if (damaged.find()) {
-                to.damaged(own(partition), damaged.group(1) == null ? -1 : Long.parseLong(damaged.group(1)), words);
+                to.onDamagedBatch(own(partition), damaged.group(1) == null ? -1 : Long.parseLong(damaged.group(1)),
+                        words);
             } else {
-                to.unreadable(own(partition), words);
+                to.onFetchError(own(partition), words);
             }
         }
     }
@@ -232,10 +233,10 @@ final class JavaKafkaClient implements KafkaClient {
         while (!polled.isEmpty() && to.hasRoom()) {
             Map.Entry<KafkaPartition, Polled> first = polled.firstEntry();
             if (first.getValue().records.hasNext()) {
-                to.record(new Lent(first.getKey(), first.getValue().records.next()));
+                to.onRecord(new Lent(first.getKey(), first.getValue().records.next()));
             } else {
                 polled.pollFirstEntry();
-                to.reached(first.getKey(), first.getValue().next);
+                to.onOffsetReached(first.getKey(), first.getValue().next);
             }
         }
     }
@@ -331,7 +332,7 @@ final class JavaKafkaClient implements KafkaClient {
             partitions.forEach(partition -> consumer.seek(partition, 0));
             Receiver to = receiver;
             if (to != null) {
-                partitions.forEach(partition -> to.assigned(own(partition)));
+                partitions.forEach(partition -> to.onPartitionAssigned(own(partition)));
             }
         }
 
@@ -349,7 +350,7 @@ final class JavaKafkaClient implements KafkaClient {
         private void revoke(Collection<TopicPartition> partitions, boolean lost) {
             Receiver to = receiver;
             if (to != null) {
-                to.revoked(partitions.stream().map(JavaKafkaClient::own).toList(), lost);
+                to.onPartitionsRevoked(partitions.stream().map(JavaKafkaClient::own).toList(), lost);
             }
         }
     }
@@ -394,7 +395,7 @@ final class JavaKafkaClient implements KafkaClient {
             return;
         }
         if (failure == null) {
-            offsets.forEach((partition, next) -> to.committed(own(partition), progress(next)));
+            offsets.forEach((partition, next) -> to.onCommit(own(partition), progress(next)));
         } else {
             to.onCommitFailed(failure(failure));
         }
@@ -466,6 +467,9 @@ final class JavaKafkaClient implements KafkaClient {
                 KafkaClientOpener.hasOwnInstanceId(properties)
                         ? CloseOptions.GroupMembershipOperation.LEAVE_GROUP
                         : CloseOptions.GroupMembershipOperation.DEFAULT));
+        if (!isMember && end == null) {
+            queries.removeMember();
+        }
         queries.close();
     }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
@@ -27,7 +28,9 @@ import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.clients.admin.MemberToRemove;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
@@ -53,6 +56,8 @@ final class KafkaAdminQueries implements AutoCloseable {
 
     /// Limits each of the other requests of a survey.
     private static final int SURVEY_LIMIT_MILLIS = 5_000;
+
+    private static final int REMOVE_LIMIT_MILLIS = 2_000;
 
     private static final Duration CLOSE_LIMIT = Duration.ofMillis(1);
 
@@ -176,6 +181,23 @@ final class KafkaAdminQueries implements AutoCloseable {
                         .filter(leader -> !leader.isEmpty())
                         .map(leader -> "broker " + leader.id() + " at " + leader.host() + ":" + leader.port()))));
         return leaders;
+    }
+
+    /// Removes a closed consumer from its group, if it has an id from [KafkaClientOpener#withInstanceId]. A consumer
+    /// cannot leave before its first join has ended, and would get partitions until its session times out.
+    void removeMember() {
+        if (!KafkaClientOpener.hasOwnInstanceId(properties) || !(admin() instanceof Admin open)) {
+            return;
+        }
+        MemberToRemove member = new MemberToRemove(properties.get(KafkaClientOpener.INSTANCE));
+        open.removeMembersFromConsumerGroup(properties.get("group.id"),
+                new RemoveMembersFromConsumerGroupOptions(List.of(member)).timeoutMs(REMOVE_LIMIT_MILLIS))
+                .all().toCompletionStage().toCompletableFuture()
+                .exceptionally(e -> {
+                    LOG.log(Level.FINE, "the group does not know this member, or does not answer", e);
+                    return null;
+                })
+                .join();
     }
 
     private @Nullable Admin admin() {

@@ -58,7 +58,7 @@ public interface KafkaClient extends AutoCloseable {
     /// Commits the progress of each partition.
     ///
     /// @param wait whether to return only when the broker has confirmed it; otherwise a later poll calls
-    ///     [Receiver#committed] or [Receiver#onCommitFailed]
+    ///     [Receiver#onCommit] or [Receiver#onCommitFailed]
     void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure;
 
     /// Asks for the progress that was committed last. One request asks for all partitions, as it may wait behind a
@@ -81,7 +81,7 @@ public interface KafkaClient extends AutoCloseable {
     /// @throws KafkaFailure the leader of a partition gives no answer
     Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) throws KafkaFailure;
 
-    /// Whether a partition can be read again after [Receiver#unreadable]. The caller asks some seconds after [#resume],
+    /// Whether a partition can be read again after [Receiver#onFetchError]. The caller asks some seconds after [#resume],
     /// as a client may report a trouble only once.
     boolean readsAgain(KafkaPartition partition);
 
@@ -110,40 +110,40 @@ public interface KafkaClient extends AutoCloseable {
     interface Receiver {
         /// The next record of a partition. An offset lower than the one before means that the brokers have lost the
         /// partition's end, and that its offsets belong to new records from here on. librdkafka tells this from 2.1 on.
-        void record(KafkaRecord record);
+        void onRecord(KafkaRecord record);
 
         /// Whether this poll may bring a further record. The client keeps the others for the next poll.
         boolean hasRoom();
 
         /// The partition has no record for consumers between the last one, or [KafkaClient#resume], and `offset`.
         /// Called at least at the end of a partition, where control records and aborted transactions may stand.
-        void reached(KafkaPartition partition, long offset);
+        void onOffsetReached(KafkaPartition partition, long offset);
 
         /// The group has assigned the partition to this consumer. No record of it comes until [KafkaClient#resume].
-        void assigned(KafkaPartition partition);
+        void onPartitionAssigned(KafkaPartition partition);
 
         /// The group takes partitions away. This consumer can still commit during the call.
         ///
         /// @param lost whether the partitions have another owner already, so that a commit fails
-        void revoked(Collection<KafkaPartition> partitions, boolean lost);
+        void onPartitionsRevoked(Collection<KafkaPartition> partitions, boolean lost);
 
         /// The broker has confirmed a commit.
-        void committed(KafkaPartition partition, CommittedPartitionProgress progress);
+        void onCommit(KafkaPartition partition, CommittedPartitionProgress progress);
 
         /// A commit has failed.
         void onCommitFailed(KafkaFailure why);
 
         /// The next records of the partition cannot be read at this time. No record of it comes until
         /// [KafkaClient#resume].
-        void unreadable(KafkaPartition partition, @Nullable String why);
+        void onFetchError(KafkaPartition partition, @Nullable String why);
 
         /// The next records of the partition have a wrong checksum. No record of it comes until [KafkaClient#resume].
         ///
         /// @param batch the first offset of the damaged batch; negative if the client does not tell it
-        void damaged(KafkaPartition partition, long batch, String why);
+        void onDamagedBatch(KafkaPartition partition, long batch, String why);
 
         /// The broker does not have the offset that the client asked for. No record of the partition comes until
         /// [KafkaClient#resume].
-        void outOfRange(KafkaPartition partition);
+        void onOffsetOutOfRange(KafkaPartition partition);
     }
 }

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A record that a client lends. It is valid until [KafkaClient.Receiver#record] returns.
+/// A record that a client lends. It is valid until [KafkaClient.Receiver#onRecord] returns.
 public interface KafkaRecord {
     KafkaPartition partition();
 

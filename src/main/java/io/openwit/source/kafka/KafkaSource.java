@@ -81,7 +81,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     private long collectingSinceNanos;
 
-    /// An invariant that broke in a rebalance. The next step throws it, because [#revoked] runs inside the client,
+    /// An invariant that broke in a rebalance. The next step throws it, because [#onPartitionsRevoked] runs inside the client,
     /// and an error cannot pass through librdkafka's native code.
     private Invariant.@Nullable Broken broken;
 
@@ -190,7 +190,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         current = null;
         boolean whole = false;
         try {
-            // The poll waits for records, or for the answers to those in flight. [#record] ends the wait.
+            // The poll waits for records, or for the answers to those in flight. [#onRecord] ends the wait.
             telemetry.loopTimes().enter(limiter.bytes() == 0 && !isHeldBack() ? State.IDLE : State.BLOCKED);
             client.poll(limit, this);
             whole = true;
@@ -234,7 +234,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     // --- records
 
     @Override
-    public void record(KafkaRecord record) {
+    public void onRecord(KafkaRecord record) {
         if (current == null) {
             telemetry.loopTimes().enter(State.BUSY);
         }
@@ -276,7 +276,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void reached(KafkaPartition partition, long offset) {
+    public void onOffsetReached(KafkaPartition partition, long offset) {
         PartitionReadState reader = partitions.findReading(partition);
         if (reader != null && reader.damagedBatch() == null) {
             reader.reached(offset);
@@ -286,14 +286,14 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     // --- partitions
 
     @Override
-    public void assigned(KafkaPartition partition) {
+    public void onPartitionAssigned(KafkaPartition partition) {
         rebalanced = true;
         startOffsets.add(partition);
         watch.assigned(partition);
     }
 
     @Override
-    public void revoked(Collection<KafkaPartition> gone, boolean lost) {
+    public void onPartitionsRevoked(Collection<KafkaPartition> gone, boolean lost) {
         rebalanced = true;
         // The next owner may have another WAL, so it must not read a record that this node is still storing.
         runs.awaitAnswers(gone.stream().map(partitions::find).filter(Objects::nonNull).toList(),
@@ -323,7 +323,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void committed(KafkaPartition partition, CommittedPartitionProgress progress) {
+    public void onCommit(KafkaPartition partition, CommittedPartitionProgress progress) {
         PartitionReadState reader = partitions.find(partition);
         if (reader != null) {
             commits.confirmed(reader, progress);
@@ -336,7 +336,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void unreadable(KafkaPartition partition, @Nullable String why) {
+    public void onFetchError(KafkaPartition partition, @Nullable String why) {
         PartitionReadState reader = partitions.findReading(partition);
         if (reader != null) {
             partitions.unreadable(reader, why);
@@ -344,7 +344,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void damaged(KafkaPartition partition, long batch, String why) {
+    public void onDamagedBatch(KafkaPartition partition, long batch, String why) {
         PartitionReadState reader = partitions.findReading(partition);
         if (reader != null) {
             damagedBatches.add(reader, batch, why);
@@ -352,7 +352,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void outOfRange(KafkaPartition partition) {
+    public void onOffsetOutOfRange(KafkaPartition partition) {
         PartitionReadState reader = partitions.findReading(partition);
         if (reader != null) {
             partitions.remove(partition);
@@ -380,7 +380,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         } catch (KafkaFailure e) {
             LOG.log(Level.WARNING, "the last records are not committed, and will be read again: {0}", e.getMessage());
         } finally {
-            // The partitions are removed first, so that [#revoked] does not commit them a second time.
+            // The partitions are removed first, so that [#onPartitionsRevoked] does not commit them a second time.
             List.copyOf(partitions.all()).forEach(reader -> partitions.remove(reader.partition()));
             runs.close();
             watch.close();

@@ -115,7 +115,7 @@ final class LibrdkafkaClient implements KafkaClient {
         all.putLast("enable.auto.commit", "false");
         all.putLast("enable.auto.offset.store", "false");
         all.putLast("auto.offset.reset", "error");
-        all.putLast("enable.partition.eof", "true"); // calls Receiver.reached at the end of a partition
+        all.putLast("enable.partition.eof", "true"); // calls Receiver.onOffsetReached at the end of a partition
         MemorySegment why = arena.allocate(ERROR_BYTES);
         MemorySegment config = library.newConfig(all, why);
         MethodHandles.Lookup lookup = MethodHandles.lookup();
@@ -154,7 +154,7 @@ final class LibrdkafkaClient implements KafkaClient {
                 // known: some partitions that were taken at once and moved by a seek brought no records.
                 assign(List.of(), Librdkafka.OFFSET_INVALID);
                 if (to != null) {
-                    theirs.forEach(to::assigned);
+                    theirs.forEach(to::onPartitionAssigned);
                 }
                 return;
             }
@@ -163,7 +163,7 @@ final class LibrdkafkaClient implements KafkaClient {
             isMember &= !lost;
             try {
                 if (to != null) {
-                    to.revoked(theirs, lost);
+                    to.onPartitionsRevoked(theirs, lost);
                 }
             } finally {
                 // Runs even if the receiver fails, as the whole group waits for it.
@@ -198,7 +198,7 @@ final class LibrdkafkaClient implements KafkaClient {
                     to.onCommitFailed(
                             failure(element.error(), element.partition() + ": " + errorText(element.error())));
                 } else if (element.offset() >= 0) {
-                    to.committed(element.partition(), element.progress());
+                    to.onCommit(element.partition(), element.progress());
                 }
             }
         } catch (Throwable e) {
@@ -270,24 +270,24 @@ final class LibrdkafkaClient implements KafkaClient {
             failing.remove(message.partition());
             refusal = "";
         }
-        to.record(message);
+        to.onRecord(message);
     }
 
     private void onError(int error, KafkaPartition partition, Receiver to) throws KafkaFailure {
         if (error == Librdkafka.PARTITION_EOF) {
             failing.remove(partition);
-            to.reached(partition, message.offset());
+            to.onOffsetReached(partition, message.offset());
         } else if (error == Librdkafka.AUTO_OFFSET_RESET) {
             if (assigned.contains(partition)) {
                 unassign(List.of(partition));
-                to.outOfRange(partition);
+                to.onOffsetOutOfRange(partition);
             }
         } else if (error == Librdkafka.GROUP_AUTHORIZATION_FAILED) {
             refusal = errorText(error);
         } else if (error == Librdkafka.FATAL) {
             end = KafkaFailure.fenced(message.errorText());
             // The library has given up its partitions without a rebalance.
-            to.revoked(List.copyOf(assigned), true);
+            to.onPartitionsRevoked(List.copyOf(assigned), true);
             assigned.clear();
             throw end;
         } else if (partition.topic().isEmpty()) {
@@ -297,10 +297,10 @@ final class LibrdkafkaClient implements KafkaClient {
         } else if (partition.number() < 0) {
             lastError = errorText(error); // an error of one topic; the library reads the others
         } else if (error == Librdkafka.BAD_MESSAGE || error == Librdkafka.INVALID_MESSAGE) {
-            to.damaged(partition, error == Librdkafka.BAD_MESSAGE ? message.offset() : -1, message.errorText());
+            to.onDamagedBatch(partition, error == Librdkafka.BAD_MESSAGE ? message.offset() : -1, message.errorText());
         } else {
             failing.add(partition);
-            to.unreadable(partition, errorText(error));
+            to.onFetchError(partition, errorText(error));
         }
     }
 
@@ -503,7 +503,6 @@ final class LibrdkafkaClient implements KafkaClient {
     /// wait for one of its own threads after it had left the group.
     @Override
     public void close() {
-        queries.close();
         fetcher.close();
         drainQueue();
         if (KafkaClientOpener.hasOwnInstanceId(properties) && end == null) {
@@ -512,6 +511,10 @@ final class LibrdkafkaClient implements KafkaClient {
         library.closeConsumer.call(client);
         library.destroyClient.call(client);
         arena.close();
+        if (!isMember && end == null) {
+            queries.removeMember();
+        }
+        queries.close();
     }
 
     /// A member with a `group.instance.id` leaves only if it gives up its subscription before it closes. Source:

@@ -84,7 +84,7 @@ class CommitInvariantsTest {
     void aMistakeInARebalanceStopsTheNodeToo() throws IOException, ReflectiveOperationException {
         KafkaSource source = sourceWithMistake();
 
-        source.revoked(List.of(PARTITION), false);
+        source.onPartitionsRevoked(List.of(PARTITION), false);
 
         assertNodeStops(source);
     }
@@ -102,12 +102,12 @@ class CommitInvariantsTest {
         for (long begin : new long[] {50, 900, 7}) {
             client.range = new KafkaClient.Range(begin, begin + 10);
             client.committed.clear();
-            source.assigned(PARTITION);
+            source.onPartitionAssigned(PARTITION);
             source.step();
             PartitionReadState old = readerOf(source);
             old.submitted(old.next());
 
-            source.revoked(List.of(PARTITION), false);
+            source.onPartitionsRevoked(List.of(PARTITION), false);
 
             assertThat(client.committed.get(PARTITION).next()).isEqualTo(old.next()).isBetween(begin, begin + 10);
         }
@@ -139,7 +139,7 @@ class CommitInvariantsTest {
     private KafkaSource sourceWithMistake() throws IOException, ReflectiveOperationException {
         client.range = new KafkaClient.Range(0, 0);
         KafkaSource source = source();
-        source.assigned(PARTITION);
+        source.onPartitionAssigned(PARTITION);
         source.step();
         client.told.clear();
         settleTooEarly(readerOf(source), 0);

@@ -109,11 +109,11 @@ public final class CommitRun extends PlayedClient {
     public void poll(Duration limit, Receiver to) {
         if (!assigned) {
             assigned = true;
-            to.assigned(PARTITION);
+            to.onPartitionAssigned(PARTITION);
         }
-        to.committed(PARTITION, reached);
+        to.onCommit(PARTITION, reached);
         for (int i = random.nextInt(MAX_POLL); i > 0 && !paused && position < RECORDS; i--) {
-            to.record(new Played(PARTITION, position++, ByteBuffer.wrap(request)));
+            to.onRecord(new Played(PARTITION, position++, ByteBuffer.wrap(request)));
         }
     }
 

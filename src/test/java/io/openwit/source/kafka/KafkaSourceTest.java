@@ -705,6 +705,38 @@ abstract class KafkaSourceTest {
     /// Another member holds up the rebalance for longer than the client waits for an answer.
     @Test
     @Tag(EACH_CLIENT)
+    void aMemberThatStopsDuringItsFirstJoinLeaves() throws Exception {
+        broker.create(topic, 2);
+        properties = KafkaClientOpener.withInstanceId(
+                Map.of("session.timeout.ms", "120000", "max.poll.interval.ms", "120000"), directory, rules());
+        try (KafkaConsumer<byte[], byte[]> slow = joinAndStopPolling()) {
+            Running stopping = run();
+            await().atMost(LIMIT).until(() -> memberCount() == 2);
+
+            stopping.stop();
+
+            await().atMost(LIMIT).until(() -> slow.poll(Duration.ZERO) != null && memberCount() == 1);
+        }
+    }
+
+    private int memberCount() throws Exception {
+        return broker.admin().describeConsumerGroups(List.of("g-" + topic)).all().get().get("g-" + topic).members()
+                .size();
+    }
+
+    /// The next rebalance lasts until this member polls or closes.
+    private KafkaConsumer<byte[], byte[]> joinAndStopPolling() {
+        Map<String, Object> ofPeer = Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic,
+                "partition.assignment.strategy", CooperativeStickyAssignor.class.getName(),
+                "enable.auto.commit", "false");
+        var slow = new KafkaConsumer<>(ofPeer, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        slow.subscribe(List.of(topic));
+        await().atMost(LIMIT).until(() -> slow.poll(Duration.ZERO) != null && !slow.assignment().isEmpty());
+        return slow;
+    }
+
+    @Test
+    @Tag(EACH_CLIENT)
     void aMemberThatStopsDuringALongRebalanceCommitsAndLeaves() throws Exception {
         broker.create(topic, 2);
         properties = KafkaClientOpener.withInstanceId(
@@ -713,12 +745,7 @@ abstract class KafkaSourceTest {
         Running stopping = run();
         sendToEach(2);
         await().atMost(LIMIT).until(() -> server.rows() == 2);
-        Map<String, Object> ofPeer = Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic,
-                "partition.assignment.strategy", CooperativeStickyAssignor.class.getName(),
-                "enable.auto.commit", "false");
-        try (var slow = new KafkaConsumer<>(ofPeer, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-            slow.subscribe(List.of(topic));
-            await().atMost(LIMIT).until(() -> slow.poll(Duration.ZERO) != null && !slow.assignment().isEmpty());
+        try (var _ = joinAndStopPolling()) {
             properties = Map.of();
             run();
             await().atMost(LIMIT).during(Duration.ofSeconds(1)).until(() -> partitionsByMember().isEmpty());

@@ -79,10 +79,10 @@ public final class PlayedTopic extends PlayedClient {
     public void poll(Duration limit, Receiver to) {
         if (!assigned) {
             assigned = true;
-            to.assigned(partition);
+            to.onPartitionAssigned(partition);
         } else if (!delivered) {
             delivered = true;
-            to.record(new Played(partition, 0, ByteBuffer.wrap(value)));
+            to.onRecord(new Played(partition, 0, ByteBuffer.wrap(value)));
         }
     }
 
