@@ -29,8 +29,8 @@ record IngestNodeLink(
     }
 
     @Override
-    public RowMask lookUp(BatchHeader header) {
-        return formerOwners.lookUp(header, connection);
+    public RowMask lookUp(BatchHeader header, boolean isRefused) {
+        return formerOwners.lookUp(header, connection, isRefused);
     }
 
     @Override

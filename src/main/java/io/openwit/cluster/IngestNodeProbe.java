@@ -97,11 +97,6 @@ final class IngestNodeProbe {
         return isHung;
     }
 
-    /// Whether the node has recently kept the gateway waiting.
-    boolean isSlow() {
-        return delayNanos >= SLOW.toNanos();
-    }
-
     Duration silence() {
         return Duration.ofNanos(silenceNanos);
     }

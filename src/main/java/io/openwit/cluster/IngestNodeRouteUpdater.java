@@ -46,6 +46,9 @@ public final class IngestNodeRouteUpdater implements Stepper {
     /// How long a change in the cluster waits at most until it takes effect.
     static final long LOOK_NANOS = 250_000_000L;
 
+    /// A node that gossip has not heard for this long is left even if it answers, because new gateways do not know it.
+    static final Duration MAX_UNHEARD = Duration.ofSeconds(30);
+
     private static final Logger LOG = Logger.getLogger(IngestNodeRouteUpdater.class.getName());
 
     private final Connector connector;
@@ -146,7 +149,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
     public boolean step() {
         List<Connection> lost = probe();
         ClusterView heard = cluster.get();
-        ClusterView view = new ClusterView(heard.members().stream().map(this::keepIfOthersAreSlow).toList());
+        ClusterView view = new ClusterView(heard.members().stream().map(this::keepWhileItAnswers).toList());
         lost.addAll(connect(view));
         disconnect(view);
         if (key == null) {
@@ -162,6 +165,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
         fitness = nodes;
         claimer.see(view, Maps.transformValues(links, Link::connection), node -> link(node).probe().isHung());
         // Another gateway may have left a node that this one keeps.
+        heard.alive().forEach(member -> failing.addAll(member.health().failing()));
         formerOwners.see(RoutingPlanner.fitness(heard, RoutingPlanner.plan(heard), failing),
                 links.values().stream().filter(Link::alive).map(Link::connection).toList());
         RoutingPlanner.table(nodes).ifPresent(table -> publish(table, nodes));
@@ -202,11 +206,11 @@ public final class IngestNodeRouteUpdater implements Stepper {
                 .map(other -> link(other).probe()).toList();
     }
 
-    /// Gossip also loses nodes that are only slow. While others are slow too, the probe alone decides.
-    private SeenMember keepIfOthersAreSlow(SeenMember seen) {
+    /// Gossip also loses nodes that are only slow, so the probe alone decides at first.
+    private SeenMember keepWhileItAnswers(SeenMember seen) {
         Link link = links.get(seen.member().node());
         boolean isKept = !seen.alive() && link != null && link.alive() && !link.route().failing().getAsBoolean()
-                && standInsFor(seen.member().node()).stream().anyMatch(IngestNodeProbe::isSlow);
+                && clocks.wallNanos() - seen.heardNanos() < MAX_UNHEARD.toNanos();
         return isKept ? new SeenMember(seen.member(), true, seen.heardNanos()) : seen;
     }
 

@@ -71,7 +71,8 @@ final class ReroutedDuplicateLookup {
         TenantId tenant = batch.header().tenant();
         boolean asks = rerouted.contains(tenant) && !batch.header().isExclusive();
         Outcome outcome = node.consume(asks ? withAnswers(batch, to) : batch);
-        if (outcome instanceof Outcome.Unavailable || outcome instanceof Outcome.Throttled) {
+        boolean hasNoRoom = outcome instanceof Outcome.Throttled && !outcome.equals(DuplicateLookup.PARTLY_KNOWN);
+        if (hasNoRoom || outcome instanceof Outcome.Unavailable) {
             // The batch may go to a stand-in next, while a retry of its rows comes here again.
             rerouted.beginFor(tenant);
         }
@@ -79,8 +80,8 @@ final class ReroutedDuplicateLookup {
     }
 
     /// As [ClusterIngestNode#lookUp]. The batch's own node gets more time, because it refuses a batch with duplicates.
-    RowMask lookUp(BatchHeader header, Connection own) {
-        if (!rerouted.contains(header.tenant())) {
+    RowMask lookUp(BatchHeader header, Connection own, boolean isRefused) {
+        if (!isRefused && !rerouted.contains(header.tenant())) {
             return RowMask.NONE;
         }
         Future<Optional<RowMask>> ofOwn = own.recognise(header.copy());

@@ -16,9 +16,11 @@ public interface ClusterIngestNode extends BatchConsumer {
     /// @param isComplete whether all ingest nodes have answered
     record Claim(RowMask known, boolean isComplete) {}
 
-    /// The rows that this node or another one has, as far as they answer in time. Asks only if resources may have
-    /// moved, or a node has refused a batch of the tenant.
-    RowMask lookUp(BatchHeader header);
+    /// The rows that this node or another one has, as far as they answer in time. 
+    ///
+    /// @param isRefused whether this node has refused the batch for its duplicates. Otherwise nodes are asked only
+    ///     while resources may have moved
+    RowMask lookUp(BatchHeader header, boolean isRefused);
 
     /// Claims the Kafka offsets of a batch at all ingest nodes. If the claim is incomplete, counts the rows as possible
     /// duplicates.

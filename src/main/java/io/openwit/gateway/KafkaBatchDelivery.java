@@ -57,7 +57,13 @@ final class KafkaBatchDelivery {
     private boolean isInDoubt;
 
     private boolean mustClaim;
-    private boolean mustLookUp;
+
+    /// Whether a node has refused the batch because it has some of the rows.
+    private boolean isPartlyKnown;
+
+    /// See [#keepRepeats].
+    private RowMask repeats = RowMask.NONE;
+
     private int pauses;
 
     KafkaBatchDelivery(GatewayDependencies shared, Jitter jitter, Supplier<FailedDeliveryAttempts> newAttempts,
@@ -69,8 +75,6 @@ final class KafkaBatchDelivery {
         requests = parts.stream().map(Part::request).filter(PendingRequest::isFetched).toList();
         allRows = batch.header().rows();
         mustClaim = requests.stream().anyMatch(request -> request.assignment().mayRepeat(request.records()));
-        // Spans and points are also duplicates by their content.
-        mustLookUp = batch.header().signal() != Signal.LOGS;
     }
 
     /// @param send makes one attempt
@@ -88,7 +92,8 @@ final class KafkaBatchDelivery {
             if (requests.stream().anyMatch(request -> request.assignment().isRevoked())) {
                 return new Unavailable("a partition of the batch was revoked");
             }
-            Outcome outcome = maySend ? send.apply(to, new Batch(batch.header().exclusive(), batch.rows())) : null;
+            Outcome outcome =
+                    maySend ? send.apply(to, new Batch(batch.header().exclusive(repeats), batch.rows())) : null;
             waitingSinceNanos = maySend ? shared.clocks().monotonicNanos() : waitingSinceNanos;
             switch (outcome) {
                 case null -> pause();
@@ -99,8 +104,7 @@ final class KafkaBatchDelivery {
                     return rejected;
                 }
                 case Throttled refusal when refusal.equals(DuplicateLookup.PARTLY_KNOWN) -> {
-                    mustClaim = isInDoubt;
-                    mustLookUp = true;
+                    isPartlyKnown = true;
                     pause();
                 }
                 case Throttled refusal when refusal.equals(DuplicateLookup.CLAIMED) -> {
@@ -148,23 +152,44 @@ final class KafkaBatchDelivery {
     private boolean removeDuplicates(ClusterIngestNode node, boolean mayWait) throws MalformedBatchException {
         Batch before = Objects.requireNonNull(batch);
         RowMask known = RowMask.NONE;
-        if (mustClaim) {
+        // Spans and points are also duplicates by their content.
+        boolean hasIdentity = before.header().signal() != Signal.LOGS;
+        if (mustClaim || isInDoubt && isPartlyKnown) {
             if (!(node.claim(before.header(), mayWait).orElse(null) instanceof ClusterIngestNode.Claim claim)) {
-                return false;
+                if (mustClaim || !hasIdentity) {
+                    return false;
+                }
+                keepRepeats(before, node.lookUp(before.header(), true));
+                return true;
             }
             mustClaim = false;
             known = claim.known();
             if (claim.isComplete() && known.isEmpty() && before.header().rows() == allRows) {
                 requests.forEach(request -> request.assignment().areNew(request.records()));
             }
-        } else if (mustLookUp && !isInDoubt) {
-            known = node.lookUp(before.header());
+        } else if (!isInDoubt && (hasIdentity || isPartlyKnown)) {
+            known = node.lookUp(before.header(), isPartlyKnown);
         }
+        isPartlyKnown = false;
         if (!known.isEmpty()) {
             requests.forEach(PendingRequest::noteMayBeStored);
             batch = known.count() == before.header().rows() ? null : without(before, known);
+            repeats = RowMask.NONE;
         }
         return true;
+    }
+
+    /// Lets the batch be stored whole, although a producer has also sent some of its rows in other records. A silent
+    /// node may have the batch, so a new origin could double all other rows instead.
+    private void keepRepeats(Batch whole, RowMask known) {
+        isPartlyKnown = false;
+        if (known.count() == whole.header().rows()) {
+            batch = null;
+            return;
+        }
+        int counted = repeats.count();
+        repeats = repeats.union(known);
+        shared.telemetry().metrics().possibleDuplicates.labelValues("node_not_asked").inc(repeats.count() - counted);
     }
 
     /// The rest gets a new origin, because storage takes all batches with one origin to have the same rows.

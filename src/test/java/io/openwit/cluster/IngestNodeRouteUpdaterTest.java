@@ -172,12 +172,24 @@ class IngestNodeRouteUpdaterTest {
         standStill("n2");
 
         pass(4);
-        see(silent(ingest("n1")), ingest("n2"));
+        see(justLost("n1"), ingest("n2"));
         goOn("n2");
         pass(2);
 
         assertThat(telemetry.metrics().routingChanges.get()).isZero();
         assertThat(connection("n1").abandoned).isZero();
+    }
+
+    @Test
+    void nodeThatAnswersKeepsItsRouteForHalfAMinuteAfterGossipHasLostIt() {
+        see(ingest("n1"), ingest("n2"));
+
+        see(justLost("n1"), ingest("n2"));
+        pass(29);
+        assertThat(telemetry.metrics().routingChanges.get()).isZero();
+
+        pass(1);
+        assertThat(routed()).containsExactly("n2");
     }
 
     @Test
@@ -209,6 +221,10 @@ class IngestNodeRouteUpdaterTest {
 
         assertThat(telemetry.metrics().possibleDuplicates.labelValues("node_not_asked").get()).isEqualTo(2);
         assertThat(telemetry.alarms().standing().get("kafka-duplicates-possible")).endsWith("[dead]");
+    }
+
+    private SeenMember justLost(String node) {
+        return new SeenMember(ingest(node).member(), false, clocks.wallNanos());
     }
 
     private void standStill(String node) {

@@ -3,7 +3,6 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.google.common.collect.Maps;
 import com.google.common.primitives.Bytes;
 import com.google.common.util.concurrent.Futures;
 import io.openwit.source.kafka.KafkaBroker;
@@ -70,11 +69,10 @@ final class KafkaLoad implements AutoCloseable {
                 .forEach(sent -> lastOffsets.put(new TopicPartition(sent.topic(), sent.partition()), sent.offset()));
     }
 
-    /// Sends a record to each partition, and returns the condition that the group has committed those with logs.
-    /// A batch with repeated spans may wait for an ingest node that is away.
+    /// Sends a record to each partition, and returns the condition that the group has committed them.
     synchronized Callable<Boolean> mark(String group) {
         send(PARTITIONS);
-        Map<TopicPartition, Long> marks = Map.copyOf(Maps.filterKeys(lastOffsets, key -> key.topic().equals(LOGS)));
+        Map<TopicPartition, Long> marks = Map.copyOf(lastOffsets);
         return () -> {
             var committed = broker.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get();
             return marks.keySet().stream().allMatch(partition -> committed.get(partition) != null

@@ -227,7 +227,7 @@ class SlowNodesTest {
     @Test
     void rowsArriveWhileEachIngestNodeStandsStillForFourSecondsOfSix() throws Exception {
         signal("STOP", INGEST);
-        Future<?> served = inBackground(() -> measure("logs arrive from all sources", progress(GATEWAYS)));
+        Future<?> served = inBackground(() -> measure("rows arrive from all sources", progress(GATEWAYS)));
         for (int turn = 0; turn < 12 || !served.isDone(); turn++) {
             List<String> running = List.of(INGEST.get(turn % INGEST.size()));
             signal("CONT", running);
@@ -246,7 +246,7 @@ class SlowNodesTest {
 
         measure("n2 is left out", () -> sumOfGateways("openwit_routed_nodes") == 4);
         measure("the table says why", () -> tableHas("n2 +ingest +failing .* 0.0 % .*wal-stalled"));
-        measure("logs arrive from all sources", progress(GATEWAYS));
+        measure("rows arrive from all sources", progress(GATEWAYS));
         for (int second = 0; second < 10; second++) {
             assertThat(sumOfGateways("openwit_routed_nodes")).as("nodes in both routing tables").isLessThan(5);
             SECONDS.sleep(1);
@@ -284,7 +284,7 @@ class SlowNodesTest {
 
         measure("the table shows it", () -> tableHas("n1 +ingest +failing .* 0.0 % "));
         until(() -> tableHas("n2 +ingest +ready .* 50.0 % "));
-        measure("logs arrive from all sources", progress(GATEWAYS));
+        measure("rows arrive from all sources", progress(GATEWAYS));
         assertStoredOnce();
     }
 
@@ -437,7 +437,7 @@ class SlowNodesTest {
         }
     }
 
-    /// The condition that all partitions of logs and the clients of these gateways have had new rows accepted.
+    /// The condition that all partitions and the clients of these gateways have had new rows accepted.
     private Callable<Boolean> progress(List<String> gateways) {
         Map<String, Long> before = Maps.toMap(gateways, this::acknowledged);
         Callable<Boolean> isRead = kafka.mark(GROUP);

@@ -291,6 +291,18 @@ public final class BatchHeader {
         return copy;
     }
 
+    /// The same, but these rows do not [match alone][#matchesAlone], so that a node stores them again.
+    public BatchHeader exclusive(RowMask kept) {
+        BatchHeader copy = exclusive();
+        for (int row = 0; row < rows; row++) {
+            int word = matchesAloneAt + (row >>> 6) * 8;
+            if (kept.contains(row)) {
+                copy.bytes.putLong(word, copy.bytes.getLong(word) & ~(1L << row));
+            }
+        }
+        return copy;
+    }
+
     /// Whether both batches may have rows of the same Kafka record.
     public boolean sharesOffsetsWith(BatchHeader other) {
         return signal == other.signal && tenant.equals(other.tenant)

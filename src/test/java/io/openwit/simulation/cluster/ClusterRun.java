@@ -74,7 +74,8 @@ final class ClusterRun {
     private ClusterRun(long seed, Path directory) {
         this.seed = seed;
         timeline = new Timeline(seed);
-        around = new Surroundings(timeline, directory);
+        // Where nodes stand still in turn, the batches of one pause must fit: a full WAL would be a second fault.
+        around = new Surroundings(timeline, directory, seed % 12 == 1 ? 16 : 4);
         Requests requests = new Requests(timeline);
         clients = new Clients(around, requests);
         topic = new KafkaTopic(around, requests);

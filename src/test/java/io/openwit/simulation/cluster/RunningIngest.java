@@ -44,7 +44,6 @@ final class RunningIngest {
 
     private static final Path DATA = Path.of("/simulated/node");
     static final int SEGMENT_BYTES = 64 << 10;
-    private static final int SEGMENTS = 4;
     private static final int RESERVE_BYTES = 2 * SEGMENT_BYTES;
     private static final int WINDOW_ENTRIES = 20_000;
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
@@ -72,8 +71,8 @@ final class RunningIngest {
         this.around = around;
         timeline = around.timeline();
         WalConfig ofWal = new WalConfig(
-                DATA.resolve("wal"), name, SEGMENT_BYTES, SEGMENTS * SEGMENT_BYTES, RESERVE_BYTES, true, REQUEST_WINDOW,
-                SEGMENT_BYTES);
+                DATA.resolve("wal"), name, SEGMENT_BYTES, (long) around.walSegments() * SEGMENT_BYTES, RESERVE_BYTES,
+                true, REQUEST_WINDOW, SEGMENT_BYTES);
         IngestConfig config = new IngestConfig(
                 ofWal, true, Map.of(), ROW_WINDOW, WINDOW_ENTRIES, REQUEST_WINDOW, WINDOW_ENTRIES, 1 << 20);
         IngestNode.adoptKey(config, disk, KEY);

@@ -19,16 +19,17 @@ record Surroundings(
         Map<NodeId, Machine> machines,
         Set<Way> cut,
         History history,
-        Path directory) {
+        Path directory,
+        int walSegments) {
     static final NodeId STORAGE = new NodeId("storage");
 
     /// One direction of a link.
     record Way(NodeId from, NodeId to) {}
 
-    Surroundings(Timeline timeline, Path directory) {
+    Surroundings(Timeline timeline, Path directory, int walSegments) {
         this(
                 timeline, new SimulatedGossip(timeline), new StorageMachine(timeline), new TreeMap<>(),
-                new HashSet<>(), new History(), directory);
+                new HashSet<>(), new History(), directory, walSegments);
     }
 
     boolean carries(NodeId from, NodeId to) {
