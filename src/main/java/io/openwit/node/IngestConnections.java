@@ -119,8 +119,7 @@ final class IngestConnections implements IngestNodeRouteUpdater.Connector {
         Link(HostPort address, Optional<NodeId> node) {
             IngestClientConfig config = IngestClientConfig.of(
                     address.host(), address.port(), IngestConnections.this::token, wiring.tls().toIngestNodes(), node);
-            client = new IngestClient(
-                    config, wiring.clocks(), wiring.telemetry(), wiring.virtualThreads(), wiring.random());
+            client = new IngestClient(config, wiring.clocks(), wiring.telemetry(), wiring.random());
             peer = wiring.shutdownDeadline()
                     .watch("ingest node " + address, client::isAwaited, client::acceptedBatches, client::close);
             open.add(this);

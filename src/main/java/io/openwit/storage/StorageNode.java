@@ -136,7 +136,7 @@ public final class StorageNode implements AutoCloseable {
             opened.push(stagingWriter);
             inLake.ifPresent(its -> its.watch.afterEachReport(stagingWriter::checkSettledInLake));
             otherEndpoints = new OtherStorageEndpointsFile(store);
-            IncomingBatchValidator check = new IncomingBatchValidator(allocator, config.limits().batchBytes());
+            IncomingBatchValidator check = new IncomingBatchValidator(config.limits().batchBytes());
             servers = new StorageFlightServers(store, tokens, check, stagingWriter, otherEndpoints);
             ConversionTarget conversion =
                     inLake.isPresent() ? inLake.get().publisher : new LocalParquetConversion(store);

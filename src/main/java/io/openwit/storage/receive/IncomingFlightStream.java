@@ -360,7 +360,7 @@ final class IncomingFlightStream extends ServerCall.Listener<StoragePutMessage> 
         onEnd.accept(this);
     }
 
-    private synchronized void close(Status status) {
+    synchronized void close(Status status) {
         if (!closed) {
             closed = true;
             call.close(status, new Metadata());

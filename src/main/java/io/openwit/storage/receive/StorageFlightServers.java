@@ -1,7 +1,10 @@
 package io.openwit.storage.receive;
 
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerCallHandler;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -12,6 +15,7 @@ import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.wire.flight.FlightGet;
+import io.openwit.wire.flight.FlightPut;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -35,13 +39,6 @@ public final class StorageFlightServers {
 
     private static final int KEEP_ALIVE_TIMEOUT_SECONDS = 20;
 
-    /// A message from another process may have any size, so its stream asks for one at a time.
-    private static final int AHEAD = 1;
-
-    /// Batches of this process that a stream may hold, so that the sender need not wait until it is asked for the next
-    /// one. The sender limits their bytes.
-    private static final int AHEAD_INSIDE = 64;
-
     private final StorageConfig config;
     private final StorageFlightService service;
     private final StorageFlightService serviceInside;
@@ -58,10 +55,9 @@ public final class StorageFlightServers {
         config = store.config;
         Telemetry telemetry = store.telemetry;
         lookup = new FindMissingBatchesService(store.known, store.retention);
-        service = new StorageFlightService(config, tokens, AHEAD, check, stagingWriter, otherEndpoints, telemetry);
+        service = new StorageFlightService(config, tokens, check, stagingWriter, otherEndpoints, telemetry);
         serviceInside =
-                new StorageFlightService(config, Optional.empty(), AHEAD_INSIDE, check, stagingWriter, otherEndpoints,
-                        telemetry);
+                new StorageFlightService(config, Optional.empty(), check, stagingWriter, otherEndpoints, telemetry);
     }
 
     /// Starts the server for other processes.
@@ -72,7 +68,14 @@ public final class StorageFlightServers {
         HostPort bind = config.get(StorageSettings.STORAGE_BIND);
         server = GrpcServerLimits.builder(new InetSocketAddress(bind.host(), bind.port()), service.credentials())
                 .executor(executor)
-                .addService(service.definition(staged))
+                .callExecutor(new ServerCallExecutorSupplier() {
+                    @Override
+                    public <Q, A> Executor getExecutor(ServerCall<Q, A> call, Metadata headers) {
+                        String method = call.getMethodDescriptor().getFullMethodName();
+                        return method.equals(FlightPut.METHOD.getFullMethodName()) ? Runnable::run : executor;
+                    }
+                })
+                .addService(service.readingAhead(staged, executor))
                 .addService(service.definition(lookup))
                 .maxInboundMessageSize(config.limits().batchBytes() + MESSAGE_SLACK_BYTES)
                 .maxConcurrentCallsPerConnection(config.limits().streams())
@@ -91,7 +94,7 @@ public final class StorageFlightServers {
     public void startInside(Executor executor) throws IOException {
         serverInside = InProcessServerBuilder.forName(nameInside)
                 .executor(executor)
-                .addService(serviceInside.definition(Optional.empty()))
+                .addService(serviceInside.definition(Optional.empty(), serviceInside))
                 .addService(serviceInside.definition(lookup))
                 .build()
                 .start();

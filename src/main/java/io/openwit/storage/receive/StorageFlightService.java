@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -44,9 +45,12 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
     private static final Status REVOKED =
             Status.UNAUTHENTICATED.withDescription("the token of this stream has expired or was removed");
 
+    /// Messages that a stream may have received and not taken yet. A [ReadAheadCall] limits their bytes, or else the
+    /// sender in this process.
+    private static final int AHEAD = 64;
+
     private final StorageConfig config;
     private final Optional<Predicate<String>> tokens;
-    private final int ahead;
     private final IncomingBatchValidator check;
     private final StagingWriter stagingWriter;
     private final OtherStorageEndpointsFile shared;
@@ -58,32 +62,40 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
     private record Sender(boolean certified, String token, String address) {}
 
     /// @param tokens accepts the valid bearer tokens; if empty, no token is needed
-    /// @param ahead messages that a stream may have received and not taken yet
     StorageFlightService(
             StorageConfig config,
             Optional<Predicate<String>> tokens,
-            int ahead,
             IncomingBatchValidator check,
             StagingWriter stagingWriter,
             OtherStorageEndpointsFile shared,
             Telemetry telemetry) {
         this.config = config;
         this.tokens = tokens;
-        this.ahead = ahead;
         this.check = check;
         this.stagingWriter = stagingWriter;
         this.shared = shared;
         this.telemetry = telemetry;
     }
 
-    ServerServiceDefinition definition(Optional<ServerCallHandler<byte[], FlightGet.Piece>> staged) {
+    ServerServiceDefinition definition(Optional<ServerCallHandler<byte[], FlightGet.Piece>> staged,
+            ServerCallHandler<StoragePutMessage, byte[]> put) {
         ServerServiceDefinition.Builder methods = ServerServiceDefinition.builder(FlightPut.SERVICE);
         staged.ifPresent(handler -> methods.addMethod(FlightGet.METHOD, handler));
         return methods
-                .addMethod(FlightPut.METHOD, this)
+                .addMethod(FlightPut.METHOD, put)
                 .addMethod(SenderEpochAnnouncement.METHOD, (call, headers) -> withOneMessage(
                         call, headers, told -> learn(call, told, OtherEndpointsHeader.of(headers))))
                 .build();
+    }
+
+    /// The service for a server that runs `DoPut` on its event loops.
+    ServerServiceDefinition readingAhead(
+            Optional<ServerCallHandler<byte[], FlightGet.Piece>> staged, Executor virtualThreads) {
+        return definition(staged, (network, headers) -> {
+            ReadAheadCall call = new ReadAheadCall(network, virtualThreads);
+            ServerCall.Listener<StoragePutMessage> listener = startCall(call, headers);
+            return listener instanceof IncomingFlightStream stream ? call.passingTo(stream) : listener;
+        });
     }
 
     /// The service that tells senders which batches storage lacks. It has the same callers.
@@ -168,7 +180,7 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
             return new ServerCall.Listener<>() {};
         }
         call.sendHeaders(new Metadata());
-        stream.begin(ahead);
+        stream.begin(AHEAD);
         return stream;
     }
 

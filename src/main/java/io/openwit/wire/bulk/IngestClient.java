@@ -29,7 +29,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -99,13 +98,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
     /// The metadata, with the token, with which the node has accepted the stream of batches. Guarded by `this`.
     private Metadata acceptedHeaders = new Metadata();
 
-    /// @param virtualThreads run gRPC's callbacks
-    public IngestClient(
-            IngestClientConfig config,
-            Clocks clocks,
-            Telemetry telemetry,
-            Executor virtualThreads,
-            RandomGenerator random) {
+    public IngestClient(IngestClientConfig config, Clocks clocks, Telemetry telemetry, RandomGenerator random) {
         this.config = config;
         this.clocks = clocks;
         this.telemetry = telemetry;
@@ -116,7 +109,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
                 .map(tls -> NettySslContextChannelCredentials.create(tls.forGrpc()))
                 .orElseGet(InsecureChannelCredentials::create);
         channel = GrpcChannels.to(config.host(), config.port(), credentials, Optional.empty())
-                .executor(virtualThreads)
+                .directExecutor() // the callbacks only complete futures
                 .flowControlWindow(IngestGrpcMethods.WINDOW_BYTES)
                 .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                 .keepAliveTime(KEEP_ALIVE.toNanos(), TimeUnit.NANOSECONDS)

@@ -9,6 +9,7 @@ import io.grpc.ServerCredentials;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.AsyncBatchConsumer;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
@@ -40,6 +41,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -82,7 +84,7 @@ public final class IngestServer implements AutoCloseable {
     ///     but each may finish the message that it is reading
     /// @param node the name that gateways get in the handshake, together with the key
     /// @param nodeToken tells whether a token is a node's; gets an empty text if the gateway sent none
-    /// @param virtualThreads run the batches, one thread each, and gRPC's callbacks
+    /// @param virtualThreads wait for lookups, and for a consumer that is no [AsyncBatchConsumer]
     public IngestServer(
             HostPort address,
             Optional<ServerTls> tls,
@@ -98,18 +100,22 @@ public final class IngestServer implements AutoCloseable {
         this.virtualThreads = virtualThreads;
         this.telemetry = telemetry;
         hello = new Hello(node, key);
-        ServerCallHandler<byte[], AppendResponse> batches = serving(
-                message -> new Answer(consumer.consume(AppendRequest.decode(message))), maxQueuedBytes);
+        ServerCallHandler<byte[], AppendResponse> batches = consumer instanceof AsyncBatchConsumer queue
+                ? serving((message, answer) -> queue.submit(AppendRequest.decode(message),
+                        outcome -> answer.accept(new Answer(outcome))), Runnable::run, maxQueuedBytes)
+                : serving((message, answer) -> answer.accept(
+                        new Answer(consumer.consume(AppendRequest.decode(message)))), virtualThreads, maxQueuedBytes);
         // Lookups have room of their own, because resources move away from a node when its queue is full.
-        ServerCallHandler<byte[], AppendResponse> lookups = serving(
-                message -> await(duplicateLookup.recognise(AppendRequest.decodeLookup(message))), MAX_LOOKUP_BYTES);
+        ServerCallHandler<byte[], AppendResponse> lookups = serving((message, answer) -> answer
+                .accept(await(duplicateLookup.recognise(AppendRequest.decodeLookup(message)))), virtualThreads,
+                MAX_LOOKUP_BYTES);
         ServerCredentials credentials = ServerTls.forGrpc(tls, PORT_NAME, telemetry.audit());
         server = GrpcServerLimits.builder(new InetSocketAddress(address.host(), address.port()), credentials)
                 .addService(ServerServiceDefinition.builder(IngestGrpcMethods.SERVICE)
                         .addMethod(IngestGrpcMethods.SERVER, batches)
                         .addMethod(IngestGrpcMethods.LOOKUPS_SERVER, lookups)
                         .build())
-                .executor(virtualThreads)
+                .directExecutor()
                 .flowControlWindow(IngestGrpcMethods.WINDOW_BYTES)
                 .maxInboundMessageSize(AppendRequest.MAX_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_STREAMS_PER_CONNECTION)
@@ -155,9 +161,9 @@ public final class IngestServer implements AutoCloseable {
     }
 
     /// @param maxQueuedBytes the size of the requests without a response, over all streams of this service
-    private ServerCallHandler<byte[], AppendResponse> serving(Service service, long maxQueuedBytes) {
+    private ServerCallHandler<byte[], AppendResponse> serving(Service service, Executor threads, long maxQueuedBytes) {
         ReadBudget budget = new ReadBudget(maxQueuedBytes, telemetry.metrics());
-        return (call, headers) -> open(call, new ServerStream(call, headers, service, budget));
+        return (call, headers) -> open(call, new ServerStream(call, headers, service, threads, budget));
     }
 
     private static AppendResponse await(Future<Optional<RowMask>> lookup) {
@@ -200,25 +206,28 @@ public final class IngestServer implements AutoCloseable {
         return authorization.substring(IngestGrpcMethods.BEARER.length()).strip();
     }
 
-    /// Decodes a request and returns its response. Blocks the calling thread, which is a virtual thread.
+    /// Decodes a request and answers it once, on any thread, unless it throws.
     @FunctionalInterface
     private interface Service {
-        AppendResponse respond(byte[] message) throws MalformedBatchException;
+        void respond(byte[] message, Consumer<AppendResponse> answer) throws MalformedBatchException;
     }
 
     /// One gateway's stream. Its batches or lookups are served in parallel, and answered in the order in which they
     /// arrived. No more are read while the [ReadBudget] has no room.
     private final class ServerStream extends OrderedResponseStream<byte[], AppendResponse> {
-        private final Runnable onRoom = this::readOn;
+        private final Runnable onRoom = this::readOnLater;
         private final Service service;
+        private final Executor threads;
         private final ReadBudget budget;
         private final String client;
         private final boolean isCertified;
         private final String token;
 
-        ServerStream(ServerCall<byte[], AppendResponse> call, Metadata headers, Service service, ReadBudget budget) {
+        ServerStream(ServerCall<byte[], AppendResponse> call, Metadata headers, Service service, Executor threads,
+                ReadBudget budget) {
             super(call);
             this.service = service;
+            this.threads = threads;
             this.budget = budget;
             client = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
             isCertified = ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)).isPresent();
@@ -238,12 +247,22 @@ public final class IngestServer implements AutoCloseable {
         public void onMessage(byte[] message) {
             budget.take(message.length);
             Slot<AppendResponse> slot = arrived();
+            Consumer<AppendResponse> answer = response -> settle(slot, response, message.length);
             try {
-                virtualThreads.execute(() -> settle(slot, respond(message), message.length));
+                threads.execute(() -> respond(message, answer));
             } catch (RejectedExecutionException e) {
-                settle(slot, new Answer(new Unavailable("the ingest node is stopping")), message.length);
+                answer.accept(new Answer(new Unavailable("the ingest node is stopping")));
             }
             copied();
+        }
+
+        /// On an event loop, gRPC would deliver the next message at once, and two streams could lock each other.
+        private void readOnLater() {
+            try {
+                virtualThreads.execute(this::readOn);
+            } catch (RejectedExecutionException e) {
+                finish(STOPPING);
+            }
         }
 
         private void settle(Slot<AppendResponse> slot, AppendResponse response, long bytes) {
@@ -257,22 +276,22 @@ public final class IngestServer implements AutoCloseable {
             streams.remove(this);
         }
 
-        private AppendResponse respond(byte[] message) {
+        private void respond(byte[] message, Consumer<AppendResponse> answer) {
             try {
-                return service.respond(message);
+                service.respond(message, answer);
             } catch (UnknownBatchVersionException e) {
                 // The rows are fine. They wait in the client, or in Kafka, until both ends run the same release.
                 String why = "gateway and ingest node are of different releases: " + e.getMessage();
                 String gateway = "gateway " + client;
                 telemetry.alarms().raise(Alarm.GATEWAY_OF_ANOTHER_RELEASE, gateway,
                         gateway + ": " + why + "; upgrade the older of them");
-                return new Answer(new Unavailable(why));
+                answer.accept(new Answer(new Unavailable(why)));
             } catch (MalformedBatchException e) {
-                return new Answer(new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage())));
+                answer.accept(new Answer(new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage()))));
             } catch (RuntimeException | Error e) {
                 // The gateway waits for an answer to this batch and to those after it, so a failure needs one too.
                 LOG.log(Level.SEVERE, "batch not taken: bytes=" + message.length, e);
-                return new Answer(new Unavailable("the ingest node failed to take the batch"));
+                answer.accept(new Answer(new Unavailable("the ingest node failed to take the batch")));
             }
         }
     }

@@ -41,6 +41,7 @@ public final class FlightMessage implements StoragePutMessage {
     private final byte[] header;
     private final byte[] appMetadata;
     private final int bodyBytes;
+    private final int wireBytes;
     private final InputStream receivedBody;
 
     /// Makes the first message of a stream to the storage of this process.
@@ -49,10 +50,12 @@ public final class FlightMessage implements StoragePutMessage {
     public static FlightMessage schema(String path, ByteBuffer schema) {
         byte[] header = new byte[schema.remaining()];
         schema.duplicate().get(header);
-        return new FlightMessage(List.of(path), header, NONE, InputStream.nullInputStream(), 0);
+        return new FlightMessage(List.of(path), header, NONE, InputStream.nullInputStream(), 0, header.length);
     }
 
-    private FlightMessage(List<String> path, byte[] header, byte[] appMetadata, InputStream body, int bodyBytes) {
+    private FlightMessage(
+            List<String> path, byte[] header, byte[] appMetadata, InputStream body, int bodyBytes, int wireBytes) {
+        this.wireBytes = wireBytes;
         this.path = path;
         this.header = header;
         this.appMetadata = appMetadata;
@@ -72,6 +75,7 @@ public final class FlightMessage implements StoragePutMessage {
         byte[] appMetadata = NONE;
         InputStream body = InputStream.nullInputStream();
         int bodyBytes = 0;
+        int wireBytes = from.available();
         while (from.available() > 0) {
             int tag = varint(from);
             switch (WireFormat.getTagWireType(tag)) {
@@ -94,7 +98,7 @@ public final class FlightMessage implements StoragePutMessage {
                 default -> throw new IOException("not FlightData: tag " + tag);
             }
         }
-        return new FlightMessage(path, header, appMetadata, body, bodyBytes);
+        return new FlightMessage(path, header, appMetadata, body, bodyBytes, wireBytes);
     }
 
     /// Reads no byte beyond the number, unlike a [CodedInputStream] over the same stream.
@@ -143,6 +147,11 @@ public final class FlightMessage implements StoragePutMessage {
     /// Empty if there is none.
     public byte[] appMetadata() {
         return appMetadata;
+    }
+
+    /// The size of the whole message.
+    public int wireBytes() {
+        return wireBytes;
     }
 
     public int bodyBytes() {

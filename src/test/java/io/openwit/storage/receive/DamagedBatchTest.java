@@ -17,7 +17,6 @@ import io.openwit.wire.flight.FlightBatchMetadata;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Random;
-import org.apache.arrow.memory.RootAllocator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -86,11 +85,9 @@ class DamagedBatchTest {
         many.put(sealed.duplicate()).flip();
         FlightBatchMetadata metadata = FlightBatchMetadata.parse(metadata("acme", id(1), 2).getBytes(UTF_8));
 
-        try (RootAllocator allocator = new RootAllocator()) {
-            IncomingBatchValidator check = new IncomingBatchValidator(allocator, 64 << 20);
-            assertThatThrownBy(() -> check.newestNanos(metadata, many)).isInstanceOf(MalformedBatchException.class);
-            assertThat(check.newestNanos(metadata, sealed)).isPositive();
-        }
+        IncomingBatchValidator check = new IncomingBatchValidator(64 << 20);
+        assertThatThrownBy(() -> check.newestNanos(metadata, many)).isInstanceOf(MalformedBatchException.class);
+        assertThat(check.newestNanos(metadata, sealed)).isPositive();
     }
 
     @Test

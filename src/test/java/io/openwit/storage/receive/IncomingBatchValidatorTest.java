@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.apache.arrow.memory.RootAllocator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -39,39 +38,35 @@ class IncomingBatchValidatorTest {
                 + "\",\"tenant\":\"acme\",\"signal\":\"traces\",\"rows\":1}")
                 .getBytes(UTF_8));
 
-        try (RootAllocator allocator = new RootAllocator()) {
-            assertThat(new IncomingBatchValidator(allocator, 64 << 20).newestNanos(metadata, batch.rows()))
-                    .isEqualTo(OtlpRequests.TIME + 10);
-        }
+        assertThat(new IncomingBatchValidator(64 << 20).newestNanos(metadata, batch.rows()))
+                .isEqualTo(OtlpRequests.TIME + 10);
     }
 
     /// Arrow's reader adds zeros to a buffer that is too short, but the Parquet writer reads the buffer as it was sent.
     @Test
     void aBatchWhoseBuffersLackValuesIsRefused() throws Exception {
         ByteBuffer good = SealedLogs.plain("acme", 9, "a");
-        try (RootAllocator allocator = new RootAllocator()) {
-            IncomingBatchValidator check = new IncomingBatchValidator(allocator, 64 << 20);
-            FlightBatchMetadata metadata = FlightBatchMetadata.parse(
-                    StorageNodeTest.metadata("acme", StorageNodeTest.id(1), 9).getBytes(UTF_8));
-            assertThat(check.newestNanos(metadata, good)).isPositive();
-            int buffers = new ForgedBatch(good).buffers();
-            for (int i = 0; i < buffers; i++) {
-                ForgedBatch forged = new ForgedBatch(good);
-                if (forged.bytesOf(i) > 0) {
-                    forged.setBytes(i, forged.bytesOf(i) - 1);
-                    assertThatThrownBy(() -> check.newestNanos(metadata, forged.sealed))
-                            .as("buffer %s", i)
-                            .isInstanceOf(MalformedBatchException.class);
-                }
+        IncomingBatchValidator check = new IncomingBatchValidator(64 << 20);
+        FlightBatchMetadata metadata = FlightBatchMetadata.parse(
+                StorageNodeTest.metadata("acme", StorageNodeTest.id(1), 9).getBytes(UTF_8));
+        assertThat(check.newestNanos(metadata, good)).isPositive();
+        int buffers = new ForgedBatch(good).buffers();
+        for (int i = 0; i < buffers; i++) {
+            ForgedBatch forged = new ForgedBatch(good);
+            if (forged.bytesOf(i) > 0) {
+                forged.setBytes(i, forged.bytesOf(i) - 1);
+                assertThatThrownBy(() -> check.newestNanos(metadata, forged.sealed))
+                        .as("buffer %s", i)
+                        .isInstanceOf(MalformedBatchException.class);
             }
-            for (int i = 0; i < new ForgedBatch(good).nodes(); i++) {
-                ForgedBatch forged = new ForgedBatch(good);
-                if (forged.valuesOf(i) > 0) {
-                    forged.setNode(i, forged.valuesOf(i) - 1, 0);
-                    assertThatThrownBy(() -> check.newestNanos(metadata, forged.sealed))
-                            .as("column %s", i)
-                            .isInstanceOf(MalformedBatchException.class);
-                }
+        }
+        for (int i = 0; i < new ForgedBatch(good).nodes(); i++) {
+            ForgedBatch forged = new ForgedBatch(good);
+            if (forged.valuesOf(i) > 0) {
+                forged.setNode(i, forged.valuesOf(i) - 1, 0);
+                assertThatThrownBy(() -> check.newestNanos(metadata, forged.sealed))
+                        .as("column %s", i)
+                        .isInstanceOf(MalformedBatchException.class);
             }
         }
     }
@@ -109,9 +104,7 @@ class IncomingBatchValidatorTest {
         FlightBatchMetadata metadata =
                 FlightBatchMetadata
                         .parse(StorageNodeTest.metadata("acme", StorageNodeTest.id(1), rows).getBytes(UTF_8));
-        try (RootAllocator allocator = new RootAllocator()) {
-            return new IncomingBatchValidator(allocator, 64 << 20).newestNanos(metadata,
-                    columns.seal(new BatchSealer()).rows());
-        }
+        return new IncomingBatchValidator(64 << 20).newestNanos(metadata,
+                columns.seal(new BatchSealer()).rows());
     }
 }

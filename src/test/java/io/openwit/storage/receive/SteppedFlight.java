@@ -6,7 +6,6 @@ import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.wire.flight.StoragePutMessage;
 import java.io.IOException;
 import java.util.Optional;
-import org.apache.arrow.memory.RootAllocator;
 
 /// The Flight service of storage without a server. The test makes the calls.
 public final class SteppedFlight {
@@ -15,9 +14,9 @@ public final class SteppedFlight {
     public static ServerCallHandler<StoragePutMessage, byte[]> of(SteppedStore process) throws IOException {
         StorageOnDisk store = process.store;
         IncomingBatchValidator check =
-                new IncomingBatchValidator(new RootAllocator(), store.config.limits().batchBytes());
+                new IncomingBatchValidator(store.config.limits().batchBytes());
         OtherStorageEndpointsFile shared = new OtherStorageEndpointsFile(store);
-        return new StorageFlightService(store.config, Optional.empty(), 1, check, process.stagingWriter, shared,
+        return new StorageFlightService(store.config, Optional.empty(), check, process.stagingWriter, shared,
                 store.telemetry);
     }
 }

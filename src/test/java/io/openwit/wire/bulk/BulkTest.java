@@ -626,7 +626,7 @@ class BulkTest {
     }
 
     private IngestClient open(IngestClientConfig config) {
-        IngestClient client = new IngestClient(config, CLOCKS, telemetry, threads, new Random(1));
+        IngestClient client = new IngestClient(config, CLOCKS, telemetry, new Random(1));
         open.add(client);
         return client;
     }

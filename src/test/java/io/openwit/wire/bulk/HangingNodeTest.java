@@ -86,7 +86,7 @@ class HangingNodeTest {
                 "127.0.0.1", network.port(), () -> "", 1 << 20, LIMIT, Duration.ofSeconds(2),
                 new Backoff(IngestClientConfig.DEFAULT_MIN_BACKOFF, IngestClientConfig.DEFAULT_MAX_BACKOFF),
                 Optional.empty(), Optional.of(NODE));
-        client = new IngestClient(config, clocks, telemetry, threads, new Random(1));
+        client = new IngestClient(config, clocks, telemetry, new Random(1));
         await().atMost(LIMIT).until(() -> {
             passedNanos.addAndGet(IngestClientConfig.DEFAULT_MAX_BACKOFF.toNanos());
             return client.step();
@@ -136,7 +136,7 @@ class HangingNodeTest {
         client = new IngestClient(
                 IngestClientConfig.of("127.0.0.1", network.port(), closesMeanwhile, Optional.empty(),
                         Optional.of(NODE)),
-                clocks, telemetry, threads, new Random(1));
+                clocks, telemetry, new Random(1));
 
         assertThat(client.step()).isFalse();
 

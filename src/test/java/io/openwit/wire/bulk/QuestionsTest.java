@@ -196,7 +196,7 @@ class QuestionsTest {
                 "127.0.0.1", port, () -> TOKEN, 1 << 20, LIMIT, LIMIT,
                 new Backoff(Duration.ofMillis(10), Duration.ofMillis(50)),
                 Optional.empty(), Optional.of(NODE));
-        IngestClient client = new IngestClient(config, clocks, telemetry, threads, new Random(1));
+        IngestClient client = new IngestClient(config, clocks, telemetry, new Random(1));
         closing.add(client::close);
         assertThat(client.step()).isTrue();
         return client;

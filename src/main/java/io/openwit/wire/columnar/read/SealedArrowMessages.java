@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntFunction;
 import org.apache.arrow.flatbuf.BodyCompression;
 import org.apache.arrow.flatbuf.Buffer;
 import org.apache.arrow.flatbuf.CompressionType;
@@ -24,6 +25,8 @@ public final class SealedArrowMessages implements Iterable<SealedArrowMessages.M
     static final int MAX_DICTIONARIES = 256;
 
     static final int NO_CODEC = Integer.MIN_VALUE;
+
+    static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
 
     /// LZ4 needs a byte for each 255 bytes of a match. Source: LZ4 Block Format Description.
     private static final int MAX_LZ4_GROWTH = 255;
@@ -95,6 +98,22 @@ public final class SealedArrowMessages implements Iterable<SealedArrowMessages.M
             into.room(opened);
             ByteBuffer frame = body.slice(at + prefix, length - prefix);
             ArrowCodecFactory.decompress(codec, frame, ByteBuffer.wrap(into.array, 0, into.size));
+        }
+
+        /// One buffer of a message whose bounds are checked. Only a compressed buffer takes memory.
+        ByteBuffer open(int number, IntFunction<ByteBuffer> memory) {
+            Buffer buffer = batch.buffers(number);
+            if (buffer.length() == 0) {
+                return NO_BYTES;
+            }
+            int prefix = codec == NO_CODEC ? 0 : Long.BYTES;
+            ByteBuffer stored = body.slice((int) buffer.offset() + prefix, (int) buffer.length() - prefix);
+            if (!isCompressed(buffer)) {
+                return stored.order(LITTLE_ENDIAN);
+            }
+            ByteBuffer opened = memory.apply(ArrowCodecFactory.bytes(declaredBytes(buffer)));
+            ArrowCodecFactory.decompress(codec, stored, opened.duplicate());
+            return opened.order(LITTLE_ENDIAN);
         }
 
         /// Size of a buffer after decompression.

@@ -6,20 +6,18 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.read.SealedArrowMessages.Message;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
 import java.util.IdentityHashMap;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.jspecify.annotations.Nullable;
 
 /// Reads single columns of sealed rows. It decompresses only the buffers that are asked for.
 ///
-/// The sealed rows must have been checked, also by [#check], or come from a `BatchSealer`. Other rows can lead to
+/// The sealed rows must have passed the [SealedBatchValidator], or come from a `BatchSealer`. Other rows can lead to
 /// exceptions or wrong values, but never to reads outside of arrays.
 public final class SealedColumnReader {
     private static final Map<Signal, Map<Field, Place>> PLACES = new EnumMap<>(Signal.class);
@@ -77,7 +75,7 @@ public final class SealedColumnReader {
         return next;
     }
 
-    private static int buffers(Field field) {
+    static int buffers(Field field) {
         return switch (field.getType()) {
             case ArrowType.Struct _ -> 1;
             case ArrowType.Utf8 _ -> field.getDictionary() == null ? 3 : 2;
@@ -92,72 +90,6 @@ public final class SealedColumnReader {
         Place end = new Place(rows.batch().nodesLength(), rows.batch().buffersLength());
         if (!end.equals(ENDS.get(signal))) {
             throw new IllegalArgumentException("its " + end.node + " columns are not those of " + signal.schema());
-        }
-    }
-
-    /// Checks that no buffer lacks values that a column, a list or a text refers to. Arrow's reader would add zeros to
-    /// it, but [#read] returns it as it is.
-    ///
-    /// @throws IllegalArgumentException a buffer is too short
-    public void check() {
-        for (Field field : ArrowSchemas.of(signal).getFields()) {
-            check(field, rows());
-        }
-    }
-
-    private void check(Field field, int count) {
-        if (count == 0) {
-            return;
-        }
-        require(field, values(field), count);
-        int validity = place(field).buffer;
-        int content = validity + 1;
-        if (rows.bytes(validity) > 0) {
-            require(field, rows.bytes(validity), count + 7 >>> 3);
-        }
-        if (!(field.getType() instanceof ArrowType.Struct) && rows.bytes(content) == 0 && areAllNull(field)) {
-            return;
-        }
-        switch (field.getType()) {
-            case ArrowType.Struct _ -> field.getChildren().forEach(member -> check(member, count));
-            case ArrowType.Map _ -> check(field.getChildren().getFirst(), last(field, rows, content, count));
-            case ArrowType.List _ -> check(field.getChildren().getFirst(), last(field, rows, content, count));
-            case ArrowType.Utf8 _ when field.getDictionary() == null ->
-                require(field, rows.bytes(content + 1), last(field, rows, content, count));
-            case ArrowType.Utf8 _ -> {
-                require(field, rows.bytes(content), (long) count * Integer.BYTES);
-                Message dictionary = findDictionary(field);
-                if (dictionary != null && dictionary.rows() > 0) {
-                    require(field, dictionary.bytes(2), last(field, dictionary, 1, texts(field)));
-                }
-            }
-            case ArrowType.Bool _ -> require(field, rows.bytes(content), count + 7 >>> 3);
-            case ArrowType.FixedSizeBinary id ->
-                require(field, rows.bytes(content), (long) count * id.getByteWidth());
-            case ArrowType.Int number ->
-                require(field, rows.bytes(content), (long) count * number.getBitWidth() / Byte.SIZE);
-            default -> require(field, rows.bytes(content), (long) count * Long.BYTES);
-        }
-    }
-
-    private boolean areAllNull(Field field) {
-        Bytes validity = new Bytes(0);
-        return readValidity(field, validity)
-                && IntStream.range(0, validity.size).allMatch(i -> validity.array[i] == 0);
-    }
-
-    /// The last of `count + 1` offsets.
-    private static int last(Field field, Message part, int buffer, int count) {
-        require(field, part.bytes(buffer), (count + 1L) * Integer.BYTES);
-        Bytes offsets = new Bytes(0);
-        part.read(buffer, offsets);
-        return LittleEndian.getInt(offsets.array, count * Integer.BYTES);
-    }
-
-    private static void require(Field field, long present, long needed) {
-        if (present < needed) {
-            throw new IllegalArgumentException(
-                    "column " + field.getName() + " has a buffer of " + present + ", expected at least " + needed);
         }
     }
 
@@ -225,7 +157,8 @@ public final class SealedColumnReader {
         dictionary(field).read(buffer, into);
     }
 
-    private @Nullable Message findDictionary(Field field) {
+    @Nullable
+    Message findDictionary(Field field) {
         return dictionaries[(int) requireNonNull(field.getDictionary()).getId()];
     }
 
