@@ -140,6 +140,11 @@ public final class IngestNodeRouteUpdater implements Stepper {
         return Set.copyOf(Maps.filterValues(fitness, Fitness.FAILING::equals).keySet());
     }
 
+    /// As in [Member.Health].
+    long reroutedTenants() {
+        return formerOwners.rerouted().ownSlots();
+    }
+
     /// How long no ingest node has answered.
     public Duration silence() {
         return silence;
@@ -164,8 +169,8 @@ public final class IngestNodeRouteUpdater implements Stepper {
         nodes.keySet().retainAll(links.keySet());
         fitness = nodes;
         claimer.see(view, Maps.transformValues(links, Link::connection), node -> link(node).probe().isHung());
+        formerOwners.rerouted().follow(heard);
         // Another gateway may have left a node that this one keeps.
-        heard.alive().forEach(member -> failing.addAll(member.health().failing()));
         formerOwners.see(RoutingPlanner.fitness(heard, RoutingPlanner.plan(heard), failing),
                 links.values().stream().filter(Link::alive).map(Link::connection).toList());
         RoutingPlanner.table(nodes).ifPresent(table -> publish(table, nodes));

@@ -11,6 +11,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// The state of this process as a member: starting, ready, draining or leaving, how much work waits, and how full it
@@ -23,6 +24,7 @@ public final class LocalMemberState {
     private volatile Supplier<IngestRoutingExclusions> exclusions = () -> IngestRoutingExclusions.NONE;
     private volatile Supplier<Set<String>> alarms = Set::of;
     private volatile Supplier<Set<NodeId>> failing = Set::of;
+    private volatile LongSupplier reroutedTenants = () -> 0;
     private volatile boolean isCutOff;
     private volatile long epoch;
 
@@ -59,9 +61,10 @@ public final class LocalMemberState {
         alarms = () -> own.standing().keySet();
     }
 
-    /// Announces the ingest nodes that do not answer the gateway of this process.
-    public void announceFailing(Supplier<Set<NodeId>> nodes) {
-        failing = nodes;
+    /// Announces the ingest nodes that do not answer the gateway of this process, and whose rows it has rerouted.
+    public void announceRoutes(IngestNodeRouteUpdater routes) {
+        failing = routes::failing;
+        reroutedTenants = routes::reroutedTenants;
     }
 
     /// See [CutOffGatewayWatch].
@@ -126,7 +129,7 @@ public final class LocalMemberState {
 
     Member.Health health() {
         List<String> names = alarms.get().stream().map(name -> name.split(":", 2)[0]).distinct().toList();
-        return new Member.Health(names, failing.get(), drain.drains() && drain.isEmpty());
+        return new Member.Health(names, failing.get(), drain.drains() && drain.isEmpty(), reroutedTenants.getAsLong());
     }
 
     IngestRoutingExclusions plan() {

@@ -4,6 +4,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
 
 /// Recognises the retries of rows whose resource has moved to another ingest node.
 ///
@@ -49,6 +51,10 @@ final class ReroutedDuplicateLookup {
         this.clocks = clocks;
         this.metrics = metrics;
         rerouted = new RecentlyReroutedTenants(clocks);
+    }
+
+    RecentlyReroutedTenants rerouted() {
+        return rerouted;
     }
 
     /// Takes note of the ingest nodes. Call it before a table that follows from them takes effect.
@@ -129,14 +135,17 @@ final class ReroutedDuplicateLookup {
         /// How long clients retry a request: the default of the OpenTelemetry Collector, which retries longest.
         static final Duration RETRY_WINDOW = Duration.ofMinutes(5);
 
-        /// Tenants share this many slots, so that memory does not grow with their number. A tenant that shares a slot
-        /// with a rerouted one only causes needless duplicate lookups.
-        private static final int SLOTS = 1024;
+        /// Tenants share this many slots, so that gossip carries them in one number. A tenant that shares a slot with
+        /// a rerouted one only causes needless duplicate lookups.
+        private static final int SLOTS = Long.SIZE;
 
         private final Clocks clocks;
 
         /// When the tenants of each slot are settled again, by the monotonic clock.
         private final AtomicLongArray untilNanos = new AtomicLongArray(SLOTS);
+
+        /// The slots of all gateways, because a retry may come through any of them.
+        private volatile long gossipedSlots;
 
         /// All tenants count as rerouted at first, because a gateway that starts does not know the earlier routing
         /// tables.
@@ -156,8 +165,22 @@ final class ReroutedDuplicateLookup {
             untilNanos.set(slot(tenant), clocks.monotonicNanos() + RETRY_WINDOW.toNanos());
         }
 
+        void follow(ClusterView view) {
+            gossipedSlots = view.members().stream()
+                    .filter(seen -> seen.alive() || clocks.wallNanos() - seen.heardNanos() < RETRY_WINDOW.toNanos())
+                    .mapToLong(seen -> seen.member().health().reroutedTenants()).reduce(0, (all, its) -> all | its);
+        }
+
+        long ownSlots() {
+            return IntStream.range(0, SLOTS).filter(this::isOwn).mapToLong(slot -> 1L << slot).sum();
+        }
+
         boolean contains(TenantId tenant) {
-            return clocks.monotonicNanos() - untilNanos.get(slot(tenant)) < 0;
+            return isOwn(slot(tenant)) || (gossipedSlots >>> slot(tenant) & 1) != 0;
+        }
+
+        private boolean isOwn(int slot) {
+            return clocks.monotonicNanos() - untilNanos.get(slot) < 0;
         }
 
         private static int slot(TenantId tenant) {

@@ -16,7 +16,7 @@ public interface ClusterIngestNode extends BatchConsumer {
     /// @param isComplete whether all ingest nodes have answered
     record Claim(RowMask known, boolean isComplete) {}
 
-    /// The rows that this node or another one has, as far as they answer in time. 
+    /// The rows that this node or another one has, as far as they answer in time.
     ///
     /// @param isRefused whether this node has refused the batch for its duplicates. Otherwise nodes are asked only
     ///     while resources may have moved

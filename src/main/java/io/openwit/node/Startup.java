@@ -312,7 +312,7 @@ final class Startup {
         cluster.state().countWaiting(gateway.gateway()::waiting);
         cluster.state().countUse(gateway.gateway()::usedShare);
         cluster.state().onReadiness(gateway::ready);
-        nodes.updater().ifPresent(routes -> cluster.state().announceFailing(routes::failing));
+        nodes.updater().ifPresent(cluster.state()::announceRoutes);
         cluster.showOutOfReach(nodes.outOfReach());
         return gateway;
     }

@@ -13,6 +13,10 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.IngestRoutingExclusions;
+import io.openwit.base.model.Member;
+import io.openwit.base.model.MemberRole;
+import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
@@ -38,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -147,6 +152,18 @@ class MovedResourcesTest {
 
         assertThat(send("n2", SPANS)).isEqualTo(accepted(2, 0));
         assertThat(node("n1").questions).isZero();
+    }
+
+    @Test
+    void retryIsRecognisedIfOnlyAnotherGatewayHasSeenTheFailover() {
+        settle(ingest("n1"), ingest("n2"));
+        send("n1", SPANS);
+        Member other = new Member(new NodeId("g2"), 1, Set.of(MemberRole.GATEWAY), Map.of(), MemberState.READY, 100, 0,
+                IngestRoutingExclusions.NONE, 1, "1", new Member.Health(List.of(), Set.of(), false, -1));
+
+        see(ingest("n1"), ingest("n2"), new SeenMember(other, true, 0));
+
+        assertThat(send("n2", SPANS)).isEqualTo(accepted(0, 2));
     }
 
     /// A node that begins to drain refuses batches before gossip tells the gateway why.

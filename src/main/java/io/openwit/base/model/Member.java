@@ -33,8 +33,9 @@ public record Member(
     /// @param alarms the names of the node's alarms, without their subjects
     /// @param failing the ingest nodes that do not answer the node's gateway
     /// @param isDrained whether a drain has emptied the node, also while it stops
-    public record Health(List<String> alarms, Set<NodeId> failing, boolean isDrained) {
-        public static final Health FINE = new Health(List.of(), Set.of(), false);
+    /// @param reroutedTenants a bit for each group of tenants whose rows the node's gateway may have rerouted lately
+    public record Health(List<String> alarms, Set<NodeId> failing, boolean isDrained, long reroutedTenants) {
+        public static final Health FINE = new Health(List.of(), Set.of(), false, 0);
     }
 
     /// A member that is [Health#FINE].

@@ -74,6 +74,9 @@ final class MemberCodec {
     /// Has no value.
     private static final byte DRAINED = 16;
 
+    /// In hexadecimal digits.
+    private static final byte REROUTED = 17;
+
     private static final int MAX_HEALTH_BYTES = 512;
 
     private MemberCodec() {}
@@ -112,6 +115,9 @@ final class MemberCodec {
         };
         if (health.isDrained()) {
             putIfRoom.accept(DRAINED, "");
+        }
+        if (health.reroutedTenants() != 0) {
+            putIfRoom.accept(REROUTED, Long.toHexString(health.reroutedTenants()));
         }
         health.alarms().forEach(name -> putIfRoom.accept(ALARM, name));
         health.failing().stream().sorted().forEach(node -> putIfRoom.accept(FAILING, node.value()));
@@ -165,6 +171,7 @@ final class MemberCodec {
         private int waiting;
         private final List<String> alarms = new ArrayList<>();
         private final Set<NodeId> failing = new HashSet<>();
+        private long reroutedTenants;
         private boolean isDrained;
         private long term;
         private long revision;
@@ -186,7 +193,7 @@ final class MemberCodec {
                     new IngestRoutingExclusions(term, revision, draining, overloaded, orders);
             return new Member(
                     new NodeId(node), epoch, roles, ports, state, capacity, waiting, exclusions, version, program,
-                    new Member.Health(List.copyOf(alarms), Set.copyOf(failing), isDrained));
+                    new Member.Health(List.copyOf(alarms), Set.copyOf(failing), isDrained, reroutedTenants));
         }
 
         private void field(byte tag, byte[] value) {
@@ -214,6 +221,7 @@ final class MemberCodec {
                     orders.put(of, new DrainCommandRecord(draining.contains(of), ByteBuffer.wrap(value).getLong()));
                 }
                 case PLAN_OVERLOADED -> overloaded.add(new NodeId(new String(value, UTF_8)));
+                case REROUTED -> reroutedTenants = Long.parseUnsignedLong(new String(value, UTF_8), 16);
                 case ALARM -> alarms.add(new String(value, UTF_8));
                 case FAILING -> failing.add(new NodeId(new String(value, UTF_8)));
                 case DRAINED -> isDrained = true;

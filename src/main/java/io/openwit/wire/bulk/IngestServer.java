@@ -10,7 +10,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.AsyncBatchConsumer;
-import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MalformedBatchException;
@@ -46,7 +45,7 @@ import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Takes sealed batches from gateways over gRPC, and passes them to a [BatchConsumer]. Their duplicate lookups go to a
+/// Takes sealed batches from gateways over gRPC, and passes them to the ingest node. Their duplicate lookups go to a
 /// [DuplicateLookup]. Thread-safe.
 ///
 /// Only nodes may send sealed batches, so the certificate of the connection, or the token in the metadata, is checked
@@ -84,14 +83,14 @@ public final class IngestServer implements AutoCloseable {
     ///     but each may finish the message that it is reading
     /// @param node the name that gateways get in the handshake, together with the key
     /// @param nodeToken tells whether a token is a node's; gets an empty text if the gateway sent none
-    /// @param virtualThreads wait for lookups, and for a consumer that is no [AsyncBatchConsumer]
+    /// @param virtualThreads wait for the lookups; batches stay on gRPC's event loops
     public IngestServer(
             HostPort address,
             Optional<ServerTls> tls,
             long maxQueuedBytes,
             NodeId node,
             FingerprintKey key,
-            BatchConsumer consumer,
+            AsyncBatchConsumer consumer,
             DuplicateLookup duplicateLookup,
             Predicate<String> nodeToken,
             Telemetry telemetry,
@@ -100,15 +99,13 @@ public final class IngestServer implements AutoCloseable {
         this.virtualThreads = virtualThreads;
         this.telemetry = telemetry;
         hello = new Hello(node, key);
-        ServerCallHandler<byte[], AppendResponse> batches = consumer instanceof AsyncBatchConsumer queue
-                ? serving((message, answer) -> queue.submit(AppendRequest.decode(message),
-                        outcome -> answer.accept(new Answer(outcome))), Runnable::run, maxQueuedBytes)
-                : serving((message, answer) -> answer.accept(
-                        new Answer(consumer.consume(AppendRequest.decode(message)))), virtualThreads, maxQueuedBytes);
+        Service append = (message, answer) -> consumer
+                .submit(AppendRequest.decode(message), outcome -> answer.accept(new Answer(outcome)));
+        Service lookUp = (message, answer) -> answer
+                .accept(await(duplicateLookup.recognise(AppendRequest.decodeLookup(message))));
+        ServerCallHandler<byte[], AppendResponse> batches = serving(append, Runnable::run, maxQueuedBytes);
         // Lookups have room of their own, because resources move away from a node when its queue is full.
-        ServerCallHandler<byte[], AppendResponse> lookups = serving((message, answer) -> answer
-                .accept(await(duplicateLookup.recognise(AppendRequest.decodeLookup(message)))), virtualThreads,
-                MAX_LOOKUP_BYTES);
+        ServerCallHandler<byte[], AppendResponse> lookups = serving(lookUp, virtualThreads, MAX_LOOKUP_BYTES);
         ServerCredentials credentials = ServerTls.forGrpc(tls, PORT_NAME, telemetry.audit());
         server = GrpcServerLimits.builder(new InetSocketAddress(address.host(), address.port()), credentials)
                 .addService(ServerServiceDefinition.builder(IngestGrpcMethods.SERVICE)

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -53,6 +54,15 @@ class MemberCodecTest {
                 new IngestRoutingExclusions(3, 5, draining, Set.of(), orders), 1, "1.2.0");
 
         assertThat(MemberCodec.decode(ByteBuffer.wrap(MemberCodec.encode(leader)))).isEqualTo(leader);
+    }
+
+    @Test
+    void healthArrivesAsItWasSent() throws ProtocolException {
+        Member.Health health = new Member.Health(List.of("wal-stalled"), Set.of(new NodeId("n2")), true, 1L << 63 | 2);
+        Member member = new Member(
+                MEMBER.node(), 7, MEMBER.roles(), MEMBER.ports(), MEMBER.state(), 90, 0, MEMBER.plan(), 1, "1", health);
+
+        assertThat(MemberCodec.decode(ByteBuffer.wrap(MemberCodec.encode(member)))).isEqualTo(member);
     }
 
     @Test

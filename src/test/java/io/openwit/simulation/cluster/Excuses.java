@@ -98,6 +98,7 @@ final class Excuses {
         }
         Sending original = first.sending();
         boolean isDetour = original.calmNanos() < RETRY_WINDOW_NANOS || original.outOfReach().contains(second.node());
-        return isDetour ? Optional.of(Twice.UNSEEN_DETOUR) : Optional.empty();
+        boolean isOnItsWay = retry.begunNanos() - first.nanos() < Machine.LONGEST_LAG.plusMillis(500).toNanos();
+        return isDetour && isOnItsWay ? Optional.of(Twice.OVERLAP) : Optional.empty();
     }
 }

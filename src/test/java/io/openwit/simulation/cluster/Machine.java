@@ -127,6 +127,7 @@ final class Machine {
         gateway = role.hasGateway()
                 ? Optional.of(new RunningGateway(this, () -> around.gossip().view(name, gossipLag), around))
                 : Optional.empty();
+        gateway.map(RunningGateway::updater).ifPresent(state::announceRoutes);
         state.becomeReady();
     }
 

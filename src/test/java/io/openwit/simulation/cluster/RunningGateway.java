@@ -91,6 +91,10 @@ final class RunningGateway {
                 around.timeline().random());
     }
 
+    IngestNodeRouteUpdater updater() {
+        return updater;
+    }
+
     SimulatedProcess process() {
         return process;
     }

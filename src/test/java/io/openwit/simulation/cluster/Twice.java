@@ -6,7 +6,6 @@ enum Twice {
     LATE("late retry"),
     NODE_OUT_OF_REACH("first node out of reach"),
     OVERLAP("overlap"),
-    UNSEEN_DETOUR("unseen failover"),
     PARTIAL_COPY("partial copy");
 
     private final String title;

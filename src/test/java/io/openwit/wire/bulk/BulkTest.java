@@ -444,9 +444,9 @@ class BulkTest {
 
     @Test
     void aConsumerThatThrowsIsAnsweredAsUnavailable() throws Exception {
-        IngestServer server = serve(batch -> {
+        IngestServer server = serve(new ThreadPerBatch(batch -> {
             throw new IllegalStateException("a mistake");
-        });
+        }, Runnable::run));
         IngestClient client = connect(server.port(), TOKEN);
 
         assertThat(client.consume(batch(1, 100))).isInstanceOf(Unavailable.class);
@@ -461,11 +461,11 @@ class BulkTest {
                 new HostPort("127.0.0.1", 0), Optional.empty(), 100_000,
                 NODE,
                 KEY,
-                batch -> {
+                new ThreadPerBatch(batch -> {
                     arrived.add(batch);
                     awaitLatch(release);
                     return new Accepted(1, 0, 0, "");
-                },
+                }, threads),
                 _ -> DuplicateLookup.NO_ANSWER,
                 TOKEN::equals,
                 telemetry,
@@ -579,9 +579,10 @@ class BulkTest {
 
     private IngestServer serve(int port, java.util.function.Predicate<String> token, BatchConsumer consumer)
             throws Exception {
+        ThreadPerBatch node = consumer instanceof ThreadPerBatch given ? given : new ThreadPerBatch(consumer, threads);
         IngestServer server = new IngestServer(
                 new HostPort("127.0.0.1", port), Optional.empty(), IngestServer.MAX_QUEUED_BYTES,
-                NODE, KEY, consumer, _ -> DuplicateLookup.NO_ANSWER, token,
+                NODE, KEY, node, _ -> DuplicateLookup.NO_ANSWER, token,
                 telemetry, threads);
         open.add(server);
         return server.start();

@@ -69,7 +69,7 @@ class HangingNodeTest {
     @BeforeEach
     void serve() throws Exception {
         server = new IngestServer(new HostPort("127.0.0.1", 0), Optional.empty(), IngestServer.MAX_QUEUED_BYTES,
-                NODE, new FingerprintKey(1, 2), _ -> {
+                NODE, new FingerprintKey(1, 2), new ThreadPerBatch(_ -> {
                     arrived.countDown();
                     try {
                         written.await();
@@ -77,7 +77,7 @@ class HangingNodeTest {
                         Thread.currentThread().interrupt();
                     }
                     return new Accepted(1, 0, 0, "");
-                }, _ -> DuplicateLookup.NO_ANSWER, _ -> true, telemetry, threads).start();
+                }, threads), _ -> DuplicateLookup.NO_ANSWER, _ -> true, telemetry, threads).start();
         network = new CutProxy(server.port());
     }
 

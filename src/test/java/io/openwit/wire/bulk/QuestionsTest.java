@@ -183,10 +183,10 @@ class QuestionsTest {
     private IngestServer serve(DuplicateLookup duplicateLookup) throws IOException {
         IngestServer server =
                 new IngestServer(new HostPort("127.0.0.1", 0), Optional.empty(), IngestServer.MAX_QUEUED_BYTES,
-                        NODE, KEY, batch -> {
+                        NODE, KEY, new ThreadPerBatch(batch -> {
                             lastMask = batch.storedElsewhere();
                             return new Accepted(batch.header().rows(), 0, 0, "");
-                        }, duplicateLookup, TOKEN::equals, telemetry, threads);
+                        }, threads), duplicateLookup, TOKEN::equals, telemetry, threads);
         closing.add(server::close);
         return server.start();
     }

@@ -32,6 +32,9 @@ public final class SealedBatchValidator {
     /// batch of the gateway has no room for so many.
     private static final int MAX_KEYS = 1 << 19;
 
+    /// Limits the elements of lists that take no bytes in the batch, because a reader needs memory for each.
+    private static final int MAX_LEFT_OUT = 1 << 20;
+
     private static final int PIECE_BYTES = 4_096;
     private static final Place OF_DICTIONARY = new Place(0, 0);
 
@@ -73,7 +76,7 @@ public final class SealedBatchValidator {
     /// @param rows their messages have passed the [ArrowIpcBoundsChecker]
     /// @param tenant of all rows
     /// @param memory gives a buffer for decompression; a direct one only if the rows are direct
-    /// @throws RuntimeException a buffer cannot be decompressed, or the rows lack a column or a dictionary
+    /// @throws RuntimeException a buffer cannot be decompressed, or the rows have other columns
     public static void check(Signal signal, SealedColumnReader rows, TenantId tenant, IntFunction<ByteBuffer> memory)
             throws MalformedBatchException {
         rows.checkLayout();
@@ -86,14 +89,16 @@ public final class SealedBatchValidator {
         }
     }
 
-    /// @param count number of values to check, from the first
-    private Vector check(Field field, int count) throws MalformedBatchException {
-        Vector vector = open(field, rows.record(), rows.place(field), SealedColumnReader.buffers(field), count);
+    /// @param needed number of values to which the rows or lists refer
+    private Vector check(Field field, int needed) throws MalformedBatchException {
+        Vector vector = open(field, rows.record(), rows.place(field), SealedColumnReader.buffers(field), needed);
+        int count = vector.count;
         if (!field.isNullable() && vector.nulls() > 0) {
             throw wrong(field, "has a null");
         }
         // Other programs may leave the content out if all values are null.
-        int used = vector.content.limit() == 0 && vector.nulls() == count ? 0 : count;
+        boolean isLeftOut = vector.content.limit() == 0 && vector.nulls() == count;
+        int used = isLeftOut && count <= Math.max(rows.rows(), MAX_LEFT_OUT) ? 0 : count;
         switch (field.getType()) {
             case ArrowType.Struct _ -> checkMembers(vector, count);
             case ArrowType.List _ -> checkMembers(vector, checkOffsets(vector, used));
@@ -109,13 +114,15 @@ public final class SealedBatchValidator {
     }
 
     /// Decompresses all buffers, because a reader may open one of which it needs no value.
-    private Vector open(Field field, Message from, Place place, int buffers, int count) throws MalformedBatchException {
+    private Vector open(Field field, Message from, Place place, int buffers, int needed)
+            throws MalformedBatchException {
         FieldNode node = from.batch().nodes(place.node());
-        if (node.length() < count) {
-            throw wrong(field, "has " + node.length() + " values, expected " + count);
+        int count = Math.toIntExact(node.length());
+        if (count < needed) {
+            throw wrong(field, "has " + count + " values, expected " + needed);
         }
         ByteBuffer validity = from.open(place.buffer(), memory);
-        if (validity.limit() > 0 || node.nullCount() > 0 && node.nullCount() < node.length()) {
+        if (validity.limit() > 0 || node.nullCount() > 0 && node.nullCount() < count) {
             checkCapacity(field, "validity", validity, count + 7L >>> 3);
         }
         return new Vector(field, count, node.nullCount() > 0, validity,
@@ -142,7 +149,7 @@ public final class SealedBatchValidator {
             if (count > 0 && dictionary.nulls() > 0) {
                 throw wrong(field, "has a dictionary with a null");
             }
-            checkTexts(dictionary, size);
+            checkTexts(dictionary, dictionary.count);
             indices.members.add(dictionary);
         }
         for (int at = 0; at < count; at++) {
