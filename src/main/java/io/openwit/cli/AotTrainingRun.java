@@ -29,8 +29,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// The run from which the JVM makes the AOT cache. It sends each kind of request to a node that hands off over Flight
-/// and has an OTLP output, and to one with storage inside. A third node reads Kafka. All ports are free ones of
-/// loopback.
+/// and has an OTLP output, to one with storage inside, and to a cluster. A further node reads Kafka. All ports are
+/// free ones of loopback.
 ///
 /// The amounts are counts and not times, because the JVM keeps the profile of a method only after enough calls.
 ///
@@ -53,6 +53,8 @@ final class AotTrainingRun {
     private static final List<Round> TO_STORAGE = List.of(
             new Round(1_000, 30, 4, options -> options),
             new Round(50, 60, 8, options -> options.duplicates(0.05)));
+
+    private static final List<Round> TO_CLUSTER = List.of(new Round(100, 150, 2, options -> options));
 
     private static final String TOPIC = "lines";
     private static final int PARTITIONS = 12;
@@ -85,6 +87,7 @@ final class AotTrainingRun {
             train(node, TO_STORAGE);
             commands.accept("http://" + node.runtime().ports().get("admin"));
         }
+        trainCluster(directory);
         try (KafkaBrokerProcess broker = starting.get()) {
             readKafka(directory, broker);
         } catch (ExecutionException | IOException e) {
@@ -97,7 +100,24 @@ final class AotTrainingRun {
         // A written ceiling keeps the plan from being refused in a small container.
         Stream<String> common =
                 Stream.of("memory.max_memory_gb=2", "processing.wal.segment_bytes=16MiB", "shutdown.timeout_ms=2000");
-        return new BenchNode(directory, Stream.concat(Stream.of(settings), common).toList());
+        return new BenchNode(
+                directory.getFileName().toString(), directory, 0, Stream.concat(Stream.of(settings), common).toList());
+    }
+
+    /// The ingest node is a standalone one, because only that has an embedded Postgres.
+    private static void trainCluster(Path directory)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        String gossip = "networking.gossip.listen_addr=127.0.0.1:0";
+        try (BenchNode storage = node(directory.resolve("remote"), "deployment.role=storage", gossip)) {
+            storage.runtime().start();
+            String seeds = "networking.gossip.seeds=[" + storage.runtime().ports().get("gossip") + "]";
+            try (BenchNode ingest = node(directory.resolve("ingest"), gossip, seeds,
+                    "handoff.flight.endpoint=grpc://" + storage.runtime().ports().get("flight"));
+                    BenchNode gateway = node(directory.resolve("gateway"), "deployment.role=gateway", gossip, seeds)) {
+                ingest.runtime().start();
+                train(gateway, TO_CLUSTER);
+            }
+        }
     }
 
     private static void train(BenchNode node, List<Round> rounds)

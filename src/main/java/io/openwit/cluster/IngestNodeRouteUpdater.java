@@ -97,7 +97,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
         /// Empty until the node has told the key.
         Optional<FingerprintKey> fingerprintKey();
 
-        /// Answers the batches in flight with *Unavailable*, because the node hangs. A direct call keeps waiting.
+        /// Answers the batches in flight with *Unavailable*, because the node hangs.
         default void abandon(String why) {}
 
         /// Does nothing for the ingest node of this process, which is stopped after the gateway.
@@ -145,7 +145,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
         return formerOwners.rerouted().ownSlots();
     }
 
-    /// How long no ingest node has answered.
+    /// How long none of the ingest nodes that take rows has answered.
     public Duration silence() {
         return silence;
     }
@@ -172,7 +172,8 @@ public final class IngestNodeRouteUpdater implements Stepper {
         formerOwners.rerouted().follow(heard);
         // Another gateway may have left a node that this one keeps.
         formerOwners.see(RoutingPlanner.fitness(heard, RoutingPlanner.plan(heard), failing),
-                links.values().stream().filter(Link::alive).map(Link::connection).toList());
+                heard.members().stream().filter(formerOwners.rerouted()::isRecent).map(seen -> seen.member().node())
+                        .filter(links::containsKey).map(node -> link(node).connection()).toList());
         RoutingPlanner.table(nodes).ifPresent(table -> publish(table, nodes));
         // Clients wait for these answers. The new table comes first, so that no further batch takes their place.
         lost.forEach(connection -> connection.abandon("the node does not answer"));
@@ -194,7 +195,9 @@ public final class IngestNodeRouteUpdater implements Stepper {
                 claimer.answered(node);
             }
         });
-        silence = links.values().stream().map(link -> link.probe().silence()).min(Duration::compareTo).orElse(silence);
+        silence = links.keySet().stream()
+                .filter(node -> fitness.get(node) != Fitness.DRAINING && fitness.get(node) != Fitness.CLOSED)
+                .map(node -> link(node).probe().silence()).min(Duration::compareTo).orElse(Duration.ZERO);
         List<Connection> hung = new ArrayList<>();
         links.forEach((node, link) -> {
             if (link.probe().silence().isPositive() && link.probe().detectHang(standInsFor(node))) {

@@ -108,8 +108,9 @@ public final class KafkaOffsetClaimer {
             Connection connection = connections.get(node);
             Optional<SeenMember> seen = view.find(node);
             boolean answers = connection != null && connection.isConnected() && !isHung.test(node);
-            boolean isRetired =
-                    !answers && now - drainedNanos.getOrDefault(node, now) >= ClusterIngestNode.CLAIM_LIMIT.toNanos();
+            // A node that has answered for so long since its drain has only committed records.
+            boolean isRetired = !answers
+                    && since - drainedNanos.getOrDefault(node, since) >= ClusterIngestNode.CLAIM_LIMIT.toNanos();
             if (isRetired || now - since >= MEMORY.toNanos() && seen.filter(SeenMember::alive).isEmpty()) {
                 answeredNanos.remove(node);
                 reached.remove(node);

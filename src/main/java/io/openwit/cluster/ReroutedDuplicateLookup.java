@@ -5,6 +5,7 @@ import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
@@ -25,8 +26,8 @@ import java.util.stream.IntStream;
 
 /// Recognises the retries of rows whose resource has moved to another ingest node.
 ///
-/// While a tenant is [RecentlyReroutedTenants], the gateway asks all other living ingest nodes which rows of a batch
-/// they have, and sends their answers with the batch. A node that does not answer costs duplicates, never rows.
+/// While a tenant is [RecentlyReroutedTenants], the gateway asks all other ingest nodes which rows of a batch they
+/// have, and sends their answers with the batch. A node that does not answer costs duplicates, never rows.
 /// `docs/internals/decisions/0015-ask-the-former-owner.md` shows why.
 ///
 /// The thread `routing` calls [#see]. The other methods are thread-safe.
@@ -38,7 +39,7 @@ final class ReroutedDuplicateLookup {
     private final Metrics metrics;
     private final RecentlyReroutedTenants rerouted;
     private Map<NodeId, Fitness> seen = Map.of();
-    private volatile List<Connection> living = List.of();
+    private volatile List<Connection> owners = List.of();
 
     /// The last duplicate lookup at each node whose answer took longer than [#PATIENCE]. The node is not asked again
     /// before that lookup has ended, so that a node with a blocked disk does not hold up every batch of the other
@@ -62,9 +63,9 @@ final class ReroutedDuplicateLookup {
     /// Any change of a node's fitness counts, also one that leaves this gateway's table as it is: another gateway may
     /// have seen the next change already.
     ///
-    /// @param connections to the nodes that gossip hears
+    /// @param connections to the nodes that are [recent][RecentlyReroutedTenants#isRecent]
     void see(Map<NodeId, Fitness> nodes, List<Connection> connections) {
-        living = connections;
+        owners = connections;
         overdue.keySet().retainAll(connections);
         if (!nodes.equals(seen)) {
             seen = Map.copyOf(nodes);
@@ -100,7 +101,7 @@ final class ReroutedDuplicateLookup {
     }
 
     private RowMask askOthers(BatchHeader lent, Connection to) {
-        List<Connection> others = living.stream().filter(owner -> !owner.equals(to)).toList();
+        List<Connection> others = owners.stream().filter(owner -> !owner.equals(to)).toList();
         if (others.isEmpty()) {
             return RowMask.NONE;
         }
@@ -113,18 +114,22 @@ final class ReroutedDuplicateLookup {
         for (Connection owner : others) {
             if (overdue.getOrDefault(owner, DuplicateLookup.NO_ANSWER).isDone()) {
                 lookups.add(new Lookup(owner, owner.recognise(header)));
-            } else {
-                metrics.questions.labelValues("unanswered").inc();
             }
         }
         RowMask elsewhere = RowMask.NONE;
+        int answers = 0;
         for (Lookup lookup : lookups) {
             Optional<RowMask> answer = DuplicateLookup.await(lookup.answer(), deadlineNanos - clocks.monotonicNanos());
             if (!lookup.answer().isDone()) {
                 overdue.put(lookup.owner(), lookup.answer());
             }
-            metrics.questions.labelValues(answer.isPresent() ? "answered" : "unanswered").inc();
+            answers += answer.isPresent() ? 1 : 0;
             elsewhere = elsewhere.union(answer.orElse(RowMask.NONE));
+        }
+        metrics.questions.labelValues("answered").inc(answers);
+        if (answers < others.size()) {
+            metrics.questions.labelValues("unanswered").inc(others.size() - answers);
+            metrics.possibleDuplicates.labelValues("retry_not_checked").inc(header.rows() - elsewhere.count());
         }
         metrics.rowsFoundElsewhere.inc(elsewhere.count());
         return elsewhere;
@@ -165,9 +170,13 @@ final class ReroutedDuplicateLookup {
             untilNanos.set(slot(tenant), clocks.monotonicNanos() + RETRY_WINDOW.toNanos());
         }
 
+        /// Whether gossip has heard the member so lately that its rows may still be retried.
+        boolean isRecent(SeenMember seen) {
+            return seen.alive() || clocks.wallNanos() - seen.heardNanos() < RETRY_WINDOW.toNanos();
+        }
+
         void follow(ClusterView view) {
-            gossipedSlots = view.members().stream()
-                    .filter(seen -> seen.alive() || clocks.wallNanos() - seen.heardNanos() < RETRY_WINDOW.toNanos())
+            gossipedSlots = view.members().stream().filter(this::isRecent)
                     .mapToLong(seen -> seen.member().health().reroutedTenants()).reduce(0, (all, its) -> all | its);
         }
 

@@ -169,7 +169,7 @@ public final class StandaloneMemberRoutes implements Stepper {
     private static Member with(Member member, Map<String, String> ports, MemberState state) {
         return new Member(
                 member.node(), member.epoch(), member.roles(), ports, state, member.capacity(), member.waiting(),
-                member.plan(), member.protocol(), member.program());
+                member.plan(), member.protocol(), member.program(), member.health());
     }
 
     private Connection open(HostPort address, NodeId node) {

@@ -69,7 +69,8 @@ record GatewayIngestNodes(
         HostPort address =
                 HostPort.parse(Objects.requireNonNull(wiring.ports().addresses().get(RoutingPlanner.PORT_NAME)));
         StandaloneMemberRoutes routes = new StandaloneMemberRoutes(
-                new StandaloneMemberRoutes.Own(own.node(), address, new LocalIngestConnection(own),
+                new StandaloneMemberRoutes.Own(own.node(), address,
+                        new LocalIngestConnection(own, wiring.telemetry().metrics()),
                         own.fencing()::hasEnded),
                 connections, cluster.get(), wiring.clocks(), wiring.telemetry());
         connections.follow(routes, routes.updater().claimer());

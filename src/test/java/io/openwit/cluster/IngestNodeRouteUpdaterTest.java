@@ -21,6 +21,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.ClusterIngestNode;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -203,6 +204,26 @@ class IngestNodeRouteUpdaterTest {
         assertThat(connection("n1").abandoned).isEqualTo(1);
         assertThat(routes.current().nodes().getFirst().node().consume(TestBatches.of("a")))
                 .isInstanceOf(Outcome.Unavailable.class);
+    }
+
+    @Test
+    void gatewayIsCutOffIfOnlyADrainingNodeAnswers() {
+        see(leader(new NodeId("n2")), ingest("n1"), ingest("n2"));
+
+        standStill("n1");
+        pass(6);
+
+        assertThat(routes.silence()).isGreaterThanOrEqualTo(Duration.ofSeconds(5));
+    }
+
+    @Test
+    void rowsAreCountedIfALostNodeCannotSayWhetherTheyAreRetries() {
+        see(ingest("n1"), justLost("n2"));
+        connection("n2").answer = CompletableFuture.completedFuture(Optional.empty());
+
+        routes.current().nodes().getFirst().node().consume(TestBatches.of("a", "b"));
+
+        assertThat(telemetry.metrics().possibleDuplicates.labelValues("retry_not_checked").get()).isEqualTo(2);
     }
 
     @Test

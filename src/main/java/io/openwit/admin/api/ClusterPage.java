@@ -83,6 +83,7 @@ public record ClusterPage(
     private Optional<List<String>> table(ClusterView seen, IngestRoutingExclusions exclusions, Set<NodeId> failing) {
         Map<NodeId, RoutingPlanner.Fitness> usable = RoutingPlanner.fitness(seen, exclusions, Set.of());
         usable.keySet().removeIf(outOfReach.or(failing::contains));
+        usable.values().removeIf(RoutingPlanner.Fitness.DRAINING::equals);
         return RoutingPlanner.table(usable).map(RoutingTable::nodes);
     }
 

@@ -23,7 +23,8 @@ public final class InitialMetricSeries {
         String tenant = TenantId.DEFAULT.value();
         ofTenant(metrics, tenant);
         metrics.rowsInFlight.initLabelValues(tenant);
-        List.of("answer_lost", "node_not_asked").forEach(metrics.possibleDuplicates::initLabelValues);
+        List.of("answer_lost", "node_not_asked", "retry_not_checked")
+                .forEach(metrics.possibleDuplicates::initLabelValues);
         metrics.tenantBytesReceived.initLabelValues(tenant);
         QUOTAS.forEach(quota -> metrics.quotaRefused.initLabelValues(tenant, quota));
         for (String source : SOURCES) {

@@ -431,8 +431,9 @@ public final class Metrics {
     public final Counter possibleDuplicates = counter(
             "openwit_possible_duplicates_total", "rows",
             "Rows for which this gateway could not rule out a second copy, by reason",
-            new Label("reason", "`node_not_asked` (rows from Kafka that a silent ingest node may have), or"
-                    + " `answer_lost` (other rows that an ingest node may have stored without answering)"));
+            new Label("reason", "`node_not_asked` (rows from Kafka that a silent ingest node may have),"
+                    + " `answer_lost` (other rows that an ingest node may have stored without answering), or"
+                    + " `retry_not_checked` (all rows for which a node was asked in vain; only retries can double)"));
     public final Gauge routedNodes = gauge(
             "openwit_routed_nodes", "nodes",
             "Ingest nodes to which this gateway sends new rows");

@@ -85,7 +85,7 @@ final class IsolatedNodeWatch {
         return rejection.get()
                 .map(words -> "; " + words)
                 .orElse(isAnySilent
-                        ? "; a seed that does not respond is down, has another secret,"
+                        ? "; a seed that does not respond is down or overloaded, has another secret,"
                                 + " or UDP does not pass between it and " + address
                         : "");
     }

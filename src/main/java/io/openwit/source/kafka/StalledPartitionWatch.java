@@ -231,7 +231,7 @@ final class StalledPartitionWatch {
         return reader.status(OptionalLong.empty()).pause()
                 .map(pause -> "paused: " + pause.why())
                 .orElse(reader.heldBytes() > 0
-                        ? "records wait for the WAL"
+                        ? "records wait for the WAL, or for the answer of an ingest node"
                         : "no records come from the leader (" + leader.orElse("none") + "); a transaction may be open");
     }
 

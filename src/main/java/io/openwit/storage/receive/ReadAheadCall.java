@@ -7,6 +7,7 @@ import io.grpc.Status;
 import io.openwit.wire.flight.FlightMessage;
 import io.openwit.wire.flight.StoragePutMessage;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -17,7 +18,7 @@ import java.util.logging.Logger;
 /// the listener's thread would cost two changes of thread. So this class reads ahead by bytes.
 final class ReadAheadCall extends SimpleForwardingServerCall<StoragePutMessage, byte[]> {
     /// No message is read while those that the listener has not finished have this size.
-    private static final long MAX_AHEAD_BYTES = 256 << 10;
+    static final long MAX_AHEAD_BYTES = 256 << 10;
 
     private static final Logger LOG = Logger.getLogger(ReadAheadCall.class.getName());
 
@@ -55,12 +56,14 @@ final class ReadAheadCall extends SimpleForwardingServerCall<StoragePutMessage, 
     }
 
     /// The listener for gRPC.
-    Listener<StoragePutMessage> passingTo(IncomingFlightStream stream) {
+    ///
+    /// @param close ends the stream after an internal error
+    Listener<StoragePutMessage> passingTo(Listener<StoragePutMessage> stream, Consumer<Status> close) {
         return new Listener<>() {
             @Override
             public void onMessage(StoragePutMessage message) {
                 long bytes = ((FlightMessage) message).wireBytes();
-                run(stream, () -> {
+                run(close, () -> {
                     stream.onMessage(message);
                     addAhead(-bytes);
                 });
@@ -69,33 +72,33 @@ final class ReadAheadCall extends SimpleForwardingServerCall<StoragePutMessage, 
 
             @Override
             public void onReady() {
-                run(stream, stream::onReady);
+                run(close, stream::onReady);
             }
 
             @Override
             public void onHalfClose() {
-                run(stream, stream::onHalfClose);
+                run(close, stream::onHalfClose);
             }
 
             @Override
             public void onCancel() {
-                run(stream, stream::onCancel);
+                run(close, stream::onCancel);
             }
 
             @Override
             public void onComplete() {
-                run(stream, stream::onComplete);
+                run(close, stream::onComplete);
             }
         };
     }
 
-    private void run(IncomingFlightStream stream, Runnable event) {
+    private void run(Consumer<Status> close, Runnable event) {
         inOrder.execute(() -> {
             try {
                 event.run();
             } catch (RuntimeException | Error e) {
                 LOG.log(Level.SEVERE, "stream of batches ended by an internal error", e);
-                stream.close(Status.UNKNOWN);
+                close.accept(Status.UNKNOWN);
             }
         });
     }

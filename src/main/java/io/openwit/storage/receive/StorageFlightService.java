@@ -94,7 +94,7 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
         return definition(staged, (network, headers) -> {
             ReadAheadCall call = new ReadAheadCall(network, virtualThreads);
             ServerCall.Listener<StoragePutMessage> listener = startCall(call, headers);
-            return listener instanceof IncomingFlightStream stream ? call.passingTo(stream) : listener;
+            return listener instanceof IncomingFlightStream stream ? call.passingTo(stream, stream::close) : listener;
         });
     }
 

@@ -3,6 +3,7 @@ package io.openwit.simulation.cluster;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
@@ -42,6 +43,8 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
 
     /// One for each call in flight; it ends the call without an answer.
     private final List<Runnable> inFlight = new ArrayList<>();
+
+    private final List<CompletableFuture<Outcome>> appends = new ArrayList<>();
 
     /// The last answer that has taken too long. A stream answers in order, so no later one comes before it.
     private Future<?> overdue = CompletableFuture.completedFuture(true);
@@ -122,9 +125,13 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
                 endStream();
             }
         });
+        appends.add(answer);
         Outcome outcome = gateway.turns().await(answer, NO_ANSWER);
+        appends.remove(answer);
         switch (outcome) {
             case Outcome.Accepted _,Outcome.Rejected _ -> health.answered();
+            case Outcome.Throttled refusal when refusal.equals(DuplicateLookup.PARTLY_KNOWN) ->
+                around.history().count("batch refused for its duplicates");
             case Outcome.Throttled _ -> {
                 all.failed(batch);
                 around.history().count(History.BATCH_REFUSED);
@@ -222,6 +229,8 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
         if (!isDirect()) {
             health.hangs();
             endStream();
+        } else {
+            appends.forEach(answer -> answer.complete(NO_ANSWER));
         }
     }
 

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /// The links of one gateway to the ingest nodes. It also notes for the [History] what this gateway could know when it
 /// sent a batch. It takes that from the links and from gossip, never from the gateway or its routes.
@@ -38,6 +39,7 @@ final class BulkLinks implements IngestNodeRouteUpdater.Connector {
     private final Map<TenantId, Long> lastFailure = new HashMap<>();
     private Map<NodeId, Fitness> fitness = Map.of();
     private long lastChange;
+    private Map<NodeId, Long> heardNanos = Map.of();
 
     BulkLinks(NodeId name, SimulatedProcess process, Supplier<ClusterView> view, Surroundings around) {
         this.name = name;
@@ -59,6 +61,8 @@ final class BulkLinks implements IngestNodeRouteUpdater.Connector {
     void tick() {
         links.values().forEach(BulkLink::connect);
         ClusterView seen = view.get();
+        heardNanos = seen.members().stream().collect(Collectors.toMap(
+                its -> its.member().node(), its -> its.heardNanos() - SimulatedProcess.FIRST_WALL_NANOS));
         outOfReach.forEach(this::missed);
         outOfReach = outOfReach(seen);
         Set<NodeId> failing = new TreeSet<>(links.keySet());
@@ -105,6 +109,6 @@ final class BulkLinks implements IngestNodeRouteUpdater.Connector {
             }
         });
         long disturbed = Math.max(lastChange, lastFailure.getOrDefault(batch.header().tenant(), 0L));
-        return new Sending(origin, Row.of(batch), to, begun, missed, timeline.now() - disturbed);
+        return new Sending(origin, Row.of(batch), name, to, begun, missed, timeline.now() - disturbed, heardNanos);
     }
 }

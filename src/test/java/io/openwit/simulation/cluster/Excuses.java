@@ -17,6 +17,9 @@ final class Excuses {
     /// How long a gateway remembers a request without an answer, and a change of the ingest nodes.
     private static final long RETRY_WINDOW_NANOS = Duration.ofMinutes(5).toNanos();
 
+    /// A gateway notices a change at its next tick, and gossips it at the one after.
+    private static final long ANNOUNCE_NANOS = Duration.ofMillis(500).toNanos();
+
     private Excuses() {}
 
     /// The number of retries that [Twice#NO_IDENTITY] excuses. Each attempt that its gateway knows to have failed
@@ -98,7 +101,8 @@ final class Excuses {
         }
         Sending original = first.sending();
         boolean isDetour = original.calmNanos() < RETRY_WINDOW_NANOS || original.outOfReach().contains(second.node());
-        boolean isOnItsWay = retry.begunNanos() - first.nanos() < Machine.LONGEST_LAG.plusMillis(500).toNanos();
+        boolean isOnItsWay =
+                retry.heardNanos().getOrDefault(original.from(), 0L) < original.begunNanos() + ANNOUNCE_NANOS;
         return isDetour && isOnItsWay ? Optional.of(Twice.OVERLAP) : Optional.empty();
     }
 }
