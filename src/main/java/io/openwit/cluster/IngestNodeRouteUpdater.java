@@ -217,7 +217,8 @@ public final class IngestNodeRouteUpdater implements Stepper {
     /// Gossip also loses nodes that are only slow, so the probe alone decides at first.
     private SeenMember keepWhileItAnswers(SeenMember seen) {
         Link link = links.get(seen.member().node());
-        boolean isKept = !seen.alive() && link != null && link.alive() && !link.route().failing().getAsBoolean()
+        boolean isKept = !seen.alive() && link != null && link.connection().isConnected()
+                && !link.route().failing().getAsBoolean()
                 && clocks.wallNanos() - seen.heardNanos() < MAX_UNHEARD.toNanos();
         return isKept ? new SeenMember(seen.member(), true, seen.heardNanos()) : seen;
     }

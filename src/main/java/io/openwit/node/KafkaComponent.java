@@ -74,10 +74,11 @@ public final class KafkaComponent {
     private synchronized void update() {
         boolean reads = !drains && !isCutOff && !isStopped;
         Reader open = reader;
-        if (!reads && open != null) {
+        if (open != null && (!reads || open.source.needsReplacement())) {
             reader = null;
             leave(open);
-        } else if (reads && open == null) {
+        }
+        if (reads && reader == null) {
             try {
                 reader = join();
             } catch (CommandException e) {

@@ -194,6 +194,19 @@ class IngestNodeRouteUpdaterTest {
     }
 
     @Test
+    void nodeThatAnswersAgainGetsRowsBeforeGossipHearsIt() {
+        see(ingest("n1"), ingest("n2"));
+        standStill("n1");
+        pass(4);
+        see(justLost("n1"), ingest("n2"));
+
+        goOn("n1");
+        pass(1);
+
+        assertThat(routed()).containsExactly("n1", "n2");
+    }
+
+    @Test
     void clientsGetAnAnswerBeforeTheirTimeoutIfAllNodesStandStill() {
         see(ingest("n1"), ingest("n2"));
         standStill("n1");

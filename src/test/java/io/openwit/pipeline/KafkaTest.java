@@ -27,8 +27,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.FencedInstanceIdException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -138,6 +142,43 @@ class KafkaTest {
                         .isEqualTo(Map.of("cart", 1, "pay", 1, "edge", 1, "own", 1, "shop", ROWS)));
                 assertThat(node.admin("/api/sources/kafka")).doesNotContain("__consumer_offsets");
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aNodeWhoseOwnInstanceIdIsFencedReadsOn(int client, @TempDir Path directory) throws Exception {
+        try (KafkaBroker broker = KafkaBroker.shared()) {
+            broker.create(TOPIC, 1);
+            broker.send(TOPIC, 0, List.of(withoutExactTimes(0)));
+            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+            settings.putAll(kafka(broker, client));
+            settings.remove("ingestion.kafka.properties.group.instance.id");
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                await().atMost(LIMIT).until(() -> hasCommittedTopicId(broker));
+
+                fenceTheOnlyMember(broker);
+                await().atMost(LIMIT).until(() -> node.metric("openwit_kafka_rebalances_total") > 1);
+                broker.send(TOPIC, 0, List.of(withoutExactTimes(ROWS)));
+
+                await().atMost(LIMIT).until(() -> broker.isReadBy(group));
+                assertStoredOnce(Sql.of(node), 2, "before and after");
+                await().atMost(LIMIT).until(() -> !node.admin("/health/ready").contains("kafka-unreachable"));
+            }
+        }
+    }
+
+    private void fenceTheOnlyMember(KafkaBroker broker) throws Exception {
+        String id = broker.admin().describeConsumerGroups(List.of(group)).all().get().get(group).members().iterator()
+                .next().groupInstanceId().orElseThrow();
+        Map<String, Object> properties = Map.of("bootstrap.servers", broker.address(), "group.id", group,
+                "group.instance.id", id, "enable.auto.commit", "false",
+                "partition.assignment.strategy", CooperativeStickyAssignor.class.getName());
+        try (var twin = new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            twin.subscribe(List.of(TOPIC));
+            await().atMost(LIMIT).until(() -> twin.poll(Duration.ZERO) != null && !twin.assignment().isEmpty());
+        } catch (FencedInstanceIdException _) {
+            // The node has taken its place back already.
         }
     }
 

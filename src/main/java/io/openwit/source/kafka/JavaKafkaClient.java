@@ -201,7 +201,7 @@ final class JavaKafkaClient implements KafkaClient {
                 }
             }
         } catch (FencedInstanceIdException e) {
-            end = KafkaFailure.fenced(words(e));
+            end = KafkaFailure.fenced(words(e), properties);
             // The client would go on reading partitions that belong to another member.
             to.onPartitionsRevoked(consumer.assignment().stream().map(JavaKafkaClient::own).toList(), true);
             throw end;

@@ -1,15 +1,17 @@
 package io.openwit.source.kafka;
 
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Kafka failed or refused a request. The message is one line for the operator.
 public final class KafkaFailure extends Exception {
     private static final long serialVersionUID = 1;
 
-    /// The causes of a failed commit on which the source acts.
+    /// The causes on which the source acts.
     enum Kind {
         TOO_LONG,
         REBALANCE,
+        FENCED_BY_ITSELF,
         OTHER
     }
 
@@ -39,9 +41,19 @@ public final class KafkaFailure extends Exception {
         return kind == Kind.REBALANCE;
     }
 
+    boolean needsNewClient() {
+        return kind == Kind.FENCED_BY_ITSELF;
+    }
+
     /// Another member has taken this one's place in the group. If this node joined again, the two would take it from
     /// each other for ever, so the operator has to decide.
-    static KafkaFailure fenced(String why) {
+    ///
+    /// No other process has an id that the node has chosen. Instead, librdkafka fences itself if its session ends just
+    /// before the broker's does.
+    static KafkaFailure fenced(String why, Map<?, ?> properties) {
+        if (KafkaClientOpener.hasOwnInstanceId(properties)) {
+            return new KafkaFailure(why + ": this node joins its group again", null, Kind.FENCED_BY_ITSELF);
+        }
         return new KafkaFailure(why + ": this node reads nothing from Kafka until it is restarted");
     }
 }

@@ -90,6 +90,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     private long nextStatusNanos;
     private volatile KafkaStatus status;
+    private volatile boolean needsReplacement;
 
     /// @param topics the first rule that matches a topic applies to it
     /// @param client already subscribed; closed with this source
@@ -129,6 +130,11 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         return status;
     }
 
+    /// Whether only a new source can read on. Any thread may call this.
+    public boolean needsReplacement() {
+        return needsReplacement;
+    }
+
     @Override
     public boolean step() {
         throwIfBroken();
@@ -148,6 +154,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             brokers.check(now);
         } catch (KafkaFailure e) {
             brokers.failed(e, now);
+            needsReplacement = e.needsNewClient();
             return false;
         } finally {
             showStatus(now);

@@ -285,7 +285,7 @@ final class LibrdkafkaClient implements KafkaClient {
         } else if (error == Librdkafka.GROUP_AUTHORIZATION_FAILED) {
             refusal = errorText(error);
         } else if (error == Librdkafka.FATAL) {
-            end = KafkaFailure.fenced(message.errorText());
+            end = KafkaFailure.fenced(message.errorText(), properties);
             // The library has given up its partitions without a rebalance.
             to.onPartitionsRevoked(List.copyOf(assigned), true);
             assigned.clear();
