@@ -232,7 +232,7 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    private static void command(RunningNode node, String what) throws IOException, InterruptedException {
+    static void command(RunningNode node, String what) throws IOException, InterruptedException {
         URI uri = node.url("admin", "/api/cluster/" + what);
         var answer = Otlp.HTTP.send(
                 HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.noBody()).build(),

@@ -76,9 +76,13 @@ final class ProcessFaults {
         Files.createFile(directoryOf(node).resolve(fault.name()));
     }
 
+    void end(String node, Fault fault) throws IOException {
+        Files.deleteIfExists(directoryOf(node).resolve(fault.name()));
+    }
+
     void endAll(String node) throws IOException {
         for (Fault fault : Fault.values()) {
-            Files.deleteIfExists(directoryOf(node).resolve(fault.name()));
+            end(node, fault);
         }
     }
 
