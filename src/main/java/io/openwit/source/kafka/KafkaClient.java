@@ -81,8 +81,8 @@ public interface KafkaClient extends AutoCloseable {
     /// @throws KafkaFailure the leader of a partition gives no answer
     Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) throws KafkaFailure;
 
-    /// Whether a partition can be read again after [Receiver#onFetchError]. The caller asks some seconds after [#resume],
-    /// as a client may report a trouble only once.
+    /// Whether a partition can be read again after [Receiver#onFetchError]. The caller asks some seconds after
+    /// [#resume], as a client may report a trouble only once.
     boolean readsAgain(KafkaPartition partition);
 
     /// The partition's end as the last fetch gave it, however long ago. Does not wait. With `read_committed`, Apache's

@@ -81,8 +81,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     private long collectingSinceNanos;
 
-    /// An invariant that broke in a rebalance. The next step throws it, because [#onPartitionsRevoked] runs inside the client,
-    /// and an error cannot pass through librdkafka's native code.
+    /// An invariant that broke in a rebalance. The next step throws it, because [#onPartitionsRevoked] runs inside
+    /// the client, and an error cannot pass through librdkafka's native code.
     private Invariant.@Nullable Broken broken;
 
     /// Whether partitions were assigned or revoked during this poll.
