@@ -62,13 +62,13 @@ class TroubledClient implements KafkaClient {
     @Override
     public void poll(Duration limit, Receiver to) throws KafkaFailure {
         inner.poll(limit, proxy(Receiver.class, to, (method, arguments) -> {
-            if (method.equals("revoked")) {
+            if (method.equals("onPartitionsRevoked")) {
                 revoking();
             }
-            if (method.equals("reached")) {
+            if (method.equals("onOffsetReached")) {
                 reachedEnd();
             }
-            if (method.equals("record") && arguments[0] instanceof KafkaRecord record) {
+            if (method.equals("onRecord") && arguments[0] instanceof KafkaRecord record) {
                 arguments[0] = proxy(KafkaRecord.class, record, (asked, _) -> {
                     if (asked.equals("value")) {
                         reading(record);
