@@ -93,6 +93,8 @@ final class DemoCommand extends Subcommand {
         Logger.getLogger("io.openwit").setLevel(LOG.isLoggable(Level.FINE) ? Level.FINE : Level.WARNING);
         Path directory = Files.createTempDirectory("openwit-demo-");
         try (StopSignalInterrupter signal = StopSignalInterrupter.listen(STOP_LIMIT)) {
+            // The cluster's demo must not report success before it has counted the rows.
+            signal.exitWith(cluster ? ExitCode.FAILED : ExitCode.DONE);
             try (KafkaBrokerProcess broker = kafka || cluster ? startBroker(directory.resolve("broker")) : null) {
                 return cluster && broker != null
                         ? runCluster(directory, broker, signal)
@@ -117,6 +119,7 @@ final class DemoCommand extends Subcommand {
                 if (!demo.run(Duration.ofSeconds(seconds))) {
                     return ExitCode.FAILED;
                 }
+                signal.exitWith(ExitCode.DONE);
                 if (serve) {
                     demo.printProcesses();
                     say("\nthe cluster keeps running with light traffic; Ctrl-C ends it");

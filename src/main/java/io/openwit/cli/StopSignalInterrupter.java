@@ -9,7 +9,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// Interrupts the thread that created it, once, when the process is asked to end (SIGTERM, Ctrl-C). The thread then
-/// cleans up and closes this signal, and the process ends with exit code 0.
+/// cleans up and closes this signal, and the process ends with exit code 0, or that of [#exitWith].
 ///
 /// Design note: after SIGTERM the JVM ends with exit code 143 as soon as its shutdown hooks have run. So the hook waits
 /// for the cleanup, and then ends the process itself.
@@ -21,6 +21,7 @@ final class StopSignalInterrupter implements AutoCloseable {
     private final CountDownLatch given = new CountDownLatch(1);
     private final CountDownLatch cleaned = new CountDownLatch(1);
     private boolean cleaning;
+    private volatile int exitCode = ExitCode.DONE;
 
     private StopSignalInterrupter(Duration limit) {
         this.limit = limit;
@@ -56,7 +57,12 @@ final class StopSignalInterrupter implements AutoCloseable {
         }
         System.out.flush();
         System.err.flush();
-        Runtime.getRuntime().halt(inTime ? ExitCode.DONE : ExitCode.FAILED);
+        Runtime.getRuntime().halt(inTime ? exitCode : ExitCode.FAILED);
+    }
+
+    /// Sets the exit code for a stop that the signal causes.
+    void exitWith(int code) {
+        exitCode = code;
     }
 
     /// Whether the process has been asked to end.

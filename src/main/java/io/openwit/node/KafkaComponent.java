@@ -46,7 +46,7 @@ public final class KafkaComponent {
     /// Guarded by `this`.
     private boolean isStopped;
     private boolean drains;
-    private volatile boolean isCutOff;
+    private boolean isCutOff;
 
     private record Reader(KafkaSource source, StepperThreads.Group thread) {}
 
@@ -124,6 +124,9 @@ public final class KafkaComponent {
     /// Settles the records in flight and leaves the group. If the client does not end in time, the node ends without
     /// it, and the group notices that after a while.
     private void leave(Reader open) {
+        if (isCutOff) {
+            open.source.abandonRecordsInFlight();
+        }
         // A broker that is away must leave time for the other sources and for the followers of the WAL.
         Duration limit = wiring.stopTimeout().dividedBy(2);
         if (!open.thread.stop(limit)) {
@@ -146,7 +149,7 @@ public final class KafkaComponent {
     /// A node that only drains would go on after a broken invariant in the last commit.
     private void close(KafkaSource source) {
         try {
-            source.close(!isCutOff);
+            source.close();
         } catch (Invariant.Broken e) {
             LOG.log(Level.SEVERE, "the last Kafka commit failed its check", e);
             wiring.fatal().accept(e.getMessage() + "; start the node again, and report this");

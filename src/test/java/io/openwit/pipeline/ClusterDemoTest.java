@@ -50,6 +50,20 @@ class ClusterDemoTest {
         assertThat(directory.resolve("demo.err")).content().contains("--cluster cannot be combined");
     }
 
+    @Test
+    void aDemoThatIsStoppedBeforeItsBalanceReportsNoSuccess(@TempDir Path directory) throws Exception {
+        Process demo = DemoTest.launch(directory, "--cluster");
+        try {
+            assertThat(demo.inputReader(UTF_8).readLine()).contains("starting a Kafka broker");
+
+            demo.toHandle().destroy();
+
+            assertThat(demo.waitFor()).isEqualTo(1);
+        } finally {
+            demo.destroyForcibly();
+        }
+    }
+
     /// SIGTERM stands in for Ctrl-C, because a build in the background ignores SIGINT. The JVM treats both alike.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

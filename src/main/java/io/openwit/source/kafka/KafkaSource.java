@@ -368,19 +368,19 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         }
     }
 
+    /// Lets a rebalance and [#close] go on without the records in flight, because no ingest node answers. Thread-safe.
+    public void abandonRecordsInFlight() {
+        runs.abandonAnswers();
+    }
+
     /// Waits for the records in flight, commits them and leaves the group. Call this after the last step, and before
     /// the gateway is closed.
     @Override
     public void close() {
-        close(true);
-    }
-
-    /// @param awaitsAnswers false if no ingest node answers
-    public void close(boolean awaitsAnswers) {
         long end = clocks.monotonicNanos() + END_LIMIT.toNanos();
         partitions.pauseAll(END_LIMIT, "the node is stopping");
         try {
-            runs.awaitAnswers(partitions.all(), awaitsAnswers ? END_LIMIT : Duration.ZERO);
+            runs.awaitAnswers(partitions.all(), END_LIMIT);
             rejectedRecords.keepAll(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
             throwIfBroken();
             commitLast(end);

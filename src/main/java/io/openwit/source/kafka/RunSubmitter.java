@@ -57,6 +57,7 @@ final class RunSubmitter {
     private final Metrics metrics;
     private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
     private final Wakeup answered = new Wakeup();
+    private volatile boolean expectsAnswers = true;
 
     /// The partitions that hold runs, including those that have been revoked or placed anew.
     private final Set<PartitionReadState> holders = new LinkedHashSet<>();
@@ -224,10 +225,17 @@ final class RunSubmitter {
     void awaitAnswers(Collection<PartitionReadState> readers, Duration limit) {
         long end = clocks.monotonicNanos() + limit.toNanos();
         settleAnswers();
-        while (readers.stream().anyMatch(reader -> reader.runs().hasInFlight()) && clocks.monotonicNanos() - end < 0) {
+        while (expectsAnswers && clocks.monotonicNanos() - end < 0
+                && readers.stream().anyMatch(reader -> reader.runs().hasInFlight())) {
             answered.await(end - clocks.monotonicNanos());
             settleAnswers();
         }
+    }
+
+    /// Ends the present and every later [#awaitAnswers]. Thread-safe.
+    void abandonAnswers() {
+        expectsAnswers = false;
+        answered.wake();
     }
 
     void settleAnswers() {

@@ -702,6 +702,40 @@ abstract class KafkaSourceTest {
         assertThat(server.rows()).isEqualTo(2);
     }
 
+    /// The clock stands still, so the wait for the answers has no other end.
+    @Test
+    void aCutOffGatewayDoesNotHoldUpARebalance() throws Exception {
+        properties = Map.of("max.poll.interval.ms", "120000");
+        broker.create(topic, 2);
+        sendToEach(2);
+        CountDownLatch revoking = new CountDownLatch(1);
+        CountDownLatch healed = new CountDownLatch(1);
+        around = inner -> new TroubledClient(inner) {
+            @Override
+            void revoking() {
+                time.stop();
+                revoking.countDown();
+            }
+        };
+        server.node = batch -> {
+            Uninterruptibles.awaitUninterruptibly(healed);
+            return new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+        };
+        Running cutOff = run();
+        await().atMost(LIMIT).until(() -> server.rows() == 2);
+        Thread.ofVirtual().start(() -> {
+            Uninterruptibles.awaitUninterruptibly(revoking);
+            cutOff.source.abandonRecordsInFlight();
+        });
+
+        try (KafkaConsumer<byte[], byte[]> healthy = joinAndStopPolling()) {
+            assertThat(healthy.assignment()).hasSize(1);
+            assertThat(List.of(committed(0), committed(1))).allMatch(offset -> offset <= 0);
+        } finally {
+            healed.countDown();
+        }
+    }
+
     /// Another member holds up the rebalance for longer than the client waits for an answer.
     @Test
     @Tag(EACH_CLIENT)
