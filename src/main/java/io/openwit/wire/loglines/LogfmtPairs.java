@@ -4,10 +4,12 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.shaping.LogfmtLine;
+import io.openwit.wire.redact.LinePart;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.MarkedLine;
 import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,14 @@ final class LogfmtPairs {
                     json);
         }
         json.put('}');
+    }
+
+    static List<LinePart> parts(byte[] text, LogfmtLine line) {
+        return line.pairs().stream().map(pair -> {
+            LinePart value = LinePart.value(Slice.at(pair.value()), Slice.end(pair.value()));
+            return new LinePart(Slice.at(pair.key()), value.to() + (pair.isQuoted() ? 1 : 0),
+                    LabelFieldWriter.string(text, pair.key()), List.of(value));
+        }).toList();
     }
 
     private static void putPair(byte[] text, LogfmtLine.Pair pair, ByteSink json) throws MalformedRequestException {

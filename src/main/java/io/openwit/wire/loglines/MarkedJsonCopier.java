@@ -6,10 +6,13 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.redact.LinePart;
 import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.MarkedLine;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /// Copies a [MarkedLine] that is a valid JSON object, with its replacements. Used for one line.
 final class MarkedJsonCopier {
@@ -18,15 +21,42 @@ final class MarkedJsonCopier {
     private final ByteSink out = new ByteSink(LogBodyFieldParser.MAX_BYTES);
     private final ByteSink content = new ByteSink(LogBodyFieldParser.MAX_BYTES);
 
-    private MarkedJsonCopier(MarkedLine line) {
-        this.line = line;
-        json.open(line.text(), 0, line.text().length);
+    private MarkedJsonCopier(MarkedLine whole) throws MalformedRequestException {
+        json.open(whole.text(), 0, whole.text().length);
+        line = whole.within(readPart().parts());
+        json.open(whole.text(), 0, whole.text().length);
     }
 
     static byte[] copy(MarkedLine line) throws MalformedRequestException {
         MarkedJsonCopier copier = new MarkedJsonCopier(line);
         copier.value(AttributeDropAndHashRules.KEPT, true);
         return Arrays.copyOf(copier.out.array(), copier.out.length());
+    }
+
+    /// Reads the next value with all that it contains.
+    private LinePart readPart() throws MalformedRequestException {
+        int first = json.next();
+        int from = json.position();
+        List<LinePart> parts = new ArrayList<>();
+        if (first == '"') {
+            parts.add(LinePart.value(from + 1, Slice.end(string())));
+        } else if (first == '{' || first == '[') {
+            char closing = first == '{' ? '}' : ']';
+            for (boolean more = json.begins((char) first, closing); more; more = json.continues(closing)) {
+                parts.add(first == '{' ? readField() : readPart());
+            }
+        } else {
+            new JsonToAnyValue(json).skip(content);
+        }
+        return new LinePart(from, json.position(), "", List.copyOf(parts));
+    }
+
+    private LinePart readField() throws MalformedRequestException {
+        int from = Slice.at(string()) - 1;
+        String key = new String(content.array(), 0, content.length(), UTF_8);
+        json.expect(':');
+        LinePart value = readPart();
+        return new LinePart(from, value.to(), key, List.of(value));
     }
 
     /// @param hasAttributes whether the members of an object become attributes

@@ -13,6 +13,7 @@ import io.openwit.wire.encoding.TextScans;
 import io.openwit.wire.otlp.shaping.LogfmtLine;
 import io.openwit.wire.otlp.shaping.SecretGroups;
 import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.redact.LinePart;
 import io.openwit.wire.redact.PatternInput;
 import io.openwit.wire.redact.SensitiveKind;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
@@ -75,10 +76,24 @@ final class PatternGroups {
             }
         }
         groups.sort(Comparator.comparingInt(Group::from).thenComparingInt(group -> -group.end));
+        // Further lines join the message, so a match may have to reach beyond its group.
+        if (marks != null && input.string().stripTrailing().indexOf('\n') < 0) {
+            marked = marks.within(outerGroups());
+        }
         hidden = new SecretGroups(pattern, matched, this::isSecret);
         writeJson(hidden, input.position(input.string().lastIndexOf('\n', matcher.start() - 1) + 1),
                 TextScans.endOfLine(matched, input.position(matcher.end()), matched.length));
         return true;
+    }
+
+    private List<LinePart> outerGroups() {
+        List<LinePart> parts = new ArrayList<>();
+        for (Group group : groups) {
+            if (parts.isEmpty() || parts.getLast().to() <= group.from) {
+                parts.add(LinePart.value(group.from, group.end));
+            }
+        }
+        return parts;
     }
 
     /// Writes [#json] for the pairs of a text.
@@ -89,7 +104,8 @@ final class PatternGroups {
         matched = bytes;
         whole = slice;
         hidden = secrets.in(line, bytes);
-        LogfmtPairs.writeJson(bytes, line, marks, text, json);
+        MarkedLine ofPairs = marks == null ? null : marks.within(LogfmtPairs.parts(bytes, line));
+        LogfmtPairs.writeJson(bytes, line, ofPairs, text, json);
     }
 
     /// Tries the first line on its own unless a match begins in it, because `$` does not match before a stack trace.

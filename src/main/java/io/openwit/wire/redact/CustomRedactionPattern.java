@@ -103,22 +103,4 @@ public record CustomRedactionPattern(String written, Pattern pattern, boolean is
     public CustomRedactionPattern replacedBy(String text) {
         return new CustomRedactionPattern(written, pattern, isCostly, text);
     }
-
-    /// Marks the matches.
-    ///
-    /// @param searched `marked`, or its original
-    void mark(SearchedText searched, SearchedText marked, int kind) {
-        PatternInput input = new PatternInput(searched.bytes, searched.offset, searched.length());
-        CountedChars chars = new CountedChars(input.string());
-        Matcher matcher = pattern.matcher(chars);
-        boolean hasReadTooMuch = false;
-        while (!hasReadTooMuch && matcher.find()) {
-            hasReadTooMuch = chars.hasBeenReadTooOften();
-            int from = searched.origin(input.position(matcher.start()));
-            int to = searched.origin(input.position(hasReadTooMuch ? chars.length() : matcher.end()));
-            if (from < to) {
-                marked.mark(marked.position(from), marked.position(to - 1) + 1, kind);
-            }
-        }
-    }
 }

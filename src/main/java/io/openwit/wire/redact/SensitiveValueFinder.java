@@ -47,12 +47,13 @@ public final class SensitiveValueFinder {
     ///
     /// @param spared hashes that are not marked where they follow a quote
     public @Nullable SearchedText search(SearchedText original, FieldNameRedactionHint hint, Set<String> spared) {
-        return search(original, hint, spared, false);
+        return search(original, hint, spared, false, List.of());
     }
 
     /// @param losesEscapes whether the text is stored without its escapes, so that a match on an escape does not count
-    public @Nullable SearchedText search(
-            SearchedText original, FieldNameRedactionHint hint, Set<String> spared, boolean losesEscapes) {
+    /// @param parts into which the text is cut; empty if it stays whole
+    public @Nullable SearchedText search(SearchedText original, FieldNameRedactionHint hint, Set<String> spared,
+            boolean losesEscapes, List<LinePart> parts) {
         if (hint == FieldNameRedactionHint.EXCEPTED || original.length() == 0) {
             return null;
         }
@@ -67,10 +68,10 @@ public final class SensitiveValueFinder {
             running.accept(labels.get(i));
             boolean hasEscapes = text.length() != original.length();
             if (!hasEscapes || !losesEscapes) {
-                patterns.get(i).mark(original, text, kind);
+                new PatternMarker(patterns.get(i), kind, original, text).mark(parts);
             }
             if (hasEscapes) {
-                patterns.get(i).mark(text, text, kind);
+                new PatternMarker(patterns.get(i), kind, text, text).mark(parts);
             }
             running.accept(null);
         }

@@ -7,9 +7,11 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.redact.FieldNameRedactionHint;
+import io.openwit.wire.redact.LinePart;
 import io.openwit.wire.redact.SearchedText;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import java.util.Arrays;
+import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -30,7 +32,7 @@ public final class MarkedLine {
     /// For each byte, and for the end: 0, or 1 more than the kind of its match.
     private final byte[] kinds;
 
-    private MarkedLine(Redactor redactor, AttributeDropAndHashRules rules, byte[] text, SearchedText found) {
+    private MarkedLine(Redactor redactor, AttributeDropAndHashRules rules, byte[] text, @Nullable SearchedText found) {
         this.redactor = redactor;
         this.rules = rules;
         this.text = text;
@@ -39,9 +41,18 @@ public final class MarkedLine {
 
     /// Searches the body of a log record; null if it has no match.
     public static @Nullable MarkedLine of(Redactor redactor, AttributeDropAndHashRules rules, byte[] bytes, long line) {
-        SearchedText found = redactor.search(bytes, line, rules.of("body").hint(), false);
+        SearchedText found = redactor.search(bytes, line, rules.of("body").hint(), false, List.of());
         return found == null ? null
                 : new MarkedLine(redactor, rules, Arrays.copyOfRange(bytes, Slice.at(line), Slice.end(line)), found);
+    }
+
+    /// The same line, in which a match ends with one of these parts if it is complete there.
+    public MarkedLine within(List<LinePart> parts) {
+        if (!redactor.hasPatterns()) {
+            return this;
+        }
+        return new MarkedLine(redactor, rules, text,
+                redactor.search(text, Slice.of(0, text.length), rules.of("body").hint(), false, parts));
     }
 
     private static byte[] kindsOf(@Nullable SearchedText found, int length) {
@@ -137,7 +148,7 @@ public final class MarkedLine {
     /// Whether a search of the piece alone finds all its marks. Adds what that search finds, because it may miss this
     /// after a replacement.
     private boolean isFoundAlone(long piece, byte[] marks, FieldNameRedactionHint hint) {
-        byte[] alone = kindsOf(redactor.search(text, piece, hint, true), Slice.length(piece));
+        byte[] alone = kindsOf(redactor.search(text, piece, hint, true, List.of()), Slice.length(piece));
         boolean findsAll = true;
         for (int at = 0; at < marks.length; at++) {
             findsAll &= marks[at] == 0 || alone[at] != 0;

@@ -10,6 +10,7 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.redact.CustomRedactionPattern;
 import io.openwit.wire.redact.FieldNameRedactionHint;
 import io.openwit.wire.redact.JsonSyntaxMap;
+import io.openwit.wire.redact.LinePart;
 import io.openwit.wire.redact.SearchedText;
 import io.openwit.wire.redact.SensitiveValueFinder;
 import java.util.Arrays;
@@ -121,9 +122,14 @@ public final class Redactor {
 
     /// As [SensitiveValueFinder#search].
     @Nullable
-    SearchedText search(byte[] bytes, long slice, FieldNameRedactionHint hint, boolean losesEscapes) {
+    SearchedText search(
+            byte[] bytes, long slice, FieldNameRedactionHint hint, boolean losesEscapes, List<LinePart> parts) {
         SearchedText text = new SearchedText(bytes, Slice.at(slice), Math.min(Slice.length(slice), MAX_TEXT_BYTES));
-        return finder == null ? null : finder.search(text, hint, Set.of(), losesEscapes);
+        return finder == null ? null : finder.search(text, hint, Set.of(), losesEscapes, parts);
+    }
+
+    boolean hasPatterns() {
+        return !rules.patterns().isEmpty();
     }
 
     /// Whether a text has letters, and the pattern of a kind has all its words.

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// What `redact` hides in a line without `parse`, it hides with `parse` too.
+/// What `redact` hides in a line without `parse`, it hides with `parse` too, unless the match fits into one field.
 class RedactedLinesTest extends ShapingFixture {
     private static final String CUSTOMER = "redact.patterns.c: 'customer\\W+\\d+'\n";
 
@@ -29,10 +29,10 @@ class RedactedLinesTest extends ShapingFixture {
             "level", "trace_id", "name", "value", "password", "version", "log_processed", "fields", "message");
 
     private static final List<String> PATTERNS = List.of("customer=\\d+", "customer\\W+\\w+", "\"a\":\"[^\"]*\"",
-            "a\\W+\\w+\\W+b\\W+\\w+", "(service|app|host|level|trace_id)\\W+\\w+", "msg.*", "\\d{7}", "^.{30}",
+            "a\\W+\\w+\\W+b\\W+\\w+", "(service|app|host|level|trace_id)\\W+\\w+", "msg.{40}", "\\d{7}", "^.{30}",
             ".{25}$",
             "\\\\\"\\w+", "\\d+\\W+[a-z]", "é\\W*\\w+", "\\\\ud83d.*?\\d{7}", "b\\W+\\d{3}.*?value",
-            "(?s)\\d\\W*\\n.*");
+            "(?s)\\d\\W*\\n.{12}");
 
     private static String shown(Map<String, @Nullable Object> row) {
         return Stream.of("body", "attributes", "resource", "service_name", "severity_text", "trace_id").map(row::get)
@@ -58,6 +58,35 @@ class RedactedLinesTest extends ShapingFixture {
                 .containsExactly(tuple("login", attributes));
         assertThat(source.telemetry.metrics().redactions.collect().getDataPoints()).extracting("value")
                 .containsOnlyOnce(1.0).isSubsetOf(0.0, 1.0);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`',
+            textBlock = """
+                    token=\\S+ | {"url":"/pay?token=a1","level":"error","n":502,"msg":"no pay"} | {n=502, url=/pay?<p>}
+                    token=\\S+ | {"a":"?token=1","b":"/?token=2","level":"error","msg":"no pay"} | {a=?<p>, b=/?<p>}
+                    token=\\S+ | {"a":["?token=","b"],"level":"error","msg":"no pay"}          | {a=["?<p>","b"]}
+                    token=\\S+ | token=1&token=2 level=error msg="no pay"                      | {token=<p>}
+                    Auth: .*   | h="Auth: Basic a" level=error msg="no pay"                    | {h=<p>}
+                    Auth: .*$  | {"h":"é Auth: a","level":"error","msg":"no pay"}              | {h=é <p>}
+                    Auth: .*   | {"log":"{\\"h\\":\\"Auth: a\\",\\"level\\":\\"error\\",\\"msg\\":\\"no pay\\"}\\n"} | {h=<p>}
+                    Auth: .*   | [Auth: a] error no pay                                        | {h=<p>}
+                    \\S+@\\S+  | {"level":"error","to":"ann@example.com","msg":"no pay"}       | {to=<p>}
+                    \\S+@\\S+  | level=error to=ann@example.com msg="no pay"                   | {to=<p>}
+                    pin\\W+\\S+ | {"pin":"1%202","level":"error","msg":"no pay"}               | {pin=<p>}
+                    pin.*      | {"pin":["pin",2],"level":"error","msg":"no pay"}              | {pin=["<p>","<p>"]}
+                    x=\\S+     | {"a":"x=1","n":4111111111111111,"level":"error","msg":"no pay"} | {a=<p>, n=<card>}
+                    B.*?E      | {"a":["B","1","B2E"],"level":"error","msg":"no pay"}          | {a=["<p>","<p>","<p>"]}
+                    `x=\\S+|B.*E` | {"a":["x=1","B","2","E"],"level":"error","msg":"no pay"}    | {a=["<p>","<p>","<p>","<p>"]}
+                    BEGIN.*END | {"a":["BEGIN","1","END"],"level":"error","msg":"no pay"}      | {a=["<p>","<p>","<p>"]}
+                    """)
+    void aMatchThatIsCompleteWithinAFieldEndsThere(String pattern, String line, String attributes) throws Exception {
+        use(Signal.LOGS, "redact: {find: [card], patterns: {p: '" + pattern + "'}}\nparse: ["
+                + (line.startsWith("[") ? "{pattern: '.(?P<h>.*)] (?P<level>\\w+) (?P<msg>.*)'}]" : "{}]"));
+
+        assertThat(stored(withoutService(line)))
+                .extracting(row -> row.get("severity_text") + " " + row.get("body") + " " + row.get("attributes"))
+                .containsExactly("error no pay " + attributes);
     }
 
     @Test

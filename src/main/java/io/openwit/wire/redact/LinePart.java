@@ -1,0 +1,14 @@
+package io.openwit.wire.redact;
+
+import java.util.List;
+
+/// A part into which `parse` cuts a log line: a field with its key, or a value.
+///
+/// @param from in bytes of the line as it was sent, like `to`
+/// @param key empty unless the part is a field
+/// @param parts in the order of the line; they do not overlap
+public record LinePart(int from, int to, String key, List<LinePart> parts) {
+    public static LinePart value(int from, int to) {
+        return new LinePart(from, to, "", List.of());
+    }
+}
