@@ -232,7 +232,7 @@ final class RequestDecoder {
         TenantId tenant = request.caller().tenant();
         RowRules ofTenant = shared.rules().of(tenant, request.signal());
         RowRules applied = request.hasLogLines() ? ofTenant.forLines() : ofTenant;
-        transcoder.rules(applied);
+        transcoder.rules(applied, nanos -> reader.acceptsTime(tenant, nanos));
         reader.prepare(applied, shared.schemas().counters(tenant, request.signal()));
         return applied;
     }

@@ -60,6 +60,13 @@ final class RequestToColumnsReader {
         seen = counters;
     }
 
+    /// Whether a time is within the limits and the tenant's retention.
+    boolean acceptsTime(TenantId tenant, long nanos) {
+        long now = shared.clocks().wallNanos();
+        return shared.clockSuspect().getAsBoolean() || (nanos >= limits.oldestKept(tenant, now)
+                && now - nanos <= limits.maxPastNanos() && nanos - now <= limits.maxFutureNanos());
+    }
+
     /// Reads a request in protobuf.
     ///
     /// @return how well the times of the rows identify the request

@@ -16,6 +16,7 @@ import io.openwit.wire.otlp.json.TextFormatDetector.Content;
 import io.openwit.wire.otlp.write.ArrowToOtlpTranscoder;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.Transcoder;
+import java.util.function.LongPredicate;
 
 /// Converts requests of any encoding to OTLP in protobuf. It holds permits for the result until [#release]. Owned by
 /// one worker.
@@ -27,6 +28,7 @@ final class RequestTranscoder {
     private final ByteSink out;
     private final RequestRowOutcomes result;
     private RowRules rules = RowRules.NONE;
+    private LongPredicate acceptedTimes = _ -> true;
 
     /// @param result receives the lines that cannot be converted
     RequestTranscoder(GatewayDependencies shared, RequestRowOutcomes result) {
@@ -36,9 +38,12 @@ final class RequestTranscoder {
         out = new ByteSink(Math.min(shared.config().maxRequestBytes(), ByteSink.MAX_BYTES), memory);
     }
 
-    void rules(RowRules next) {
+    /// @param times those that the decoder will accept
+    void rules(RowRules next, LongPredicate times) {
         rules = next;
+        acceptedTimes = times;
         lines.rules(next);
+        lines.preferTimes(times);
     }
 
     static void rejectBinary(RequestEncoding encoding, byte[] body, int length) throws MalformedRequestException {
@@ -110,6 +115,7 @@ final class RequestTranscoder {
                 if (!(request.transcoder() instanceof Transcoder foreign)) {
                     throw new MalformedRequestException("the dead letter is not OTLP: post it to its protocol's path");
                 }
+                foreign.preferTimes(acceptedTimes);
                 foreign.toProtobuf(bytes, length, rules, out, result);
             }
         }

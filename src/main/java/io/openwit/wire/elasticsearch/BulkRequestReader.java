@@ -21,6 +21,7 @@ import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /// Reads the pairs of lines in a bulk request: an action, and a document that [JsonLogLineReader] reads. Not
 /// thread-safe.
@@ -63,6 +64,10 @@ final class BulkRequestReader {
         document = new JsonLogLineReader(json, secrets, NdjsonTranscoder.MAX_GROWTH * NdjsonTranscoder.MAX_LINE_BYTES);
         document.moveHostName();
         to = TextFormatDetector.open(body, 0, length) - 1;
+    }
+
+    void preferTimes(LongPredicate accepted) {
+        document.preferTimes(accepted);
     }
 
     /// Makes the whole request the document of this action.

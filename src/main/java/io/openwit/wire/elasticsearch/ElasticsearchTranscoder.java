@@ -13,6 +13,7 @@ import io.openwit.wire.transcode.Transcoder;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Converts an Elasticsearch bulk request, or a single document, to OTLP. Notes for the answer what has become of each
@@ -28,6 +29,7 @@ public final class ElasticsearchTranscoder implements Transcoder {
     private static final int ITEM_BYTES = 100;
 
     private final String index;
+    private LongPredicate acceptedTimes = _ -> true;
     private final @Nullable Action single;
     private final boolean areIdsHashes;
 
@@ -81,6 +83,11 @@ public final class ElasticsearchTranscoder implements Transcoder {
     }
 
     @Override
+    public void preferTimes(LongPredicate accepted) {
+        acceptedTimes = accepted;
+    }
+
+    @Override
     public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestRowOutcomes result)
             throws MalformedRequestException {
         actions.clear();
@@ -88,6 +95,7 @@ public final class ElasticsearchTranscoder implements Transcoder {
         rejected.clear();
         answerBytes = 0;
         BulkRequestReader lines = new BulkRequestReader(body, length, index, rules, result);
+        lines.preferTimes(acceptedTimes);
         if (single != null) {
             lines.takeAllFor(single);
             convert(lines, out);

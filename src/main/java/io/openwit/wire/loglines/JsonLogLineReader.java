@@ -1,5 +1,6 @@
 package io.openwit.wire.loglines;
 
+import com.google.common.collect.Sets;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
@@ -14,8 +15,12 @@ import io.openwit.wire.otlp.shaping.LogBodyParser;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.MarkedLine;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the JSON object of a log line as a log record and its resource. Reused; not thread-safe.
@@ -25,6 +30,12 @@ import org.jspecify.annotations.Nullable;
 /// attribute as a whole, even if a field has taken the value of one of its members. No field takes a value that the
 /// operator's rules drop or hash, so the rules find it as an attribute.
 public final class JsonLogLineReader {
+    /// So many objects of a line are tried as that of a logger.
+    private static final int MAX_OBJECTS = 32;
+
+    /// The fields that only the envelope gives, and not a logger's object that remains an attribute.
+    private static final Set<Field> OF_RESOURCE = Set.copyOf(EnumSet.range(Field.SERVICE, Field.PROGRAM));
+
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
     private final SecretLogMemberFinder secrets;
@@ -50,6 +61,9 @@ public final class JsonLogLineReader {
 
     private long merged;
 
+    /// The members whose value is an object.
+    private final List<ObjectMember> objects = new ArrayList<>();
+
     private boolean mayHaveEvents;
     private boolean hasArray;
     private boolean hasArrayOfObjects;
@@ -60,6 +74,9 @@ public final class JsonLogLineReader {
 
     /// Whether the schema drops the current member. The resource must not get a copy of such a value.
     private boolean isUndeclared;
+
+    /// @param at where the object begins in the text
+    private record ObjectMember(Key key, int at) {}
 
     /// @param json the text to read; its owner opens and closes it
     /// @param maxBytes largest size of a record in protobuf
@@ -76,6 +93,11 @@ public final class JsonLogLineReader {
     /// Leaves `host.name` out of the attributes. The schemas for bulk requests do not declare it.
     public void moveHostName() {
         movesHostName = true;
+    }
+
+    /// Sets the times that the node accepts. If a line has several times, one of these wins.
+    public void preferTimes(LongPredicate accepted) {
+        fields.acceptedTimes = accepted;
     }
 
     /// Reads the next lines as bodies of log records, which have values of their own.
@@ -158,6 +180,7 @@ public final class JsonLogLineReader {
 
     private void object() throws MalformedRequestException {
         merged = 0;
+        objects.clear();
         isOfConnection = false;
         keys.beginLine();
         for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
@@ -187,7 +210,11 @@ public final class JsonLogLineReader {
             return;
         }
         byte[] text = fields.wrappedLine();
-        if (text.length == 0 || !isLine(text, needsLevel)) {
+        if (text.length == 0) {
+            readLoggerObject();
+            return;
+        }
+        if (!isLine(text, needsLevel)) {
             return;
         }
         int body = Field.BODY.ordinal();
@@ -197,6 +224,49 @@ public final class JsonLogLineReader {
         text = marked == null ? text : MarkedJsonCopier.copy(marked);
         json.open(text, 0, text.length);
         readInner();
+    }
+
+    /// Shippers put a logger's object under a key of the user's choice. So a line without a level or a message of its
+    /// own takes them from its first object that has both.
+    private void readLoggerObject() throws MalformedRequestException {
+        if (leftOut[Field.BODY.ordinal()] != 0 || leftOut[Field.SEVERITY.ordinal()] != 0
+                || (hasMessage() && fields.hasLevel())) {
+            return;
+        }
+        for (ObjectMember object : objects) {
+            long written = Slice.of(0, object.key.written.length);
+            Verdict verdict = secrets.of(null, object.key.written, written);
+            boolean isHidden = verdict.isSecret() || secrets.isUndeclared(object.key.written, written);
+            if (!isHidden && hasLevelAndMessage(object.at)) {
+                Set<Field> closed = fields.closed;
+                fields.closed = Sets.union(closed, OF_RESOURCE);
+                fields.giveWay();
+                json.goTo(object.at);
+                try {
+                    members("", verdict);
+                } finally {
+                    fields.closed = closed;
+                }
+                return;
+            }
+        }
+    }
+
+    private boolean hasLevelAndMessage(int object) throws MalformedRequestException {
+        boolean hasLevel = false;
+        boolean hasMessage = false;
+        json.goTo(object);
+        for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
+            name.clear();
+            json.string(name);
+            json.expect(':');
+            if (keys.of("", name.array(), 0, name.length()).name instanceof Name known) {
+                hasLevel |= known.field() == Field.SEVERITY && !known.guarded();
+                hasMessage |= known.field() == Field.BODY && json.next() == '"';
+            }
+            values.skip(name);
+        }
+        return hasLevel && hasMessage;
     }
 
     private boolean isLine(byte[] text, boolean needsLevel) throws LargeRequestException {
@@ -243,6 +313,8 @@ public final class JsonLogLineReader {
         } else {
             if (first == '[') {
                 noteArray(key);
+            } else if (first == '{' && key.written.length > 0 && objects.size() < MAX_OBJECTS) {
+                objects.add(new ObjectMember(key, at));
             }
             KeyValueWriter.open(in, written, attributes);
             values.write(attributes);

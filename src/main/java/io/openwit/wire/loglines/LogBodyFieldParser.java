@@ -47,14 +47,6 @@ public final class LogBodyFieldParser implements LogBodyParser {
     /// So many attributes of a record are compared with those of its body.
     private static final int MAX_COMPARED = 64;
 
-    /// Zones differ by multiples of this, and by at most [#MAX_ZONE_SECONDS].
-    private static final long ZONE_STEP_SECONDS = 15 * 60;
-
-    private static final long MAX_ZONE_SECONDS = 14 * 3_600;
-
-    /// A line that is observed within this time after it was written shows its zone.
-    private static final long MAX_DELAY_SECONDS = 60;
-
     private final JsonTokenizer json = JsonTokenizer.ofLogLines();
     private final SecretLogMemberFinder secrets = new SecretLogMemberFinder(json);
     private final JsonLogLineReader line = new JsonLogLineReader(json, secrets, MAX_BYTES);
@@ -90,6 +82,7 @@ public final class LogBodyFieldParser implements LogBodyParser {
     @Override
     public void open(RowRules rules, long nanos, LongPredicate times) {
         isAccepted = times;
+        line.preferTimes(times);
         secrets.rules(rules);
         groups.rules(rules);
         arrivalNanos = nanos;
@@ -156,16 +149,14 @@ public final class LogBodyFieldParser implements LogBodyParser {
 
     /// Sets [#missingZoneSeconds] if a time is a whole zone away from the observed time, and depends on the zone.
     private void checkZone(ParseRule rule, byte[] bytes, long body, long time) throws MalformedRequestException {
-        long ahead = TimeUnit.NANOSECONDS.toSeconds(time - observedNanos);
-        long offset = Math.floorDiv(ahead + ZONE_STEP_SECONDS / 2, ZONE_STEP_SECONDS) * ZONE_STEP_SECONDS;
-        if (Math.abs(offset) < 3_600 || Math.abs(offset) > MAX_ZONE_SECONDS
-                || Math.abs(ahead - offset) > MAX_DELAY_SECONDS) {
+        int offset = LocalTimeDetector.offsetSeconds(time, observedNanos);
+        if (offset == 0) {
             return;
         }
         checkedZones |= 1L << rule.number();
-        useZone(ZoneOffset.ofTotalSeconds((int) offset));
+        useZone(ZoneOffset.ofTotalSeconds(offset));
         boolean isLocal = read(rule, bytes, body) && foundTime() == time - TimeUnit.SECONDS.toNanos(offset);
-        missingZoneSeconds = isLocal ? (int) offset : 0;
+        missingZoneSeconds = isLocal ? offset : 0;
         useZone(ZoneOffset.UTC);
         read(rule, bytes, body);
     }

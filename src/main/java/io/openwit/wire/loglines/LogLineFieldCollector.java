@@ -21,6 +21,7 @@ import io.openwit.wire.rules.LogSeverities;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.function.LongPredicate;
 import java.util.regex.Pattern;
 
 /// The fields that a log line has besides its attributes. Each field takes the value of the member with the lowest
@@ -30,6 +31,9 @@ final class LogLineFieldCollector {
 
     /// Rank of a field without a value.
     private static final int NO_VALUE = Integer.MAX_VALUE;
+
+    /// Rank of a value of the envelope around a logger's line.
+    private static final int OF_ENVELOPE = NO_VALUE - 1;
 
     private static final byte[] NO_TEXT = {};
     private static final byte[] SERVICE_NAME = "service.name".getBytes(UTF_8);
@@ -54,6 +58,7 @@ final class LogLineFieldCollector {
     Set<Field> closed = EnumSet.noneOf(Field.class);
 
     boolean isLogfmt;
+    LongPredicate acceptedTimes = _ -> true;
 
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
@@ -128,7 +133,8 @@ final class LogLineFieldCollector {
     /// @return whether the field has taken the value
     boolean take(Name name, int at, ByteSink in, long value) throws LargeRequestException {
         int field = name.field().ordinal();
-        boolean isOutranked = name.rank() >= ranks[field] && name.field() != Field.SEVERITY;
+        boolean isOutranked = name.rank() >= ranks[field] && name.field() != Field.SEVERITY
+                && (name.field() != Field.TIME || acceptedTimes.test(time));
         if (isOutranked || (onlyLevel ? !isLevel(name.field()) : closed.contains(name.field()))) {
             return false;
         }
@@ -211,13 +217,13 @@ final class LogLineFieldCollector {
     void giveWay() {
         origin.settle();
         for (int i = 0; i < FIELDS; i++) {
-            ranks[i] = ranks[i] == NO_VALUE ? NO_VALUE : NO_VALUE - 1;
+            ranks[i] = ranks[i] == NO_VALUE ? NO_VALUE : OF_ENVELOPE;
         }
     }
 
     private boolean takeTime(Name name, ByteSink in, long value) throws MalformedRequestException {
         long nanos = json.next() == '"' ? times.ofString(in.array(), textOf(in, value)) : times.read(texts);
-        if (nanos == LogTimeParser.NONE) {
+        if (nanos == LogTimeParser.NONE || (has(Field.TIME) && !replacesTime(name, nanos, in, value))) {
             return false;
         }
         time = nanos;
@@ -225,6 +231,18 @@ final class LogLineFieldCollector {
             level.seeTimeOfPino();
         }
         return true;
+    }
+
+    /// An accepted time wins over one that would be rejected, and an envelope's time over the same in a local zone.
+    private boolean replacesTime(Name name, long nanos, ByteSink in, long value) {
+        boolean isAccepted = acceptedTimes.test(nanos);
+        if (isAccepted != acceptedTimes.test(time)) {
+            return isAccepted;
+        }
+        int rank = ranks[Field.TIME.ordinal()];
+        boolean isLocal = rank == OF_ENVELOPE && LocalTimeDetector.isLocal(nanos, time) && isText(in, value)
+                && times.assumesUtc(in.array(), textOf(in, value));
+        return name.rank() < rank && !isLocal;
     }
 
     private boolean takeLevel(Name name) throws MalformedRequestException {

@@ -149,6 +149,12 @@ final class LogTimeParser {
         return nanos;
     }
 
+    /// Whether a text is read as UTC because neither it nor [#zone] names another zone.
+    boolean assumesUtc(byte[] from, long text) {
+        return local.equals(ZoneOffset.UTC)
+                && findDate(bare(LabelFieldWriter.string(from, text))) instanceof Written date && date.zone.isEmpty();
+    }
+
     private String string(ByteSink scratch) throws MalformedRequestException {
         int from = scratch.length();
         json.string(scratch);

@@ -16,6 +16,7 @@ import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.json.OtlpJsonTranscoder;
 import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.rules.RowRules;
+import java.util.function.LongPredicate;
 
 /// Converts newline-delimited JSON, one object for each line, to an OTLP request of log records. It serves loggers, log
 /// shippers and `curl`, and Kafka topics that applications write to. Reused; not thread-safe.
@@ -74,6 +75,11 @@ public final class NdjsonTranscoder {
     /// Sets the operator's rules for the next texts. No column takes a member that they drop or hash.
     public void rules(RowRules rules) {
         secrets.rules(rules);
+    }
+
+    /// As [JsonLogLineReader#preferTimes].
+    public void preferTimes(LongPredicate accepted) {
+        line.preferTimes(accepted);
     }
 
     /// Converts a text and appends it to `out` as one request.

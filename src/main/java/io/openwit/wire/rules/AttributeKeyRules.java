@@ -24,6 +24,7 @@ public final class AttributeKeyRules {
     private final @Nullable DeclaredAttributeSchema schema;
     private final boolean isPlain;
     private final boolean rejectsConflicts;
+    private final boolean hasOneNumberType;
     private final AttributeDropAndHashRules secrets;
     private final Map<String, AttributeKeyRule> known = new HashMap<>();
 
@@ -35,6 +36,7 @@ public final class AttributeKeyRules {
         schema = ofRows ? source.schema().orElse(null) : null;
         isPlain = schema == null && normalisation.equals(AttributeNormalisation.NONE);
         rejectsConflicts = ofRows && source.schema().isEmpty() && source.rejectConflicts();
+        hasOneNumberType = source.areForLines();
     }
 
     /// Whether all attributes are stored as received.
@@ -51,6 +53,11 @@ public final class AttributeKeyRules {
     /// Whether a row is rejected if a key has another type than it had first.
     public boolean rejectsConflicts() {
         return rejectsConflicts;
+    }
+
+    /// Whether values with these two type letters are no conflict.
+    public boolean areSameType(byte one, byte other) {
+        return one == other || (hasOneNumberType && (one == 'i' || one == 'd') && (other == 'i' || other == 'd'));
     }
 
     /// Whether rows can be rejected for their attributes.

@@ -4,11 +4,12 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.RowRules;
+import java.util.function.LongPredicate;
 
 /// Converts one request of another protocol to OTLP. A port creates it, a worker of the gateway calls it, and the port
 /// may read its counts when the request has an outcome.
 ///
-/// The result depends on the request alone, so that a retry has the same fingerprints at every gateway.
+/// The result depends only on the request and the limits, so that a retry has the same fingerprints at every gateway.
 public interface Transcoder {
     /// Writes the request to the empty sink `out`. A throttled request is converted again.
     ///
@@ -17,6 +18,9 @@ public interface Transcoder {
     /// @param result receives the lines of a text that cannot be converted
     void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestRowOutcomes result)
             throws MalformedRequestException;
+
+    /// Sets the times that the decoder accepts, for a log line that has several.
+    default void preferTimes(LongPredicate accepted) {}
 
     /// Tells which rows of `out` the decoder has rejected.
     ///
