@@ -218,6 +218,7 @@ public final class CrossKeyChecks {
         config.get(TOKENS_FILE).filter(file -> !config.get(AUTHENTICATION) && !Files.exists(file))
                 .ifPresent(file -> warnings.add(config.about(TOKENS_FILE) + ": " + file
                         + " does not exist, so no tenant has a quota"));
+        warnings.addAll(SwitchedOffSectionCheck.warnings(config));
         return warnings;
     }
 

@@ -448,7 +448,9 @@ class ConfigTest {
                 CrossKeyChecks.warnings(read(List.of("security.authentication.tokens_file=none.yaml")), Instant.now()))
                 .containsExactly(
                         "--set: security.authentication.tokens_file: none.yaml does not exist, so no tenant has"
-                                + " a quota");
+                                + " a quota",
+                        "--set: security.authentication.tokens_file is set, but clients need no token, because"
+                                + " security.authentication.enabled is false");
     }
 
     @Test
