@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -106,6 +107,10 @@ public final class RunCommand extends Subcommand {
         SighupHandler.listen(ReloadRequests::add);
         Config config = read(Optional.ofNullable(file));
         JvmTempDirectoryChooser.logMove();
+        if (file == null) {
+            Stream.of("openwit.yaml", "openwit.yml").filter(name -> Files.isRegularFile(Path.of(name)))
+                    .forEach(name -> LOG.info(name + " is not read: start with --config " + name + " to use it"));
+        }
         CrossKeyChecks.warnings(config, Instant.now()).forEach(LOG::warning);
         if (forward != null && !config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest()) {
             LOG.warning("--forward has no effect, because only the roles standalone and ingest have outputs");

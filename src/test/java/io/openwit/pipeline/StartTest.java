@@ -55,6 +55,19 @@ class StartTest {
     }
 
     @Test
+    void aConfigurationInTheWorkingDirectoryIsMentionedButNotRead() throws Exception {
+        Files.writeString(directory.resolve("openwit.yaml"), "nonsense: 1\n");
+        NodeProcess.How how = NodeProcess.How.plain().in(List.of("env", "-C", directory.toString()));
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
+
+        try (NodeProcess node = NodeProcess.launch(how, directory, "storage", settings)) {
+            node.awaitReady();
+
+            assertThat(node.errors()).containsOnlyOnce("openwit.yaml is not read: start with --config openwit.yaml");
+        }
+    }
+
+    @Test
     void aPortInUseIsNamed() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
