@@ -141,7 +141,7 @@ public final class ConfigReader {
         String name = EnvironmentSettings.keyOf(variable);
         Optional<ConfigKey<?>> key = values.find(name);
         if (key.isEmpty()) {
-            String nearest = NameSuggester.of(name, ConfigKeys.names()).orElseThrow();
+            String nearest = NameSuggester.ofKey(name, ConfigKeys.names()).orElseThrow();
             wrong(nearest, variable + ": unknown key " + name + "; the nearest known one is " + nearest + " ("
                     + EnvironmentSettings.variableOf(nearest) + ")");
             return;

@@ -232,6 +232,14 @@ class NormalizeCommandTest {
         return json.toString().replaceAll("\"observedTimeUnixNano\".*", "");
     }
 
+    @ParameterizedTest
+    @CsvSource(quoteCharacter = '`', value = {"bad", "failed", "timeout", "none", "'bad'"})
+    void aTextWithoutDoubleQuotesIsNamedAsTheCause(String value) {
+        normalize("{\"message\":" + value + "}\n");
+
+        assertThat(err.toString()).contains("a text needs double quotes").doesNotContain("a number");
+    }
+
     @Test
     void aMalformedRequestIsRefusedInOneLine() {
         assertThat(normalize("{\"resourceSpans\": 1}")).isEqualTo(ExitCode.FAILED);

@@ -3,14 +3,35 @@ package io.openwit.base.keys;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /// Suggests a known name for one that does not exist.
 public final class NameSuggester {
+    private static final int MAX_TYPO_EDITS = 2;
+
     private NameSuggester() {}
 
     /// The candidate that is most similar to `written`; empty if there are no candidates.
     public static Optional<String> of(String written, Collection<String> candidates) {
         return candidates.stream().min(Comparator.comparingInt(candidate -> difference(written, candidate)));
+    }
+
+    /// As [#of], for dotted keys. A key that is more than a typo away is probably shortened or in the wrong section,
+    /// so the candidates that have its parts come first: `ingestion.auth` means `security.authentication`.
+    public static Optional<String> ofKey(String written, Collection<String> candidates) {
+        Comparator<String> byParts = Comparator.comparingInt(candidate -> -sharedParts(written, candidate));
+        return of(written, candidates).filter(nearest -> difference(written, nearest) <= MAX_TYPO_EDITS)
+                .or(() -> candidates.stream().min(byParts.thenComparingInt(each -> difference(written, each))));
+    }
+
+    /// A score for the parts of `written` that begin a word of `candidate`. A later part counts a little more.
+    private static int sharedParts(String written, String candidate) {
+        String words = "." + candidate.replace('_', '.');
+        String[] parts = written.split("\\.", -1);
+        return IntStream.range(0, parts.length)
+                .filter(i -> words.contains("." + parts[i].replace('_', '.')))
+                .map(i -> parts.length + i)
+                .sum();
     }
 
     private static int difference(String written, String candidate) {

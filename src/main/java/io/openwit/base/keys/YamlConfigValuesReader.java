@@ -68,7 +68,7 @@ public final class YamlConfigValuesReader {
             }
         }
         String shown = withoutValue(name);
-        String nearest = NameSuggester.of(shown, candidates).orElseThrow();
+        String nearest = NameSuggester.ofKey(shown, candidates).orElseThrow();
         wrong(nearest, origin + ": unknown key " + shown + "; the nearest known one is " + nearest);
     }
 

@@ -142,7 +142,7 @@ public final class JsonTokenizer {
 
     private void literal(String word) throws MalformedRequestException {
         if (!takeWord(word)) {
-            throw malformed("expected " + word);
+            throw malformed("expected " + word + "; a text needs double quotes");
         }
     }
 
@@ -430,6 +430,9 @@ public final class JsonTokenizer {
         if (numberEnd < 0) {
             if (nonFinite() != 0) {
                 throw malformed("NaN and infinities must be written as strings");
+            }
+            if (at >= end || "+-.0123456789tfn{[\"".indexOf(bytes[at]) < 0) {
+                throw malformed("expected a value; a text needs double quotes");
             }
             throw malformed("expected a number of at most " + JsonNumberParser.MAX_BYTES + " characters");
         }

@@ -222,6 +222,12 @@ class ConfigTest {
         "grpc.port: 1, ingestion.grpc.port",
         "archive: {retention: {dayz: 3}}, archive.retention.days",
         "security: {authentification: {enabled: true}}, security.authentication",
+        "storage: {retention: {days: 3}}, storage_node",
+        "ingestion: {auth: {enabled: true}}, security.authentication",
+        "ingestion.auth.enabled: true, security.authentication.enabled",
+        "ingestion: {dedup: {max_entries: 9}}, processing.dedup",
+        "ingestion: {dedup: true}, processing.dedup_enabled",
+        "ingestion: {wal: {max_bytes: 9}}, processing.wal",
     })
     void theNearestKeyIsWhatWasMeant(String yaml, String nearest) throws IOException {
         assertThat(mistakes(yaml)).hasSize(1).first().asString().endsWith("is " + nearest);
