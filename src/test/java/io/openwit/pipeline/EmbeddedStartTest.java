@@ -4,9 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.openwit.guards.Effort;
+import java.io.BufferedReader;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +38,35 @@ class EmbeddedStartTest {
         Files.writeString(note, Files.readString(note).replace("epoch=1", "epoch=41"));
 
         assertThat(runWhilePostgresIsHeld("again")).contains("ingest node opened: node=n1 epoch=42 ");
+    }
+
+    @Test
+    void theCommandsOfTheManualListTheNewestBatches() throws Exception {
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+            Otlp.post(node, "logs", Otlp.logs("web", 0, 10));
+            Otlp.post(node, "logs", Otlp.logs("web", 10, 7));
+            node.awaitDone("metastore", LIMIT);
+
+            Ended listed = Ended.openwit(directory, "batch", "--url", node.url("admin", "").toString());
+
+            assertThat(listed.out()).as(listed.errors())
+                    .matches("batch_id .*\nn1-\\S+ +default +logs +7 .*\nn1-\\S+ +default +logs +10 .*\n");
+
+            // The page's arguments of psql are used with JDBC, so that the test needs no psql.
+            String page = Files.readString(Path.of("docs/postgres.md"));
+            int from = page.indexOf("PGPASSWORD=");
+            String script = "psql() { printf '%s\\n' \"jdbc:$1&password=$PGPASSWORD\" \"$3\"; }\n"
+                    + page.substring(from, page.indexOf("```", from));
+            Process shell = new ProcessBuilder("sh", "-c", script).directory(directory.toFile()).start();
+            try (BufferedReader arguments = shell.inputReader();
+                    Connection connection = DriverManager.getConnection(arguments.readLine());
+                    Statement statement = connection.createStatement();
+                    ResultSet newest = statement.executeQuery(arguments.readLine())) {
+                assertThat(newest.next()).isTrue();
+                assertThat(newest.getInt("rows")).isEqualTo(7);
+            }
+        }
     }
 
     @Test
