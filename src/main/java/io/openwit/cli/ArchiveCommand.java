@@ -6,6 +6,7 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.process.BacklogThreads;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
+import io.openwit.cli.terminal.DefaultDataDirectory;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
@@ -138,7 +139,11 @@ final class ArchiveCommand extends CommandGroup {
     }
 
     /// `archive ls DIR`.
-    @Command(name = "ls", description = "Lists days and files with their contents. Reads only the catalogues.")
+    @Command(
+            name = "ls",
+            defaultValueProvider = DefaultDataDirectory.class,
+            footer = DefaultDataDirectory.HELP,
+            description = "Lists days and files with their contents. Reads only the catalogues.")
     static final class List extends Listing {
         @Override
         void print(ArchiveSelection part, PrintWriter out, ProgressBar bar, Consumer<ArchiveDamage> damages)
@@ -157,6 +162,8 @@ final class ArchiveCommand extends CommandGroup {
     /// `archive verify DIR`.
     @Command(
             name = "verify",
+            defaultValueProvider = DefaultDataDirectory.class,
+            footer = DefaultDataDirectory.HELP,
             description = "Reads every byte and opens every batch. Exit code 1 if something is damaged.")
     static final class Verify extends Listing {
         @Override

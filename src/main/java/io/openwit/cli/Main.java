@@ -11,6 +11,7 @@ import io.openwit.base.process.ProcessLog;
 import io.openwit.base.process.Release;
 import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.terminal.ArgumentEncodingCheck;
+import io.openwit.cli.terminal.GroupedCommandList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExecutionException;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -38,6 +40,10 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         versionProvider = Main.Version.class,
         synopsisSubcommandLabel = "COMMAND",
+        commandListHeading = "%nExample:%n"
+                + "  openwit run                # and in a second terminal:%n"
+                + "  openwit import app.log%n"
+                + "  openwit query \"select time, body from logs limit 10\"%n",
         footer = {
             "",
             "Exit codes: 0 done, 1 failed, 2 bad usage or configuration, 3 a disk or an internal check failed.",
@@ -112,6 +118,7 @@ public final class Main implements Runnable {
                 "Prints the shell completion for bash and zsh.",
                 "Load it with: source <(openwit generate-completion)");
         line.addSubcommand(completion);
+        line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, GroupedCommandList::render);
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.setExecutionStrategy(parsed -> {
             ProcessLog.begin(main.verbose ? Level.FINE : Level.INFO);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
@@ -31,6 +32,7 @@ import io.openwit.wire.otlp.json.TextFormatDetector;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -41,13 +43,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/// `normalize --config FILE < otlp.json`.
+/// `normalize --config FILE otlp.json`.
 @Command(
         name = "normalize",
         description = {
             "Shows how the gateway would normalise a request. Nothing is written.",
-            "Reads OTLP in JSON, or log lines in JSON or plain text, from standard input. Prints the rows that would be"
+            "Reads OTLP in JSON, or log lines in JSON or plain text, from a file or a pipe. Prints the rows that would be"
                     + " stored as OTLP JSON, and on standard error what the rules did, what was corrected or rejected,"
                     + " and which outputs the rows would reach."
         })
@@ -62,6 +65,9 @@ final class NormalizeCommand extends Subcommand {
     /// Log lines are JSON if they are empty or begin with a brace, or if any line begins with an object.
     private static final Pattern JSON_LINES = Pattern.compile(
             "\\A[\\sGAP]*+(?:\\{|\\z)|(?md)^[ \\t\\rGAP]*+\\{\\s*+[\"}]".replace("GAP", "\\[\\],\\x00\\uFEFF"));
+
+    @Parameters(paramLabel = "INPUT", arity = "0..1", description = "The file to read. Default: -, standard input.")
+    private Path input = Path.of("-");
 
     @Option(names = "--config", paramLabel = "FILE", description = "The configuration with the rules.")
     private @Nullable Path file;
@@ -88,7 +94,7 @@ final class NormalizeCommand extends Subcommand {
         TenantId owner = checked(() -> new TenantId(tenant));
         Optional<Signal> asked = checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel));
         int maxBytes = Math.toIntExact(GatewayConfigFactory.largestRequest(config));
-        byte[] request = read(System.in, maxBytes, 0);
+        byte[] request = input.toString().equals("-") ? read(System.in, maxBytes, 0) : readFile(maxBytes);
         Optional<Signal> found = isText ? Optional.empty() : signalOf(request);
         Signal kind = asked.or(() -> found).orElse(Signal.LOGS);
         RequestEncoding encoding = kind == Signal.LOGS && found.isEmpty() ? ofLines(request) : RequestEncoding.JSON;
@@ -113,6 +119,14 @@ final class NormalizeCommand extends Subcommand {
             case Outcome.Throttled throttled -> throw CommandException.failed(throttled.detail());
             case Outcome.Unavailable unavailable -> throw CommandException.failed(unavailable.detail());
         };
+    }
+
+    private byte[] readFile(int maxBytes) throws CommandException {
+        try (InputStream in = Files.newInputStream(input)) {
+            return read(in, maxBytes, 0);
+        } catch (IOException e) {
+            throw CommandException.usage("the input cannot be read: " + FailureText.of(e), e);
+        }
     }
 
     /// Reads a request, and undoes the compressions that its first bytes show.

@@ -9,6 +9,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.TerminalEscaper;
+import io.openwit.cli.terminal.DefaultDataDirectory;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.follower.output.WalReplay;
@@ -93,7 +94,10 @@ final class WalCommand extends CommandGroup {
     }
 
     /// `wal ls DIR`.
-    @Command(name = "ls",
+    @Command(
+            name = "ls",
+            defaultValueProvider = DefaultDataDirectory.class,
+            footer = DefaultDataDirectory.HELP,
             description = "Lists segments with their positions and batches, and how far each WAL reader (`follower`)"
                     + " has come.")
     static final class List extends Reading {
@@ -112,7 +116,11 @@ final class WalCommand extends CommandGroup {
     }
 
     /// `wal verify DIR`.
-    @Command(name = "verify", description = "Checks every checksum. Exit code 1 if something is damaged.")
+    @Command(
+            name = "verify",
+            defaultValueProvider = DefaultDataDirectory.class,
+            footer = DefaultDataDirectory.HELP,
+            description = "Checks every checksum. Exit code 1 if something is damaged.")
     static final class Verify extends Reading {
         @Override
         int read(WalVerifier wal) throws CommandException, IOException {
@@ -132,6 +140,8 @@ final class WalCommand extends CommandGroup {
     /// `wal dump DIR`.
     @Command(
             name = "dump",
+            defaultValueProvider = DefaultDataDirectory.class,
+            footer = DefaultDataDirectory.HELP,
             description = {
                 "Prints rows as lines of JSON: batch_id, position, tenant, signal, arrival, row (its number in the"
                         + " batch), duplicate, and otlp: an OTLP/JSON request that has only this row.",

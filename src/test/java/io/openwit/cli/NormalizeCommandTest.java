@@ -219,6 +219,15 @@ class NormalizeCommandTest {
     }
 
     @Test
+    void aFileIsReadInsteadOfStandardInput() throws Exception {
+        Path file = Files.writeString(directory.resolve("app.log"), "from the file\n");
+
+        assertThat(normalize("from the pipe\n", file.toString())).isZero();
+        assertThat(out.toString()).contains("from the file").doesNotContain("from the pipe");
+        assertThat(normalize("", file + ".missing")).isEqualTo(ExitCode.USAGE);
+    }
+
+    @Test
     void theFileOfACollectorIsRecognised() throws Exception {
         Path file = Files.writeString(directory.resolve("otel.yaml"),
                 "receivers:\n  otlp:\nexporters:\n  otlp: ${env:A}\n");

@@ -59,6 +59,32 @@ class MainTest {
     }
 
     @Test
+    void theHelpHasAnExampleAndEachCommandInOneGroup() {
+        assertThat(openwit("--help")).isZero();
+
+        assertThat(out.toString()).containsSubsequence(
+                "Example:", "openwit import app.log", "Get started:", "  demo ", "Operate:", "  backup ", "Exit codes");
+        assertThat(Main.commandLine().getSubcommands().keySet())
+                .allSatisfy(name -> assertThat(out.toString()).containsOnlyOnce("\n  " + name + " "));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"wal ls", "wal verify", "wal dump", "archive ls", "archive verify"})
+    void aCommandThatOnlyReadsTakesTheDefaultDirectoryOfRun(String line) {
+        CommandLine command = Main.commandLine().parseArgs(line.split(" ")).asCommandLineList().getLast();
+
+        String directory = command.getCommandSpec().positionalParameters().getFirst().getValue();
+        assertThat(directory).isEqualTo("./data");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"wal replay", "archive restore"})
+    void aCommandThatSendsRowsNeedsItsDirectory(String line) {
+        assertThat(openwit(line.split(" "))).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("Missing required", "DIR");
+    }
+
+    @Test
     void theHelpNamesTheShellCompletion() {
         assertThat(openwit("--help")).isZero();
 
