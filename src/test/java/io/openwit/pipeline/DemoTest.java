@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -58,6 +59,15 @@ class DemoTest {
         assertThat(out).doesNotContain("bulk gRPC");
         assertThat(out).containsPattern("an output got [1-9][\\d,]+ of [\\d,]+ spans");
         assertThat(out.contains("kafka: ")).isEqualTo(option.equals("--kafka"));
+        assertThat(sum(out, "(?m)^sent (\\d+) rows: ")).isPositive()
+                .isEqualTo(sum(out, "(?m)^(?:logs|traces|metrics) +(\\d+)(?: +\\d+){5}$"))
+                .isEqualTo(sum(out, "(\\d+) (?:to warm up|in the 3 s|a second time)"));
+        assertThat(out).containsSubsequence("p99", "a new JVM that still compiles");
+    }
+
+    private static long sum(String out, String pattern) {
+        return Pattern.compile(pattern).matcher(out.replace(",", "")).results()
+                .mapToLong(found -> Long.parseLong(found.group(1))).sum();
     }
 
     @Test

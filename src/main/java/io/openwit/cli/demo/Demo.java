@@ -147,6 +147,9 @@ public record Demo(
             List<LoadGeneratorReport> reports = Stream.concat(warmUp.stream(), measured.stream()).toList();
             boolean complete = awaitStored(admin, reports);
             List<Books> books = books(admin, reports);
+            say("\nsent %,d rows: %,d to warm up, %,d in the %d s, and %,d a second time",
+                    books.stream().mapToLong(Books::sent).sum(), total(warmUp).rowsSent(), total(measured).rowsSent(),
+                    traffic.toSeconds(), total(reports).duplicateRows());
             print(books, measured);
             OutputRowCounts spans = OutputRowCounts.of(node.metrics(), output, null);
             say("an output got %,d of %,d spans: all traces with an error, and a tenth of the others",
@@ -174,6 +177,12 @@ public record Demo(
 
     private void say(String form, Object... values) {
         say(String.format(Locale.ROOT, form, values));
+    }
+
+    private static LoadCounts total(List<LoadGeneratorReport> reports) {
+        return reports.stream().flatMap(report -> report.signals().values().stream())
+                .map(SignalReport::counts)
+                .reduce(LoadCounts.NONE, LoadCounts::plus);
     }
 
     /// Whole thousands of rows a second, for all sources together.
@@ -293,7 +302,6 @@ public record Demo(
     private void print(List<Books> books, List<LoadGeneratorReport> reports) {
         String columns = "%-8s %12s %14s %12s %12s %8s %14s";
         String numbers = "%-8s %,12d %,14d %,12d %,12d %,8d %,14d";
-        say("");
         say(columns, "", "sent", "acknowledged", "stored", "duplicates", "lost", "stored twice");
         for (Books book : books) {
             say(numbers, book.signal().label(), book.sent(),
@@ -310,6 +318,8 @@ public record Demo(
                 say("rejected: " + report.firstRefusal());
             }
         }
+        say("these latencies are of a new JVM that still compiles and also runs the clients;"
+                + " docs/performance.md measures warm nodes");
     }
 
     private boolean verdict(List<Books> books, boolean complete) {
