@@ -5,21 +5,28 @@ import os
 import queue
 import sys
 import time
+import uuid
 
 import grpc
 import pyarrow as pa
 
 from openwit.bulk.v1 import bulk_pb2, bulk_pb2_grpc
 
+MAX_ATTEMPTS = 60
+RETRIED = {grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.CANCELLED, grpc.StatusCode.INTERNAL}
+
 
 class Exporter:
     """One stream to the server. Each request gets an answer."""
 
     def __init__(self, target, token):
-        metadata = [("authorization", f"Bearer {token}")] if token else []
-        stub = bulk_pb2_grpc.BulkStub(grpc.insecure_channel(target))
+        self.metadata = [("authorization", f"Bearer {token}")] if token else []
+        self.stub = bulk_pb2_grpc.BulkStub(grpc.insecure_channel(target))
+        self.open()
+
+    def open(self):
         self.requests = queue.SimpleQueue()
-        self.answers = stub.Append(iter(self.requests.get, None), metadata=metadata)
+        self.answers = self.stub.Append(iter(self.requests.get, None), metadata=self.metadata)
 
     def send(self, table):
         """Returns when the rows are on the server's disk."""
@@ -27,9 +34,10 @@ class Exporter:
         with pa.ipc.new_stream(stream, table.schema, options=pa.ipc.IpcWriteOptions(compression="lz4")) as writer:
             writer.write_table(table)
         request = bulk_pb2.AppendRequest(signal=bulk_pb2.SIGNAL_LOGS, arrow=stream.getvalue().to_pybytes())
+        # Every attempt has the same key, so the rows are stored once even if only the answer was lost.
+        request.idempotency_key = str(uuid.uuid4())
         while True:
-            self.requests.put(request)
-            answer = next(self.answers)  # raises grpc.RpcError if the stream has ended
+            answer = self.exchange(request)
             match answer.WhichOneof("answer"):
                 case "accepted":
                     return answer.accepted
@@ -39,6 +47,22 @@ class Exporter:
                     time.sleep(delay)
                 case _:
                     raise ValueError(answer.rejected.detail)
+
+    def exchange(self, request):
+        """Sends a request and reads its answer. Opens another stream whenever the current one ends."""
+        for _ in range(MAX_ATTEMPTS):
+            self.requests.put(request)
+            try:
+                if (answer := next(self.answers, None)) is not None:
+                    return answer
+            except grpc.RpcError as error:
+                if error.code() not in RETRIED:
+                    raise
+            print(f"the stream has ended: {self.answers.code().name}; again in 1 s", flush=True)
+            self.close()
+            time.sleep(1)
+            self.open()
+        raise ConnectionError(f"no answer in {MAX_ATTEMPTS} attempts")
 
     def close(self):
         self.requests.put(None)

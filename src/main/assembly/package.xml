@@ -49,6 +49,13 @@
         <include>LICENSE</include>
         <include>*.md</include>
         <include>docs/**</include>
+        <!-- The examples find bulk.proto by the same relative path as in a checkout. -->
+        <include>examples/README.md</include>
+        <include>examples/java/pom.xml</include>
+        <include>examples/java/src/**</include>
+        <include>examples/python/exporter.py</include>
+        <include>examples/python/requirements.txt</include>
+        <include>src/main/proto/openwit/bulk/v1/bulk.proto</include>
       </includes>
     </fileSet>
     <fileSet>

@@ -5,6 +5,7 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
@@ -16,6 +17,8 @@ import io.openwit.bulk.v1.Signal;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.TimeStampMilliVector;
@@ -25,24 +28,32 @@ import org.apache.arrow.vector.ipc.ArrowStreamWriter;
 
 /** Sends log records to OpenWit as Arrow rows. */
 public final class Exporter {
-    private final BlockingClientCall<AppendRequest, AppendResponse> stream;
+    private static final int MAX_ATTEMPTS = 60;
+    private static final Set<Status.Code> RETRIED =
+            Set.of(Status.Code.UNAVAILABLE, Status.Code.CANCELLED, Status.Code.INTERNAL);
+
+    private final BulkGrpc.BulkBlockingV2Stub stub;
+    private BlockingClientCall<AppendRequest, AppendResponse> stream;
 
     private Exporter(ManagedChannel channel, String token) {
         Metadata headers = new Metadata();
         if (token != null) {
             headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + token);
         }
-        stream = BulkGrpc.newBlockingV2Stub(channel)
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-                .append();
+        stub = BulkGrpc.newBlockingV2Stub(channel).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+        stream = stub.append();
     }
 
-    /** Returns when the rows are on the server's disk. Throws a StatusException if the stream has ended. */
+    /** Returns when the rows are on the server's disk. Throws a StatusException if the server refuses or stays away. */
     private Accepted send(ByteString rows) throws InterruptedException, StatusException {
-        AppendRequest request = AppendRequest.newBuilder().setSignal(Signal.SIGNAL_LOGS).setArrow(rows).build();
+        // Every attempt has the same key, so the rows are stored once even if only the answer was lost.
+        AppendRequest request = AppendRequest.newBuilder()
+                .setSignal(Signal.SIGNAL_LOGS)
+                .setArrow(rows)
+                .setIdempotencyKey(UUID.randomUUID().toString())
+                .build();
         while (true) {
-            stream.write(request);
-            AppendResponse answer = stream.read();
+            AppendResponse answer = exchange(request);
             switch (answer.getAnswerCase()) {
                 case ACCEPTED -> {
                     return answer.getAccepted();
@@ -54,6 +65,27 @@ public final class Exporter {
                 }
                 default -> throw new IllegalArgumentException(answer.getRejected().getDetail());
             }
+        }
+    }
+
+    /** Sends a request and reads its answer. Opens another stream whenever the current one ends. */
+    private AppendResponse exchange(AppendRequest request) throws InterruptedException, StatusException {
+        for (int attempt = 1; ; attempt++) {
+            Status end = Status.UNAVAILABLE;
+            try {
+                AppendResponse answer = stream.write(request) ? stream.read() : null;
+                if (answer != null) {
+                    return answer;
+                }
+            } catch (StatusException e) {
+                end = e.getStatus();
+            }
+            if (!RETRIED.contains(end.getCode()) || attempt == MAX_ATTEMPTS) {
+                throw end.asException();
+            }
+            System.out.printf("the stream has ended: %s; again in 1 s%n", end.getCode());
+            TimeUnit.SECONDS.sleep(1);
+            stream = stub.append();
         }
     }
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Builds and runs the exporters in `examples` as their README says, while the ingest node is down at first.
+/// A restart of the gateway then ends their streams.
 @Tag(Effort.WIDE)
 class ExamplesTest {
     private static final Duration LIMIT = Duration.ofMinutes(5);
@@ -50,11 +51,14 @@ class ExamplesTest {
                             .until(() -> exporter.output().contains("not taken yet: ") || !exporter.process.isAlive());
                     assertThat(exporter.output()).contains("not taken yet: ");
                 }
+                nodes.gateway().stop();
                 nodes.ingest().startAgain();
+                nodes.gateway().startAgain();
 
                 for (Started exporter : exporters) {
                     exporter.awaitSuccess();
                     assertThat(exporter.output())
+                            .contains("the stream has ended: ")
                             .contains("stored 2, rejected 1: time is too far from the time of arrival");
                 }
             } finally {

@@ -34,7 +34,9 @@ class PackageTest {
         assertThat(files(home).stream().map(file -> file.getFileName().toString()))
                 .containsExactly(
                         "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "bin", "docs",
-                        "etc", "lib");
+                        "etc", "examples", "lib", "src");
+        assertThat(home.resolve("examples/java/src/main/java/Exporter.java")).isRegularFile();
+        assertThat(home.resolve("examples/python/../../src/main/proto/openwit/bulk/v1/bulk.proto")).isRegularFile();
         assertThat(home.resolve("docs/durability.md")).isRegularFile();
         assertThat(nativeLibraries(home.resolve("lib")))
                 .isNotEmpty()
