@@ -38,6 +38,7 @@ import io.openwit.base.process.TaskThread;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.OtherStorageNodes;
 import io.openwit.config.AdminSettings;
+import io.openwit.config.rules.UnusedCoresNote;
 import io.openwit.follower.FollowerService;
 import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.metastore.PostgresBatchLookup;
@@ -183,7 +184,8 @@ final class AdminComponent {
         FlowSampler sampler = new FlowSampler(parts, cluster.state()::state, wiring.clocks(), wiring.telemetry());
         boolean hasHttpTls = wiring.tls().server(HttpSettings.HTTP_TLS).isPresent();
         routes().add(AdminPath.FLOW,
-                new FlowPage(sampler, wiring.config(), started, hasHttpTls, () -> status(cluster)));
+                new FlowPage(sampler, wiring.config(), started, hasHttpTls,
+                        UnusedCoresNote.ofProcess(wiring.config()).stream().toList(), () -> status(cluster)));
         routes().add(AdminPath.FLOW_HISTORY, new FlowHistoryPage(sampler));
         routes().add(AdminPath.FLOW_NODES, new ClusterFlowPage(otherNodes(postgres), wiring.clocks()));
         if (parts.hasGateway()) {

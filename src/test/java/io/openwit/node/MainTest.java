@@ -30,8 +30,8 @@ import picocli.CommandLine;
 
 @Tag(Effort.SLOW)
 class MainTest {
-    /// A large machine gets the second flag.
-    private static final String HEAP_OF_896_MIB = "-Xmx896m( -XX:ActiveProcessorCount=\\d+)?\n";
+    /// A large machine gets two more flags.
+    private static final String HEAP_OF_896_MIB = "-Xmx896m( -XX:ActiveProcessorCount=\\d+ -Dopenwit.cores=\\d+)?\n";
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();

@@ -66,12 +66,12 @@ class ScriptTest {
     @Test
     void thePlanKnowsTheSizesOfTheUserAndHasTheLastWordOnProcessors() throws Exception {
         environment.put("OPENWIT_JAVA_OPTS", "-XX:ActiveProcessorCount=64 -Xms800m -Xmx1g");
-        environment.put("PLAN", "-XX:ActiveProcessorCount=4 -Dopenwit.aot=no-room");
+        environment.put("PLAN", "-XX:ActiveProcessorCount=4 -Dopenwit.cores=64 -Dopenwit.aot=no-room");
 
         List<String> jvms = jvms("run");
 
         assertThat(jvms.getFirst()).contains("-XX:ActiveProcessorCount=64 -Xmx1g", "--print-heap");
-        assertThat(jvms.getLast()).contains("-Xmx1g -XX:ActiveProcessorCount=4 -jar");
+        assertThat(jvms.getLast()).contains("-Xmx1g -XX:ActiveProcessorCount=4 -Dopenwit.cores=64 -jar");
     }
 
     @Test

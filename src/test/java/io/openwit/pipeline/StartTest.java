@@ -40,6 +40,20 @@ class StartTest {
     Path directory;
 
     @Test
+    void theStartAndTopCountTheUnusedCores() throws Exception {
+        NodeProcess.How how = NodeProcess.How.plain().with(List.of("-Xmx448m", "-Dopenwit.cores=48"));
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
+
+        try (NodeProcess node = NodeProcess.launch(how, directory, "storage", settings)) {
+            node.awaitReady();
+
+            String note = "leaves \\d+ of 48 cores unused; memory.max_memory_gb: \\d+ uses 48";
+            assertThat(node.errors()).containsPattern(note);
+            assertThat(openwit("top", "--url", node.url("admin", "").toString()).out()).containsPattern(note);
+        }
+    }
+
+    @Test
     void anUnknownKeyIsNamedWithItsLineAndTheNearestKnownOne() throws Exception {
         Path file = directory.resolve("openwit.yaml");
         Files.writeString(file, "node:\n  id: n1\nprocessing:\n  wal:\n    sync_on_wirte: true\n");

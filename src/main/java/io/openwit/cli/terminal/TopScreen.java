@@ -88,6 +88,7 @@ public final class TopScreen {
         screen.balance(flow.balance(), flow.rates());
         screen.stages(flow);
         screen.tenants(tenants);
+        flow.notes().forEach(note -> screen.wrap("note: ", note, Integer.MAX_VALUE));
         return screen.lines;
     }
 

@@ -59,7 +59,7 @@ public record MemoryPlan(
     /// The [BacklogPool] gets at least one thread for this many processors, because it does about half of the work.
     private static final int PROCESSORS_OF_THREAD = 2;
 
-    private static final int MAX_PROCESSORS = 64;
+    static final int MAX_PROCESSORS = 64;
 
     /// What a JVM with the AOT cache takes more: it reads all classes of the cache, and not only those that it uses.
     private static final long AOT_BYTES = 50 * MIB;
@@ -174,8 +174,11 @@ public record MemoryPlan(
     ///
     /// @throws CommandException as in [#ofProcess], if the operator has chosen the heap
     public static MemoryPlan ofStart(Config config) throws CommandException {
-        boolean isHeapChosen = System.getenv().getOrDefault("OPENWIT_JAVA_OPTS", "").contains("-Xmx");
-        return isHeapChosen ? ofProcess(config) : of(config, ContainerMemoryLimit.limitBytes());
+        return isHeapChosen() ? ofProcess(config) : of(config, ContainerMemoryLimit.limitBytes());
+    }
+
+    static boolean isHeapChosen() {
+        return System.getenv().getOrDefault("OPENWIT_JAVA_OPTS", "").contains("-Xmx");
     }
 
     /// The plan for this process.
@@ -307,7 +310,8 @@ public record MemoryPlan(
     public List<String> jvmFlags(int availableProcessors) {
         String heap = "-Xmx" + heapBytes() / MIB + "m";
         return availableProcessors > maxProcessors
-                ? List.of(heap, "-XX:ActiveProcessorCount=" + maxProcessors)
+                ? List.of(heap, "-XX:ActiveProcessorCount=" + maxProcessors,
+                        "-D" + UnusedCoresNote.CORES_PROPERTY + "=" + availableProcessors)
                 : List.of(heap);
     }
 

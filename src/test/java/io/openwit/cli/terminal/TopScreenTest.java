@@ -63,6 +63,12 @@ class TopScreenTest {
     }
 
     @Test
+    void unusedCoresAreNamed() {
+        assertThat(TopScreen.of(flowWith("notes", List.of("13 of 16 cores are unused")), List.of(), true))
+                .contains("note: 13 of 16 cores are unused");
+    }
+
+    @Test
     void kafkaShowsItsLagOrThatItIsUnknown() {
         FlowPageResponse flow = flowWith("doors", List.of(
                 Map.of("name", "kafka", "lag_records", 201), Map.of("name", "kafka"), Map.of("name", "http")));

@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.follower.derive.DeriveSettings;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -211,9 +215,31 @@ class MemoryPlanTest {
     }
 
     @Test
+    void unusedCoresAreCountedWithTheLeastMemoryThatUsesThem() throws ConfigException {
+        assertThat(UnusedCoresNote.of(read(List.of()), 3, 16))
+                .contains("the node leaves 13 of 16 cores unused; memory.max_memory_gb: 6 uses 16");
+        assertThat(plan(List.of("memory.max_memory_gb=5")).maxProcessors()).isLessThan(16);
+        assertThat(UnusedCoresNote.of(read(List.of()), 3, 3)).isEmpty();
+        assertThat(UnusedCoresNote.of(read(List.of()), 64, 96)).isEmpty();
+    }
+
+    @Test
+    void theManualsExampleForBurstsTakesNoProcessorAway() throws Exception {
+        Matcher example = Pattern.compile("max_memory_gb: (\\d+)}\\s+processing:\\s+buffer: .max_size_bytes: (\\w+)")
+                .matcher(Files.readString(Path.of("docs/tuning.md")));
+        assertThat(example.find()).isTrue();
+
+        MemoryPlan plan = plan(List.of(
+                "memory.max_memory_gb=" + example.group(1), "processing.buffer.max_size_bytes=" + example.group(2)));
+
+        assertThat(plan.maxProcessors()).isGreaterThanOrEqualTo(plan(List.of()).maxProcessors());
+    }
+
+    @Test
     void onlyAMachineWithMoreProcessorsThanPlannedGetsAFlagForThem() throws ConfigException {
         assertThat(plan(List.of()).jvmFlags(3)).containsExactly("-Xmx448m");
-        assertThat(plan(List.of()).jvmFlags(64)).containsExactly("-Xmx448m", "-XX:ActiveProcessorCount=3");
+        assertThat(plan(List.of()).jvmFlags(64))
+                .containsExactly("-Xmx448m", "-XX:ActiveProcessorCount=3", "-Dopenwit.cores=64");
     }
 
     /// The start and a reload check the heap that the JVM got from the plan's flag.

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 /// `/api/flow`: the latest sample. A tenant's token gets only its own balance, rates and verdict.
 ///
 /// @param hasHttpTls whether the OTLP/HTTP source uses TLS
-public record FlowPage(FlowSampler sampler, Config config, Instant started, boolean hasHttpTls,
+/// @param notes see [FlowPageResponse#notes]
+public record FlowPage(FlowSampler sampler, Config config, Instant started, boolean hasHttpTls, List<String> notes,
         Supplier<NodeReadiness> status)
         implements
             AdminRoute {
@@ -81,7 +82,8 @@ public record FlowPage(FlowSampler sampler, Config config, Instant started, bool
                         .map(alarm -> new FlowPageResponse.Standing(
                                 alarm.getKey(), alarm.getValue(), Alarm.ofName(alarm.getKey()).remedy()))
                         .toList(),
-                sampler.metrics.archiveReachSeconds.get());
+                sampler.metrics.archiveReachSeconds.get(),
+                tenant == null ? notes : List.of());
     }
 
     private FlowPageResponse.Has has(PipelineStages stages) {

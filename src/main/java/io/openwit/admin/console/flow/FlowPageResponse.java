@@ -11,12 +11,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param doors the sources; named `doors` because it is a released JSON field
 /// @param archiveReachSeconds how far back the archive on the node's disk reaches; 0 without one, or if it is empty
+/// @param notes advice for the operator that is no alarm
 public record FlowPageResponse(
         String node, String role, String version, String state, boolean ready, String time, String started,
         Asker viewer, Has has, @Nullable String httpUrl, Judgement verdict, @Nullable RowOutcomeCounts balance,
         @Nullable RowRates rates, List<SourceStage> doors, @Nullable GatewayStage gateway, @Nullable WalStage wal,
         List<FollowerStage> followers, @Nullable StorageStage storage, List<Standing> alarms,
-        double archiveReachSeconds) {
+        double archiveReachSeconds, List<String> notes) {
     record Asker(@Nullable String tenant, boolean operator, boolean authenticated) {}
 
     record Has(boolean gateway, boolean wal, boolean storage, boolean batches, boolean kafka, boolean letters) {}

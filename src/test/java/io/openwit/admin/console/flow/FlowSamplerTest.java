@@ -56,7 +56,7 @@ class FlowSamplerTest {
     FlowSamplerTest() throws ConfigException {
         ConfigOverrides overrides = new ConfigOverrides(List.of(), Optional.empty(), Optional.empty());
         Config config = ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
-        flow = new FlowPage(watch, config, Instant.EPOCH, false, () -> new NodeReadiness(
+        flow = new FlowPage(watch, config, Instant.EPOCH, false, List.of(), () -> new NodeReadiness(
                 true, "ready", Optional.empty(), "n1", "gateway", Map.of("http", "0.0.0.0:4318"), true, List.of()));
     }
 
