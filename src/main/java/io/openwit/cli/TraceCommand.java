@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
         name = "trace",
         description = {
             "Prints a trace as a waterfall, then a line for each exception and log. It asks a node with storage.",
-            "It searches from new to old up to the first row, and then the time around the trace.",
+            "It reads all time. With --from or --to, or beyond a query's limits, it reads the time around the trace.",
             "It shows the first " + TraceCommand.MAX_ROWS + " spans and log records. Exit code 1 if storage has none."
         })
 final class TraceCommand extends AdminClientCommand {
@@ -88,23 +88,42 @@ final class TraceCommand extends AdminClientCommand {
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
         String digits = checked("ID ", () -> ArchivedRowFilter.traceIdOf(id));
-        List<TraceLocator.Step> steps = locate(admin, digits);
-        List<TraceWaterfall.Span> spans =
-                ask(admin, SPANS, steps.stream().flatMap(step -> step.spans().stream()), TraceWaterfall.Span.class);
-        List<TraceNote> logs = ask(admin, LOGS, steps.stream().flatMap(step -> step.logs().stream()), TraceNote.class);
+        Optional<List<TraceWaterfall.Span>> allSpans = from == null && to == null && !isWhole
+                ? askAllTime(admin, SPANS, digits, TraceWaterfall.Span.class, "spans and logs")
+                : Optional.empty();
+        Optional<List<TraceNote>> allLogs =
+                allSpans.isPresent() ? askAllTime(admin, LOGS, digits, TraceNote.class, "logs") : Optional.empty();
+        List<TraceLocator.Step> steps = allLogs.isPresent() ? List.of() : locate(admin, digits);
+        List<TraceWaterfall.Span> spans = allSpans.isPresent() ? allSpans.get()
+                : ask(admin, SPANS, steps.stream().flatMap(step -> step.spans().stream()), TraceWaterfall.Span.class);
+        List<TraceNote> logs = allLogs.isPresent() ? allLogs.get()
+                : ask(admin, LOGS, steps.stream().flatMap(step -> step.logs().stream()), TraceNote.class);
         warnings.forEach(this::warn);
-        String searched = steps.getLast().searched();
+        String searched = steps.isEmpty() ? "at any time" : steps.getLast().searched();
         if (spans.isEmpty() && logs.isEmpty()) {
             throw CommandException.failed("storage has no span and no log of the trace " + id.strip() + " " + searched);
         }
-        if (steps.getLast().isPartial()) {
-            tell("note: these are the trace's rows " + searched
+        if (!steps.isEmpty() && steps.getLast().isPartial()) {
+            tell("note: these are the trace's " + (allSpans.isPresent() ? "logs " : "rows ") + searched
                     + (isWhole ? "" : "; to search everything, use --whole without --from and --to"));
         }
         String text = new TraceWaterfall(spans, logs, showsStacks).text();
         System.out.writeBytes(TerminalEscaper.lines(text).getBytes(UTF_8));
         System.out.flush();
         return ExitCode.DONE;
+    }
+
+    /// @param missing names the rows that a narrower search may miss
+    /// @return empty if the query fails; a cause other than its size also fails the narrower search, which reports it
+    private <R> Optional<List<R>> askAllTime(AdminClient admin, String sql, String digits, Class<R> row, String missing)
+            throws InterruptedException {
+        TraceLocator.Found anyTime = new TraceLocator.Found(0, "trace_id = '" + digits + "'");
+        try {
+            return Optional.of(ask(admin, sql, Stream.of(anyTime), row));
+        } catch (CommandException e) {
+            warnings.add(missing + " may be missing, because the query of all time failed: " + e.problem());
+            return Optional.empty();
+        }
     }
 
     private List<TraceLocator.Step> locate(AdminClient admin, String digits)

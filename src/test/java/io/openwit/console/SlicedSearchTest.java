@@ -193,6 +193,14 @@ class SlicedSearchTest {
     }
 
     @Test
+    void withoutATimeOnlyTheLogsThatExceedAQueryAreNarrowedWithAWarning() throws Exception {
+        Ended found = ask(0, "trace", "b");
+
+        assertThat(found.out()).startsWith("2 spans");
+        assertThat(found.errors()).contains("logs may be missing", "lake.query_cache_bytes", "--whole");
+    }
+
+    @Test
     void aTraceSaysWhichTimeWasSearched() throws Exception {
         Ended part = ask(0, "trace", "b", "--from", at(4_000));
 
