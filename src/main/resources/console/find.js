@@ -91,12 +91,9 @@ export function openFind(root, {id = '', span, at, whole, ...filter}, visit) {
       visit.attempt(() => showSent(sent, traceId, {batches: []}, visit), failedIn(sent));
     }
   } else if (traceId) {
-    const showAll = async () => {
-      const found = await showTrace(data, {...filter, traceId, id, span, at, whole}, visit);
-      const ids = found.batches;
-      await Promise.all([showBatches(batches, ids, visit), ids.length > 0 && showSent(sent, traceId, found, visit)]);
-    };
-    visit.attempt(showAll, failedIn(data));
+    const onBatches = found =>
+      Promise.all([showBatches(batches, found.batches, visit), showSent(sent, traceId, found, visit)]);
+    visit.attempt(() => showTrace(data, {...filter, traceId, id, span, at, whole}, visit, onBatches), failedIn(data));
   } else {
     visit.attempt(() => showMatches(data, filter, visit), failedIn(data));
   }

@@ -65,6 +65,14 @@ class PausedTraceTest {
         assertThat(found.errors()).doesNotContain("--whole");
     }
 
+    @Test
+    void manyLogsDoNotNarrowTheSearchOfFewSpans() throws Exception {
+        Ended found = Ended.openwit(directory, "trace", TRACE, "--from", minutesAgo(120).toString(),
+                "--url", node.url("admin", "").toString());
+
+        assertThat(found.out()).startsWith("3 spans and 2 log records");
+    }
+
     private static Instant minutesAgo(int minutes) {
         return NOW.minus(Duration.ofMinutes(minutes));
     }

@@ -211,14 +211,31 @@ class SlicedSearchTest {
     }
 
     @Test
-    void aRowLinksToItsTraceWithItsTime() throws Exception {
+    void aRowLinksToItsTraceWithItsTimeAndThePageGoesOnSearching() throws Exception {
         // No file has the word for the status.
         open("find?words=step+ERROR&from=" + at(4_190) + "&to=" + at(4_210));
         browser.clicks(".row summary");
         browser.clicks(".row[open] .facts div:has-text('trace') a");
 
-        browser.sees("main", "These are the trace's rows from");
+        browser.sees(".panel:has(.waterfall) h2", "2 spans");
         assertThat(browser.run("url").asText()).contains("at=" + at(0).substring(0, 10));
+        browser.sees("[role=status]", "The search of all time has ended");
+        browser.sees("h2", "2 spans");
+    }
+
+    @Test
+    void theSearchBeyondTheNearbyRowsRepeatsNoneOfThem() throws Exception {
+        open("find?id=%032x&at=%s".formatted(0xa, at(600)));
+
+        browser.sees("[role=status]", "The search of all time has ended");
+        assertThat(browser.sees("main", "12 spans")).contains("100 log records");
+    }
+
+    @Test
+    void aTraceWithAChosenTimeOffersToSearchAllTime() throws Exception {
+        open("find?id=%032x&from=%s".formatted(0xb, at(4_000)));
+
+        browser.sees("main", "These are the trace's rows from");
         browser.clicks("text=Search all time");
         browser.sees("h2", "2 spans");
     }

@@ -130,7 +130,8 @@ public final class TraceLocator {
     }
 
     private Step searchAround(TimeSlice first) throws QueryFailedException, IOException {
-        long margin = marginOf(first);
+        long spanMargin = marginOf(Signal.TRACES, first);
+        long margin = Math.min(spanMargin, marginOf(Signal.LOGS, first));
         TimeSlice searched = first.before(first.from());
         // The first round looks a little further, which spares most traces a second one.
         TimeSlice wanted = first.widened(margin + margin / 4);
@@ -149,32 +150,38 @@ public final class TraceLocator {
         if (!wanted.equals(searched)) {
             warnings.add("the trace goes on beyond the time that was read");
         }
-        if (!hasRoot && searched.from() > 0 && hits.stream().anyMatch(hit -> hit.rows == Rows.SPANS)) {
-            searchRootBefore(searched.from(), margin);
+        boolean isRootNear = hasRoot;
+        // Many logs must not narrow the search of few spans.
+        TimeSlice ofSpans =
+                first.widened(spanMargin).since(question.time.from()).before(question.time.to()).with(searched);
+        new Slices(Rows.SPANS, ofSpans.since(searched.to())).searchAll();
+        new Slices(Rows.SPANS, ofSpans.before(searched.from())).searchAll();
+        if (!isRootNear && searched.from() > 0 && hits.stream().anyMatch(hit -> hit.rows == Rows.SPANS)) {
+            searchStart(ofSpans.from(), searched.from(), margin);
         }
         return stepOf(searched, Optional.empty());
     }
 
-    private void searchRootBefore(long second, long margin) throws QueryFailedException, IOException {
-        Slices earlier = new Slices(Rows.SPANS, TimeSlice.ALL.before(second));
+    /// Looks for the root span and the logs near it, before the seconds from which spans and logs have been searched.
+    private void searchStart(long spansFrom, long logsFrom, long margin) throws QueryFailedException, IOException {
+        Slices earlier = new Slices(Rows.SPANS, TimeSlice.ALL.before(spansFrom));
         for (int slice = 0; slice < MAX_ROOT_SLICES && !hasRoot; slice++) {
             earlier.searchNext();
         }
-        if (hasRoot) {
-            long start = hits.getLast().time.from();
-            new Slices(Rows.LOGS, new TimeSlice(start, start + 1).widened(margin).before(second)).searchAll();
+        long start = hits.getLast().time.from();
+        if (!hasRoot) {
+            warnings.add("the root span was not found; it may have begun earlier");
+        } else if (start < logsFrom) {
+            new Slices(Rows.LOGS, new TimeSlice(start, start + 1).widened(margin).before(logsFrom)).searchAll();
+            warnings.add("the trace began earlier: those spans are shown too, but only the logs near its start");
         }
-        warnings.add(hasRoot ? "the trace began earlier: those spans are shown too, but only the logs near its start"
-                : "the root span was not found; it may have begun earlier");
     }
 
-    private long marginOf(TimeSlice first) throws QueryFailedException {
+    private long marginOf(Signal signal, TimeSlice first) throws QueryFailedException {
         for (int longer = 1; longer < MARGINS.size(); longer++) {
             TimeSlice time = first.widened(MARGINS.get(longer));
-            for (Signal signal : List.of(Signal.LOGS, Signal.TRACES)) {
-                if (!slicer.slices(signal, time, question.visible, TimeSlicer.USUAL_BYTES).contains(time)) {
-                    return MARGINS.get(longer - 1);
-                }
+            if (!slicer.slices(signal, time, question.visible, TimeSlicer.USUAL_BYTES).contains(time)) {
+                return MARGINS.get(longer - 1);
             }
         }
         return MARGINS.getLast();
