@@ -100,7 +100,7 @@ final class CostCounts implements CostPass<CostCounts> {
         BitSet counted = joined.rows();
         MeasuredRows all = MeasuredRows.of(rows, joined.parts(), counted, meter.measure(rows, joined.parts(), counted));
         received.add(all);
-        candidates.add(all, draft.isPresent() ? draft.get().add(joined, all) : all);
+        candidates.add(draft.isPresent() ? draft.get().add(joined, all) : all);
     }
 
     @Override

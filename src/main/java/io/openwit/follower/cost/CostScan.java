@@ -108,7 +108,6 @@ public final class CostScan {
         long rows = counts.received.total.rows;
         double scale = isSampled ? (double) sample.allRows() / Math.max(1, rows) : 1;
         counts.arrivals.combine(sample.arrivals());
-        counts.candidates.scaleMinutes(scaleInMinute());
         lacked.skipped().forEach(this::noteMissing);
         CostReport report = counts.report(scale, missing, notes(counts.logsWithoutLevel(), scale));
         if (rows == 0) {
@@ -138,11 +137,7 @@ public final class CostScan {
         RandomGenerator ofPart = new SplittableRandom(random.nextLong());
         return new PredictedOutput(selection, Optional.empty(),
                 own -> new PredictedTraces(own, request.maxTraces, ofPart, clocks), new OtlpSizeMeter(),
-                scaleInMinute(), clocks);
-    }
-
-    private double scaleInMinute() {
-        return isSampled ? sample.scaleInMinute() : 1;
+                isSampled ? sample.scaleInMinute() : 1, clocks);
     }
 
     private synchronized void noteMissing(String line) {

@@ -1,12 +1,9 @@
 package io.openwit.follower.cost;
 
 import io.openwit.base.model.Signal;
-import io.openwit.follower.cost.ErrorConditions.Level;
 import io.openwit.wire.condition.Condition;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -22,17 +19,11 @@ final class SavingCandidates {
     /// An attribute with fewer bytes beside its key may be a flag or a code that tells whether a request has failed.
     private static final int MIN_OMITTED_BYTES = 24;
 
-    private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
-
     /// `log_pattern` reads 1,024 characters and gives 200. A pattern that is cut stands for lines with any end.
     private static final Condition WHOLE_INFO_LINE = Condition.parse(Signal.LOGS,
             "(severity between 9 and 12 or severity < 1 and lower(severity_text) = 'info') and length(body) <= 1024");
     private static final int MAX_PATTERN_CHARS = 200;
     private static final Pattern WORD = Pattern.compile("\\p{L}{2}");
-
-    private static final Condition DOUBTFUL = Condition.parse(Signal.LOGS,
-            "trace_id is not null and coalesce(severity, 0) < 17 and ("
-                    + ErrorConditions.anyOf(ErrorConditions.logsAbove(Level.WARN, List.of()).stream()) + ")");
 
     /// `omit` reads no `*` in such a key, and YAML needs no quotes for it.
     private static final Pattern PLAIN_KEY = Pattern.compile("[A-Za-z][\\w./-]*");
@@ -60,54 +51,30 @@ final class SavingCandidates {
     private final LargestKeys keys = new LargestKeys("key", CostBreakdown.MAX_KEYS);
     private final LargestKeys keysOfLogs = new LargestKeys("key", CostBreakdown.MAX_KEYS);
     private long sentBytes;
-    private long minute = Long.MIN_VALUE;
-    private long doubtfulInMinute;
-    private long mostDoubtful;
 
-    /// @param all the rows that have arrived together, and `sent` those of them that the output sends
-    void add(MeasuredRows all, MeasuredRows sent) {
+    void add(MeasuredRows sent) {
         sentBytes += sent.bytes();
-        if (all.rows().signal() != Signal.METRICS) {
+        if (sent.rows().signal() != Signal.METRICS) {
             // A log without a body has its message in an attribute.
-            (all.rows().signal() == Signal.LOGS ? sent.meeting(HAS_BODY) : sent).countKeys(keys);
+            (sent.rows().signal() == Signal.LOGS ? sent.meeting(HAS_BODY) : sent).countKeys(keys);
             sent.countResourceKeys(keys);
         }
-        if (all.rows().signal() != Signal.LOGS) {
+        if (sent.rows().signal() != Signal.LOGS) {
             return;
         }
         sent.countKeys(keysOfLogs);
         sent.meeting(WHOLE_INFO_LINE).countByKind(patterns);
-        IntPredicate isDoubtful = DOUBTFUL.on(all.rows());
-        all.parts().forEach(part -> {
-            long own = part.batch().arrivalNanos() / MINUTE_NANOS;
-            doubtfulInMinute = own > minute ? 0 : doubtfulInMinute;
-            minute = Math.max(minute, own);
-            doubtfulInMinute += part.among(all.counted()).stream().filter(isDoubtful).count();
-            mostDoubtful = Math.max(mostDoubtful, doubtfulInMinute);
-        });
     }
 
-    /// @param other of other minutes
     void merge(SavingCandidates other) {
         patterns.merge(other.patterns);
         keys.merge(other.keys);
         keysOfLogs.merge(other.keysOfLogs);
         sentBytes += other.sentBytes;
-        mostDoubtful = Math.max(mostDoubtful, other.mostDoubtful);
-    }
-
-    /// For a sample in which each row stands for so many rows of its minute.
-    void scaleMinutes(double scale) {
-        mostDoubtful = Math.round(mostDoubtful * scale);
     }
 
     long sentBytes() {
         return sentBytes;
-    }
-
-    /// The most logs in one minute that would keep their trace although their level is not that of an error.
-    long mostDoubtfulLogsInAMinute() {
-        return mostDoubtful;
     }
 
     Optional<String> dominantPattern() {

@@ -30,8 +30,6 @@ import java.util.stream.Stream;
 /// output gets without it: see [ErrorConditions].
 final class SelectEdits {
     private static final int LOGS_PER_MINUTE = 100;
-    private static final int TRACES_PER_MINUTE = 600;
-    private static final int MAX_PER_MINUTE = 1_000_000_000;
     private static final double SHARE = 0.1;
     private static final Duration WAIT = Duration.ofSeconds(30);
 
@@ -117,25 +115,22 @@ final class SelectEdits {
         return ErrorConditions.logsAbove(level, candidates.resultKeys());
     }
 
-    /// Each edit that leaves out traces also keeps those with an error.
+    /// Each edit that leaves out traces also keeps those with an error. It has no `per_minute`, because traces that
+    /// only seem to have an error could use up any limit.
     private Edit traces(String title, TraceSampler others, Map<Signal, Condition> dropping) {
         Map<Signal, Condition> kept = new EnumMap<>(Signal.class);
         kept.put(Signal.TRACES, alsoKeeping(Signal.TRACES, ErrorConditions.FAILED_SPAN));
         kept.put(Signal.LOGS, alsoKeeping(Signal.LOGS, logsAbove(Level.WARN)));
         Duration wait = present.keptTraces().map(KeptTraceSampler::waitTime).orElse(WAIT);
-        // Without more room, the traces that only seem to have an error would use up the limit.
-        long room = kept.equals(keeping) ? 0 : 100 * Math.ceilDiv(2 * candidates.mostDoubtfulLogsInAMinute(), 100);
-        Optional<Integer> perMinute =
-                (keeping.isEmpty() ? Optional.of(TRACES_PER_MINUTE) : present.keptTraces().orElseThrow().perMinute())
-                        .map(limit -> Math.clamp(limit + room, limit, MAX_PER_MINUTE));
+        boolean hasLimit = present.keptTraces().flatMap(KeptTraceSampler::perMinute).isPresent();
         String yaml = "sample: " + BigDecimal.valueOf(others.share()).toPlainString()
                 + (dropping.isEmpty() ? "" : "\ndrop_traces:" + yamlOf(dropping, "spans"))
                 + "\nkeep_traces:" + yamlOf(kept, "spans")
-                + (wait.equals(WAIT) ? "" : "\n  wait: " + wait.toMillis() + "ms")
-                + perMinute.map(limit -> "\n  per_minute: " + limit).orElse("");
-        return edit(title, yaml, List.of("sample", "drop_traces", "keep_traces"),
+                + (wait.equals(WAIT) ? "" : "\n  wait: " + wait.toMillis() + "ms");
+        return edit(title + (hasLimit ? ", without the present per_minute" : ""), yaml,
+                List.of("sample", "drop_traces", "keep_traces"),
                 Stream.concat(Stream.of(new DroppedTraceFilter(dropping)).filter(_ -> !dropping.isEmpty()),
-                        Stream.of(new KeptTraceSampler(kept, wait, others, perMinute))));
+                        Stream.of(new KeptTraceSampler(kept, wait, others, Optional.empty()))));
     }
 
     private Condition alsoKeeping(Signal signal, List<String> terms) {

@@ -62,7 +62,7 @@ class OutputCostTest {
         assertThat(suggestions).filteredOn(each -> each.yaml().contains("drop_traces:")).map(Suggestion::rows)
                 .containsExactly(300L);
         assertThat(archive.cost().suggestions()).map(Suggestion::yaml).filteredOn(yaml -> yaml.contains("keep_traces"))
-                .isNotEmpty().allMatch(yaml -> yaml.contains("per_minute: 600"));
+                .isNotEmpty().noneMatch(yaml -> yaml.contains("per_minute"));
     }
 
     @Test

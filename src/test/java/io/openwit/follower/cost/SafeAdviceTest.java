@@ -293,7 +293,7 @@ class SafeAdviceTest {
     }
 
     @Test
-    void tracesThatOnlySeemToFailDoNotUseUpTheSuggestedLimit() throws Exception {
+    void tracesThatOnlySeemToFailDoNotDisplaceFailedOnes() throws Exception {
         repeat(700, () -> traffic.log("sent 512 bytes", INFO)
                 .setTraceId(traffic.request(Sdk.JAVA, "/cart", 200).getTraceId()));
         repeat(700, () -> traffic.request(Sdk.JAVA, "/cart", 200));
@@ -304,8 +304,26 @@ class SafeAdviceTest {
         repeat(5, () -> failed(traffic.unluckyRequest(Sdk.JAVA, "/cart", 500)));
         traffic.sendTo(archive);
 
-        assertThat(sample).contains("per_minute");
+        assertThat(sample).doesNotContain("per_minute");
         assertThat(sentWith(sample) - before).isEqualTo(5);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "sample: 1\nkeep_traces: {spans: status_code = 2, per_minute: 50}"})
+    void failedSpansArriveAfterNewLinesThatOnlySeemToFail(String select) throws Exception {
+        repeat(300, () -> traffic.request(Sdk.JAVA, "/cart", 200));
+        traffic.sendTo(archive);
+        Suggestion sample = archive.costWith(select).suggestions().getFirst();
+        repeat(700, () -> traffic.log("showed order in 537 ms", INFO)
+                .setTraceId(traffic.unluckyRequest(Sdk.JAVA, "/cart", 200).getTraceId()));
+        traffic.sendTo(archive);
+        long before = sentWith(sample.yaml());
+
+        repeat(40, () -> failed(traffic.unluckyRequest(Sdk.JAVA, "/cart", 500)));
+        traffic.sendTo(archive);
+
+        assertThat(sentWith(sample.yaml()) - before).isEqualTo(40);
+        assertThat(sample.title().contains("without the present per_minute")).isEqualTo(!select.isEmpty());
     }
 
     @Test
