@@ -111,15 +111,16 @@ function report(cost, output) {
     return [warnings, empty('No rows in this time range', 'A row is in the archive about a second after its arrival.')];
   }
   // With an output or a draft, the tables break down what it would send.
-  const prefix = cost.would_send_by ? 'Would send: ' : '';
-  const named = Object.entries(cost.would_send_by ?? cost.by).filter(([, lines]) => lines.length > 0);
-  const largest = cost.would_send_largest ?? cost.largest;
+  const isOfOutput = cost.would_send_by && !cost.needs_all_rows;
+  const prefix = isOfOutput ? 'Would send: ' : '';
+  const named = Object.entries(isOfOutput ? cost.would_send_by : cost.by).filter(([, lines]) => lines.length > 0);
+  const largest = isOfOutput ? cost.would_send_largest : cost.largest;
   const kindOf = line => [h('small', DIMENSIONS[line.dimension]), nameOf(line)];
   return [
     cost.would_send && bill(cost, output),
     warnings,
     panel(null, !cost.would_send && [total(cost.total), period(cost)], lineTable(`${prefix}Largest`, largest, kindOf)),
-    cost.suggestions.length > 0 && suggestions(cost.suggestions),
+    cost.suggestions.length > 0 && suggestions(cost.suggestions, cost.read_share < 1),
     named.map(([dimension, lines]) => panel(null, lineTable(prefix + DIMENSIONS[dimension], lines.slice(0, LINES)))),
   ];
 }
@@ -159,33 +160,49 @@ function bill(cost, output) {
     output && cost.sent_without_omit && line('has sent, if it had no omit', cost.sent_without_omit),
     output && cost.sent_unknown.rows > 0 && line('not processed yet, or without a record', cost.sent_unknown),
     line('the node has received', cost.total),
-    line('this selection would send', cost.would_send),
+    !cost.needs_all_rows && line('this selection would send', cost.would_send),
   ];
   return panel(
     output ? `Output ${output}` : 'Draft',
-    total(
-      output ? cost.sent : cost.would_send,
-      `${output ? '' : ' would be'} sent, of ${format.bytes(cost.total.bytes)} received`,
-    ),
+    (output || !cost.needs_all_rows) &&
+      total(
+        output ? cost.sent : cost.would_send,
+        `${output ? '' : ' would be'} sent, of ${format.bytes(cost.total.bytes)} received`,
+      ),
     period(cost),
     lineTable('Sent and received', lines.filter(Boolean), each => each.key),
-    h(`p.note.${lost ? 'warn' : 'ok'}`, `It would leave out ${format.count(lost)} error logs and failed spans.`),
+    cost.needs_all_rows &&
+      h('p.note.warn', 'A sample cannot tell what keep_traces would send. The tables show all received rows.'),
+    errorVerdict(lost, cost.read_share < 1),
     lost > 0 && lineTable('Errors left out', cost.errors_left_out_by.slice(0, LINES)),
   );
 }
 
-const suggestions = entries =>
+function errorVerdict(lost, isSample) {
+  if (isSample && lost === 0) {
+    return h('p.note.warn', 'A sample cannot tell whether it would leave out error logs or failed spans.');
+  }
+  const count = (isSample ? '~' : '') + format.count(lost);
+  return h(`p.note.${lost ? 'warn' : 'ok'}`, `It would leave out ${count} error logs and failed spans.`);
+}
+
+function savingOf({rows, bytes, share, errors, needs_all_rows: needsAllRows}, isSample) {
+  if (needsAllRows) {
+    return 'a sample cannot tell the saving';
+  }
+  const none = !isSample && ', and drops no errors';
+  return [
+    `saves ~${format.bytes(bytes)} (${format.percent(share)})`,
+    rows > 0 && (errors > 0 ? `, but drops ${format.plural(errors, 'error')}` : none),
+  ];
+}
+
+const suggestions = (entries, isSample) =>
   panel(
     'Suggestions',
-    entries.map(({title, yaml, rows, bytes, share, errors}) => [
-      h(
-        'p',
-        h('b', title[0].toUpperCase() + title.slice(1)),
-        `: saves ~${format.bytes(bytes)} (${format.percent(share)})`,
-        rows > 0 && (errors > 0 ? `, but drops ${format.plural(errors, 'error')}` : ', and drops no errors'),
-        '.',
-      ),
-      code(yaml),
+    entries.map(entry => [
+      h('p', h('b', entry.title[0].toUpperCase() + entry.title.slice(1)), ': ', savingOf(entry, isSample), '.'),
+      code(entry.yaml),
     ]),
     h('p.muted', 'The savings overlap. Put one into the draft, and count again.'),
     h('p.muted', 'They spare errors by level, status and common words. Add any other sign of failure in your rows.'),

@@ -185,6 +185,28 @@ class ConsoleTest {
     }
 
     @Test
+    void costGivesNoVerdictAndNoFigureForKeptTracesFromASample() throws Exception {
+        Map<String, String> settings = Shape.common(directory.resolve("sampled"), "n4");
+        try (NodeInJvm large = NodeInJvm.start(directory, "standalone", settings)) {
+            String lines = "{\"message\":\"tick\",\"level\":\"debug\"}\n".repeat(10_000);
+            for (int request = 0; request < 21; request++) {
+                await().atMost(LIMIT).until(() -> post(large, "", "/v1/logs", "application/x-ndjson", lines) == 200);
+            }
+            large.awaitDone("archive", LIMIT);
+            browser.run("open", large.url("admin", "/") + "#/cost");
+            assertThat(browser.sees(".panel", "Suggestions")).contains("saves ~").doesNotContain("drops no");
+
+            browser.run("fill", "textarea", "sample: 0.1\nkeep_traces: {spans: status_code = 2}");
+            browser.clicks("button.primary");
+
+            assertThat(browser.sees("main", "A sample cannot tell whether it would leave out error logs"))
+                    .contains("cannot tell what keep_traces would send")
+                    .doesNotContain("leave out 0", "would be sent", "selection would send", "saves ~");
+            browser.run("open", "about:blank");
+        }
+    }
+
+    @Test
     void costShowsATenantOnlyItsOwnRows() throws Exception {
         node.awaitDone("archive", LIMIT);
         open("cost", "till");

@@ -28,20 +28,18 @@ public final class CostText {
         lines.addAll(report.wouldSend().isPresent() ? bill(report, received) : List.of(received));
         lines.addAll(report.notes());
         report.errorsLeftOutBy().ifPresent(errors -> table("errors left out", errors, CostText::keyOf, lines));
-        String subject = report.wouldSend().isPresent() ? "would send, " : "";
-        table(subject + "largest", report.wouldSendLargest().orElse(report.largest()),
+        boolean isOfOutput = report.wouldSend().isPresent() && !report.needsAllRows();
+        String subject = isOfOutput ? "would send, " : "";
+        table(subject + "largest", report.wouldSendLargest().filter(_ -> isOfOutput).orElse(report.largest()),
                 line -> wordsOf(line.dimension()) + ": " + keyOf(line), lines);
-        report.wouldSendBy().orElse(report.by())
+        report.wouldSendBy().filter(_ -> isOfOutput).orElse(report.by())
                 .forEach((name, largest) -> table(subject + "by " + wordsOf(name), largest, CostText::keyOf, lines));
         if (!report.suggestions().isEmpty()) {
             lines.addAll(List.of("", "suggestions for select; the savings overlap, so paste one and ask again",
                     "they spare errors by level, status and common words; add any other sign of failure in your rows"));
         }
         for (Suggestion entry : report.suggestions()) {
-            lines.add(String.format(Locale.ROOT, "  # %s: saves ~%s (%s)%s", entry.title(),
-                    entry.rows() > 0 ? sizeOf(new Total(entry.rows(), entry.bytes()))
-                            : UnitFormat.bytes((double) entry.bytes()),
-                    UnitFormat.percent(entry.share()), entry.rows() > 0 ? droppedErrors(entry.errors()) : ""));
+            lines.add("  # " + entry.title() + ": " + savingOf(entry, report.readShare() < 1));
             entry.yaml().lines().forEach(line -> lines.add("  " + line));
         }
         return lines;
@@ -56,12 +54,29 @@ public final class CostText {
                 .map(total -> " if it had this omit, or " + UnitFormat.bytes((double) total.bytes())
                         + " if it had none")
                 .orElse("");
+        long lost = report.errorsLeftOut().orElseThrow().rows();
+        boolean isSample = report.readShare() < 1;
         return List.of(
                 "the output has sent " + shareOf(report.sent().orElseThrow(), report) + whole + unknown,
                 "the node has received " + received,
-                "with this select, the output would send " + shareOf(report.wouldSend().orElseThrow(), report),
-                String.format(Locale.ROOT, "it would leave out %,d error logs and failed spans",
-                        report.errorsLeftOut().orElseThrow().rows()));
+                "with this select, " + (report.needsAllRows()
+                        ? "a sample cannot tell what keep_traces would send; the tables show all received rows"
+                        : "the output would send " + shareOf(report.wouldSend().orElseThrow(), report)),
+                isSample && lost == 0
+                        ? "a sample cannot tell whether it would leave out error logs or failed spans"
+                        : String.format(Locale.ROOT, "it would leave out %s%,d error logs and failed spans",
+                                isSample ? "~" : "", lost));
+    }
+
+    private static String savingOf(Suggestion entry, boolean isSample) {
+        if (entry.needsAllRows()) {
+            return "a sample cannot tell the saving";
+        }
+        String size = entry.rows() > 0 ? sizeOf(new Total(entry.rows(), entry.bytes()))
+                : UnitFormat.bytes((double) entry.bytes());
+        boolean hasVerdict = entry.rows() > 0 && (entry.errors() > 0 || !isSample);
+        return "saves ~" + size + " (" + UnitFormat.percent(entry.share()) + ")"
+                + (hasVerdict ? droppedErrors(entry.errors()) : "");
     }
 
     private static String droppedErrors(long errors) {

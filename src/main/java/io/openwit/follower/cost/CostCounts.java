@@ -129,7 +129,7 @@ final class CostCounts implements CostPass<CostCounts> {
                 wouldSend.map(own -> own.lines(scale)), draft.map(own -> own.sent.total(scale)),
                 draft.filter(_ -> omits()).map(own -> own.sentWithoutOmit.total(scale)),
                 draft.map(own -> own.unknown.total(scale)), draft.map(own -> own.errorsLeftOut.total(scale)),
-                draft.map(own -> own.errors.lines(CostBreakdown.LINES, total, scale, false)), List.of(),
-                List.copyOf(missing), notes);
+                draft.map(own -> own.errors.lines(CostBreakdown.LINES, total, scale, false)),
+                scale > 1 && selection.keptTraces().isPresent(), List.of(), List.copyOf(missing), notes);
     }
 }

@@ -20,6 +20,8 @@ import java.util.stream.Stream;
 /// @param sentUnknown rows about which the record says nothing, or not yet
 /// @param errorsLeftOut error logs and failed spans that the selection would leave out
 /// @param errorsLeftOutBy their log patterns and span names
+/// @param needsAllRows whether a sample was read for a selection with `keep_traces`; a sample has only parts of traces,
+///     so `wouldSend` and its breakdowns are then too low by an unknown amount
 /// @param missing what the archive or the record lacks in this time
 /// @param notes why a figure is an estimate, and what the figures and the suggestions do not cover
 public record CostReport(
@@ -27,13 +29,13 @@ public record CostReport(
         Map<String, List<Line>> by, Optional<Total> wouldSend, Optional<List<Line>> wouldSendLargest,
         Optional<Map<String, List<Line>>> wouldSendBy, Optional<Total> sent, Optional<Total> sentWithoutOmit,
         Optional<Total> sentUnknown, Optional<Total> errorsLeftOut, Optional<List<Line>> errorsLeftOutBy,
-        List<Suggestion> suggestions,
+        boolean needsAllRows, List<Suggestion> suggestions,
         List<String> missing, List<String> notes) {
 
     /// This report with further suggestions and notes.
     public CostReport with(List<Suggestion> moreSuggestions, List<String> moreNotes) {
         return new CostReport(from, to, readShare, total, largest, by, wouldSend, wouldSendLargest, wouldSendBy, sent,
-                sentWithoutOmit, sentUnknown, errorsLeftOut, errorsLeftOutBy,
+                sentWithoutOmit, sentUnknown, errorsLeftOut, errorsLeftOutBy, needsAllRows,
                 Stream.concat(suggestions.stream(), moreSuggestions.stream()).toList(), missing,
                 Stream.concat(notes.stream(), moreNotes.stream()).toList());
     }
@@ -53,5 +55,7 @@ public record CostReport(
     ///
     /// @param yaml lines without control characters
     /// @param errors error logs and failed spans among the rows
-    public record Suggestion(String title, String yaml, long rows, long bytes, double share, long errors) {}
+    /// @param needsAllRows as in the report; the saving is then unknown
+    public record Suggestion(
+            String title, String yaml, long rows, long bytes, double share, long errors, boolean needsAllRows) {}
 }

@@ -215,7 +215,7 @@ public final class CostScan {
         lacked.notReached().ifPresent(notes::add);
         if (isSampled) {
             notes.add(String.format(Locale.ROOT, "All figures are estimates from %.3g %% of the rows. Such a sample"
-                    + " can miss rare errors, series and very large rows. It overstates what `keep_traces` saves, and"
+                    + " can miss rare errors, series and very large rows. It gives no figure for `keep_traces`, and"
                     + " is rough for `cap` and `drop_traces`. `openwit cost` without `--sample` reads all rows.",
                     100 / scale));
         }

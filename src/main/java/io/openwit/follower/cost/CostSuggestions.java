@@ -63,7 +63,8 @@ final class CostSuggestions implements CostPass<CostSuggestions> {
                 .map(trial -> new Suggestion(
                         titleOf(trial.edit), trial.edit.yaml(), trial.saved.total(scale).rows(),
                         trial.saved.total(scale).bytes(), (double) trial.saved.bytes / Math.max(1, sentBytes),
-                        Math.round(trial.saved.errors * scale)))
+                        Math.round(trial.saved.errors * scale),
+                        scale > 1 && trial.edit.selection().keptTraces().isPresent()))
                 .filter(each -> each.share() >= MIN_SHARE).sorted(Comparator.comparingLong(each -> -each.bytes()))
                 .toList();
     }

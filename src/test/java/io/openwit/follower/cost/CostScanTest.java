@@ -11,16 +11,22 @@ import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
+import io.openwit.cli.terminal.CostText;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.scan.ScannedArchive;
+import io.openwit.follower.handoff.select.KeptTraceSampler;
 import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.follower.handoff.select.TraceSampler;
 import io.openwit.follower.sent.SentRecordOwner;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;
+import io.openwit.wire.condition.Condition;
 import io.openwit.wire.otlp.OtlpRequests;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
@@ -135,6 +141,25 @@ class CostScanTest {
         assertThat(savedByCap(report)).isCloseTo(savedByCap(scan(Long.MAX_VALUE, 1)), withinPercentage(10));
     }
 
+    @Test
+    void aSampleGivesNoVerdictOfSafetyAndNoFigureForKeptTraces() throws Exception {
+        plant();
+        OutputRowSelection all = OutputRowSelection.ALL;
+        OutputRowSelection keeping = new OutputRowSelection(all.signals(), all.tenants(), List.of(new KeptTraceSampler(
+                Map.of(Signal.TRACES, Condition.parse(Signal.TRACES, "status_code = 2")), Duration.ofSeconds(30),
+                new TraceSampler(0.1), Optional.empty())));
+
+        assertThat(String.join("\n", CostText.lines(scan(2_000, 1))))
+                .contains("a sample cannot tell whether it would leave out error logs", "the output would send")
+                .contains("a tenth of the others: a sample cannot tell the saving", "outside traces: saves ~")
+                .doesNotContain("leave out 0", "drops no");
+        assertThat(String.join("\n", CostText.lines(scan(keeping, 2_000, 1))))
+                .contains("a sample cannot tell what keep_traces would send")
+                .doesNotContain("the output would send", "would send, ", "saves ~");
+        assertThat(String.join("\n", CostText.lines(scan(keeping, Long.MAX_VALUE, 1))))
+                .contains("the output would send", "leave out 0").doesNotContain("a sample");
+    }
+
     private static long savedByCap(CostReport report) {
         return report.suggestions().stream().filter(each -> each.yaml().startsWith("cap")).findAny().orElseThrow()
                 .rows();
@@ -154,7 +179,11 @@ class CostScanTest {
     }
 
     private CostReport scan(long maxRows, int threads) throws IOException {
-        CostScan.Output output = new CostScan.Output(OutputRowSelection.ALL, new SentRecordOwner("", "", "", false));
+        return scan(OutputRowSelection.ALL, maxRows, threads);
+    }
+
+    private CostReport scan(OutputRowSelection selection, long maxRows, int threads) throws IOException {
+        CostScan.Output output = new CostScan.Output(selection, new SentRecordOwner("", "", "", false));
         try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
             return new CostScan(new ScannedArchive.OnDisk(new FileSystemDisk(), data),
                     new CostScan.Request(ArchiveSelection.ALL, Optional.of(output), maxRows, 10_000), random,
