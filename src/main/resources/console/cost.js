@@ -190,7 +190,7 @@ function savingOf({rows, bytes, share, errors, needs_all_rows: needsAllRows}, is
   if (needsAllRows) {
     return 'a sample cannot tell the saving';
   }
-  const none = !isSample && ', and drops no errors';
+  const none = !isSample && ', and drops no error log or failed span of this time';
   return [
     `saves ~${format.bytes(bytes)} (${format.percent(share)})`,
     rows > 0 && (errors > 0 ? `, but drops ${format.plural(errors, 'error')}` : none),
@@ -206,4 +206,5 @@ const suggestions = (entries, isSample) =>
     ]),
     h('p.muted', 'The savings overlap. Put one into the draft, and count again.'),
     h('p.muted', 'They spare errors by level, status and common words. Add any other sign of failure in your rows.'),
+    h('p.note.warn', 'Cost cannot tell what else you need: they may drop a 401 or 429, or omit the cause of an error.'),
   );

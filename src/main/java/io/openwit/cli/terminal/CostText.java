@@ -36,7 +36,8 @@ public final class CostText {
                 .forEach((name, largest) -> table(subject + "by " + wordsOf(name), largest, CostText::keyOf, lines));
         if (!report.suggestions().isEmpty()) {
             lines.addAll(List.of("", "suggestions for select; the savings overlap, so paste one and ask again",
-                    "they spare errors by level, status and common words; add any other sign of failure in your rows"));
+                    "they spare errors by level, status and common words; add any other sign of failure in your rows",
+                    "cost cannot tell what else you need: they may drop a 401 or 429, or omit the cause of an error"));
         }
         for (Suggestion entry : report.suggestions()) {
             lines.add("  # " + entry.title() + ": " + savingOf(entry, report.readShare() < 1));
@@ -81,7 +82,7 @@ public final class CostText {
 
     private static String droppedErrors(long errors) {
         return errors == 0
-                ? ", and drops no errors"
+                ? ", and drops no error log or failed span of this time"
                 : String.format(Locale.ROOT, ", but drops %,d %s", errors, errors == 1 ? "error" : "errors");
     }
 

@@ -160,6 +160,14 @@ class CostScanTest {
                 .contains("the output would send", "leave out 0").doesNotContain("a sample");
     }
 
+    @Test
+    void suggestionsSayWhichFailuresTheyCannotRecognise() throws Exception {
+        plant();
+
+        assertThat(archive.text()).contains("401 or 429", "the cause of an error", "no error log or failed span")
+                .doesNotContain("drops no errors");
+    }
+
     private static long savedByCap(CostReport report) {
         return report.suggestions().stream().filter(each -> each.yaml().startsWith("cap")).findAny().orElseThrow()
                 .rows();
