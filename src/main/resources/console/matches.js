@@ -3,7 +3,7 @@
 import * as api from './api.js';
 import {LOG_COLUMNS} from './parts.js';
 import {timeText} from './period.js';
-import {conditionOf, hintOf, valuesOf} from './words.js';
+import {conditionOf, exclusionOf, hintOf, valuesOf} from './words.js';
 
 export const PAGE_ROWS = 100;
 
@@ -54,12 +54,13 @@ export const SPANS = {
 };
 
 /** The `from` and `where` of a search. Both times are texts, and count as part of it. */
-export function matching(source, {terms, service, level}, first, last) {
+export function matching(source, {terms, excluded, service, level}, first, last) {
   const filters = [
     `${source.time} between ${api.literal(first)} and ${api.literal(last)}`,
     service && `service_name = ${api.literal(service)}`,
     level && LEVELS.some(([each]) => each === level) && `${source.severity} >= ${level}`,
     terms.length > 0 && conditionOf(terms, source),
+    excluded.length > 0 && exclusionOf(excluded, source),
   ];
   return `from ${source.view}\nwhere ${filters.filter(Boolean).join(' and ')}`;
 }

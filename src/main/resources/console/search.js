@@ -7,7 +7,7 @@ import {LOGS, Matches, PAGE_ROWS, SPANS, matching} from './matches.js';
 import {empty, failure, notes, panel, rowLine} from './parts.js';
 import {periodOf, timeText} from './period.js';
 import {link} from './route.js';
-import {excerptsOf, marker, termsOf} from './words.js';
+import {excerptsOf, marker, syntaxAdvice, termsOf} from './words.js';
 
 const BARS = 60;
 
@@ -16,7 +16,9 @@ export async function showMatches(root, filter, visit) {
   const period = await periodOf(filter, visit.signal);
   const step = Math.max(1, Math.ceil((period.end - period.start) / BARS));
   const onPeriod = (from, to) => (location.hash = link('find', {...filter, from: timeText(from), to: timeText(to)}));
-  const search = {...filter, terms: termsOf(filter.words), period, step, onPeriod};
+  const written = termsOf(filter.words);
+  const [terms, excluded] = [written.filter(term => !term.isExcluded), written.filter(term => term.isExcluded)];
+  const search = {...filter, terms, excluded, period, step, onPeriod};
   const all = [LOGS, SPANS].map(source => new Matches(source, search));
   const head = h('.stack');
   const state = {isRunning: false, isStopped: false, error: undefined};
@@ -81,7 +83,9 @@ function summary(all, search, isStopped, toggle) {
       found.length === 0 &&
       empty(
         'No log record or span matches',
+        syntaxAdvice(search.terms).map(advice => h('b', advice, ' ')),
         'Each word, or "phrase in quotes", must be in the service, level, text, status or exception of a row. ',
+        ['To exclude a word, write ', h('code', '-word'), '. '],
         ['For an attribute, write ', h('code', 'key=value'), ' or ', h('code', 'key:part')],
         [', and for any attribute ', h('code', '*:part'), '. ', sqlLink(LOGS, search)],
       ),

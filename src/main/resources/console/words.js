@@ -20,16 +20,31 @@ const lower = term => `lower(${literal(term.text)})`;
 const escaped = text => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 const patternOf = (texts, flags) => new RegExp(`(${texts.map(escaped).join('|')})`, flags);
 
-/** Each is `{text}`: a word, or a phrase in quotes. `key=value` and `key:part` also have `{key, isWhole, value}`. */
+/**
+ * Each is `{text}`: a word, or a phrase in quotes. `key=value` and `key:part` also have `{key, isWhole, value}`.
+ * A minus before a term sets `isExcluded`, but `-1` and `--force` are words.
+ */
 export const termsOf = (words = '') =>
-  [...words.matchAll(/([^\s"=:]+)([=:])(?:"([^"]+)"|(\S+))|"([^"]+)"|\S+/g)].map(
-    ([all, key, sign, quoted, plain, phrase]) => ({
+  [...words.matchAll(/(-(?=[\p{L}"*/@_]))?(([^\s"=:]+)([=:])(?:"([^"]+)"|(\S+))|"([^"]+)"|\S+)/gu)].map(
+    ([, minus, all, key, sign, quoted, plain, phrase]) => ({
       text: phrase ?? all,
+      isExcluded: Boolean(minus),
       key,
       isWhole: sign === '=',
       value: quoted ?? plain,
     }),
   );
+
+/** Advice for terms that are written in the syntax of other search tools. */
+export const syntaxAdvice = terms =>
+  [
+    terms.some(({text}) => /^(OR|AND|NOT)$/.test(text)) &&
+      'OR, AND and NOT are ordinary words here. For alternatives, search twice or use SQL.',
+    terms.some(({text, value}) => (value ?? text).includes('*')) &&
+      'A * is no wildcard here. Leave it out, because a word or key:part also matches a part.',
+    terms.some(({key}) => /^(service(_name)?|level|severity(_text)?)$/.test(key ?? '')) &&
+      'A key names an attribute, not a column. Use the fields Service and Level.',
+  ].filter(Boolean);
 
 /**
  * SQL for the text in which words are looked up: some columns, and the exceptions among the list `entries`.
@@ -99,8 +114,16 @@ export const conditionOf = (terms, {text, texts, names, shown, entries}) => `cas
   when ${quickCondition(terms, texts, names)} then case
   when ${terms.length <= MAX_QUICK_TERMS && terms.map(term => `contains(lower(${text}), ${lower(term)})`).join(' and ')}
   then true
-  else list_transform([${entries}], lambda entries: list_transform([${searchedText(shown)}], lambda searched:
-  ${terms.map(exactCondition).join('\n  and ')})[1])[1] end end`;
+  else ${onRow(terms.map(exactCondition).join('\n  and '), {shown, entries})} end end`;
+
+/** SQL for the rows that match none of the terms. */
+export const exclusionOf = (terms, source) =>
+  `not coalesce(${onRow(terms.map(exactCondition).join('\n  or '), source)}, false)`;
+
+/** Gives a condition its `entries` and `searched`. */
+const onRow = (condition, {shown, entries}) =>
+  `list_transform([${entries}], lambda entries: list_transform([${searchedText(shown)}], lambda searched:
+  ${condition})[1])[1]`;
 
 /** A function that marks the terms in a text. */
 export function marker(terms) {

@@ -372,6 +372,24 @@ class ConsoleTest {
     }
 
     @Test
+    void aMinusExcludesATermAndOtherSyntaxGetsAHint() throws Exception {
+        Map<String, String> counts = Map.of(
+                "order -TimeoutError", "249", "-timeouterror", "249", "order -absent", "250",
+                "order 41 -\"order 41\"", "1", "order -order.id=41", "249");
+        for (Map.Entry<String, String> search : counts.entrySet()) {
+            open("find?" + THAT_DAY + "&words=" + URLEncoder.encode(search.getKey(), UTF_8), OPERATOR);
+            assertThat(browser.sees("h2", "log record")).as(search.getKey()).startsWith(search.getValue() + " log");
+        }
+        Map<String, String> hints = Map.of(
+                "order OR absent", "are ordinary words", "ord*", "no wildcard", "service_name=x", "Service and Level",
+                "order \"-absent\"", "No log", "order --absent", "No log", "order -98765", "No log");
+        for (Map.Entry<String, String> search : hints.entrySet()) {
+            open("find?" + THAT_DAY + "&words=" + URLEncoder.encode(search.getKey(), UTF_8), OPERATOR);
+            browser.sees(".empty", search.getValue());
+        }
+    }
+
+    @Test
     void olderRowsFollowOnceEachAlthoughTheyShareTheirTime() throws Exception {
         open("find?" + THAT_DAY, OPERATOR);
         for (String shown : List.of("100", "200")) {
