@@ -58,7 +58,8 @@ class OutputBacklogKilledTest {
                 node.startAgain();
                 node.awaitDone("output:out", LIMIT);
 
-                assertThat(node.metric("openwit_backlog_pool_seconds_total")).isPositive();
+                assertThat(node.metric("openwit_backlog_pool_seconds_total") > 0)
+                        .as("the output uses a pool only if it has several threads").isEqualTo(threads > 1);
                 assertThat(Set.copyOf(backend.takenBodies()).size()).isEqualTo(ROWS);
                 assertThat(backend.takenRows() - ROWS)
                         .isLessThanOrEqualTo((int) node.metric("openwit_output_resent_rows_total"));

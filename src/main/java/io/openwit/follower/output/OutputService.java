@@ -7,6 +7,7 @@ import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
+import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.follower.FollowerDescription;
 import io.openwit.follower.ReportedFollowerPosition;
@@ -75,7 +76,9 @@ public final class OutputService extends RecipientDeliveryService {
         super(wiring);
         this.configured = configured;
         watch = wiring.threads();
-        requestPool = new OtlpRequestPool(wiring.backlogPool(), OtlpRequestPool.MIN_BACKLOG_BYTES);
+        // A single thread of the pool writes no faster than the output's own, and is slower on a busy processor.
+        BacklogPool threads = wiring.backlogPool().threads() > 1 ? wiring.backlogPool() : BacklogPool.NONE;
+        requestPool = new OtlpRequestPool(threads, OtlpRequestPool.MIN_BACKLOG_BYTES);
         outputs = new OutputList(
                 new RunningOutput.Context(
                         wiring, disk, node, walBytes, deadLetters, database, liveIngestNodes, configured, requestPool),
