@@ -1,6 +1,5 @@
 package io.openwit.wire.loglines;
 
-import com.google.common.collect.Sets;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
@@ -17,7 +16,6 @@ import io.openwit.wire.rules.MarkedLine;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongPredicate;
@@ -32,9 +30,6 @@ import org.jspecify.annotations.Nullable;
 public final class JsonLogLineReader {
     /// So many objects of a line are tried as that of a logger.
     private static final int MAX_OBJECTS = 32;
-
-    /// The fields that only the envelope gives, and not a logger's object that remains an attribute.
-    private static final Set<Field> OF_RESOURCE = Set.copyOf(EnumSet.range(Field.SERVICE, Field.PROGRAM));
 
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
@@ -237,16 +232,13 @@ public final class JsonLogLineReader {
             long written = Slice.of(0, object.key.written.length);
             Verdict verdict = secrets.of(null, object.key.written, written);
             boolean isHidden = verdict.isSecret() || secrets.isUndeclared(object.key.written, written);
-            if (!isHidden && hasLevelAndMessage(object.at)) {
-                Set<Field> closed = fields.closed;
-                fields.closed = Sets.union(closed, OF_RESOURCE);
+            // The line's level or message may come from another object, as `error.message` does.
+            boolean isOutranked = hasMessageOrLevel() && !object.key.hasMembers;
+            if (!isHidden && !isOutranked && hasLevelAndMessage(object.at)) {
+                fields.isGuessedObject = true;
                 fields.giveWay();
                 json.goTo(object.at);
-                try {
-                    members("", verdict);
-                } finally {
-                    fields.closed = closed;
-                }
+                members("", verdict);
                 return;
             }
         }
@@ -255,18 +247,24 @@ public final class JsonLogLineReader {
     private boolean hasLevelAndMessage(int object) throws MalformedRequestException {
         boolean hasLevel = false;
         boolean hasMessage = false;
+        // Applications have numbered levels of their own.
+        boolean isOfLogger = false;
         json.goTo(object);
         for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
             name.clear();
             json.string(name);
             json.expect(':');
-            if (keys.of("", name.array(), 0, name.length()).name instanceof Name known) {
-                hasLevel |= known.field() == Field.SEVERITY && !known.guarded();
+            Key key = keys.of("", name.array(), 0, name.length());
+            isOfLogger |= key.isOfPino;
+            if (key.name instanceof Name known) {
+                boolean isLevel = known.field() == Field.SEVERITY && !known.guarded();
+                hasLevel |= isLevel;
+                isOfLogger |= isLevel && json.next() == '"';
                 hasMessage |= known.field() == Field.BODY && json.next() == '"';
             }
             values.skip(name);
         }
-        return hasLevel && hasMessage;
+        return hasLevel && hasMessage && isOfLogger;
     }
 
     private boolean isLine(byte[] text, boolean needsLevel) throws LargeRequestException {

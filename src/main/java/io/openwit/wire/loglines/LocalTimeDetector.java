@@ -26,11 +26,13 @@ final class LocalTimeDetector {
         return isZone && Math.abs(ahead - offset) <= MAX_DELAY_SECONDS ? (int) offset : 0;
     }
 
-    /// Whether a zone is the likely cause of the distance. A time in the past can also come from an old file, so it
-    /// must match a whole hour closely.
+    /// Whether a zone is the likely cause of the distance. No line is written after it is observed. But a time in the
+    /// past can come from an old file, so it must match a whole hour closely.
     static boolean isLocal(long nanos, long observedNanos) {
         int offset = offsetSeconds(nanos, observedNanos);
-        long delay = offset - TimeUnit.NANOSECONDS.toSeconds(nanos - observedNanos);
-        return offset > 0 || (offset < 0 && offset % HOUR_SECONDS == 0 && delay >= -1 && delay <= PROMPT_SECONDS);
+        long ahead = TimeUnit.NANOSECONDS.toSeconds(nanos - observedNanos);
+        long delay = offset - ahead;
+        return ahead >= HOUR_SECONDS / 2
+                || (offset < 0 && offset % HOUR_SECONDS == 0 && delay >= -1 && delay <= PROMPT_SECONDS);
     }
 }

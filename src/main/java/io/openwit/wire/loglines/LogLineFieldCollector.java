@@ -60,6 +60,10 @@ final class LogLineFieldCollector {
     boolean isLogfmt;
     LongPredicate acceptedTimes = _ -> true;
 
+    /// Whether the members are those of an object that only looks like a logger's. It gives no doubtful time, and
+    /// nothing for the resource.
+    boolean isGuessedObject;
+
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
     private final ParsedLogLevel level = new ParsedLogLevel();
@@ -110,6 +114,7 @@ final class LogLineFieldCollector {
         level.clear();
         origin.clear();
         isOfSyslog = false;
+        isGuessedObject = false;
         Arrays.fill(ranks, NO_VALUE);
     }
 
@@ -136,6 +141,9 @@ final class LogLineFieldCollector {
         boolean isOutranked = name.rank() >= ranks[field] && name.field() != Field.SEVERITY
                 && (name.field() != Field.TIME || acceptedTimes.test(time));
         if (isOutranked || (onlyLevel ? !isLevel(name.field()) : closed.contains(name.field()))) {
+            return false;
+        }
+        if (isGuessedObject && name.field().compareTo(Field.SERVICE) >= 0) {
             return false;
         }
         boolean isGuess = name.equals(LogFieldNames.PLAIN_SERVICE) || name.equals(LogFieldNames.PLAIN_APP);
@@ -226,6 +234,9 @@ final class LogLineFieldCollector {
         if (nanos == LogTimeParser.NONE || (has(Field.TIME) && !replacesTime(name, nanos, in, value))) {
             return false;
         }
+        if (isGuessedObject && (!acceptedTimes.test(nanos) || lacksZone(in, value))) {
+            return false;
+        }
         time = nanos;
         if (in.array()[Slice.at(value)] == ValueTag.INT_VALUE && name.equals(LogFieldNames.PLAIN_TIME)) {
             level.seeTimeOfPino();
@@ -235,14 +246,18 @@ final class LogLineFieldCollector {
 
     /// An accepted time wins over one that would be rejected, and an envelope's time over the same in a local zone.
     private boolean replacesTime(Name name, long nanos, ByteSink in, long value) {
+        int rank = ranks[Field.TIME.ordinal()];
         boolean isAccepted = acceptedTimes.test(nanos);
         if (isAccepted != acceptedTimes.test(time)) {
-            return isAccepted;
+            // An expired line that is shipped late must not look new.
+            return isAccepted || (rank == OF_ENVELOPE && nanos < time);
         }
-        int rank = ranks[Field.TIME.ordinal()];
-        boolean isLocal = rank == OF_ENVELOPE && LocalTimeDetector.isLocal(nanos, time) && isText(in, value)
-                && times.assumesUtc(in.array(), textOf(in, value));
+        boolean isLocal = rank == OF_ENVELOPE && LocalTimeDetector.isLocal(nanos, time) && lacksZone(in, value);
         return name.rank() < rank && !isLocal;
+    }
+
+    private boolean lacksZone(ByteSink in, long value) {
+        return isText(in, value) && times.assumesUtc(in.array(), textOf(in, value));
     }
 
     private boolean takeLevel(Name name) throws MalformedRequestException {

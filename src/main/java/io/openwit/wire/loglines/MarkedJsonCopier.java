@@ -16,6 +16,9 @@ import java.util.List;
 
 /// Copies a [MarkedLine] that is a valid JSON object, with its replacements. Used for one line.
 final class MarkedJsonCopier {
+    /// An object or array at this depth is one part, because a pattern may read each part again.
+    private static final int MAX_PART_DEPTH = 5;
+
     private final JsonTokenizer json = JsonTokenizer.ofLogLines();
     private final MarkedLine line;
     private final ByteSink out = new ByteSink(LogBodyFieldParser.MAX_BYTES);
@@ -23,7 +26,7 @@ final class MarkedJsonCopier {
 
     private MarkedJsonCopier(MarkedLine whole) throws MalformedRequestException {
         json.open(whole.text(), 0, whole.text().length);
-        line = whole.within(readPart().parts());
+        line = whole.within(readPart(0).parts());
         json.open(whole.text(), 0, whole.text().length);
     }
 
@@ -34,29 +37,30 @@ final class MarkedJsonCopier {
     }
 
     /// Reads the next value with all that it contains.
-    private LinePart readPart() throws MalformedRequestException {
+    private LinePart readPart(int depth) throws MalformedRequestException {
         int first = json.next();
         int from = json.position();
-        List<LinePart> parts = new ArrayList<>();
         if (first == '"') {
-            parts.add(LinePart.value(from + 1, Slice.end(string())));
-        } else if (first == '{' || first == '[') {
+            return LinePart.value(from + 1, Slice.end(string()));
+        }
+        List<LinePart> parts = new ArrayList<>();
+        if (first == '{' || first == '[') {
             char closing = first == '{' ? '}' : ']';
             for (boolean more = json.begins((char) first, closing); more; more = json.continues(closing)) {
-                parts.add(first == '{' ? readField() : readPart());
+                parts.add(first == '{' ? readField(depth + 1) : readPart(depth + 1));
             }
         } else {
             new JsonToAnyValue(json).skip(content);
         }
-        return new LinePart(from, json.position(), "", List.copyOf(parts));
+        return new LinePart(from, json.position(), "", depth < MAX_PART_DEPTH ? List.copyOf(parts) : List.of());
     }
 
-    private LinePart readField() throws MalformedRequestException {
+    private LinePart readField(int depth) throws MalformedRequestException {
         int from = Slice.at(string()) - 1;
         String key = new String(content.array(), 0, content.length(), UTF_8);
         json.expect(':');
-        LinePart value = readPart();
-        return new LinePart(from, value.to(), key, List.of(value));
+        LinePart value = readPart(depth);
+        return new LinePart(from, json.position(), key, List.of(value));
     }
 
     /// @param hasAttributes whether the members of an object become attributes

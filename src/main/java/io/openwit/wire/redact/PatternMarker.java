@@ -28,8 +28,8 @@ record PatternMarker(CustomRedactionPattern pattern, int kind, SearchedText sear
     }
 
     private void markWithin(List<LinePart> parts, Match whole) {
-        List<Match> narrow = parts.isEmpty() || whole.isRest ? List.of() : findInParts(parts, whole.from, whole.to);
-        if (narrow.isEmpty() || (narrow.getFirst().from > whole.from && !beginsAnywhere(whole))) {
+        List<Match> narrow = parts.isEmpty() || whole.isRest ? List.of() : narrow(parts, whole);
+        if (narrow.isEmpty()) {
             markWhole(whole);
             return;
         }
@@ -43,6 +43,18 @@ record PatternMarker(CustomRedactionPattern pattern, int kind, SearchedText sear
         forEachMatch(searched, from, whole.to, this::markWhole);
     }
 
+    /// The matches in the smallest parts, or else in the line's own fields. Empty unless they explain how the whole
+    /// match begins.
+    private List<Match> narrow(List<LinePart> parts, Match whole) {
+        for (boolean descends : List.of(true, false)) {
+            List<Match> found = findInParts(parts, whole.from, whole.to, descends);
+            if (!found.isEmpty() && (found.getFirst().from <= whole.from || beginsAnywhere(whole))) {
+                return found;
+            }
+        }
+        return List.of();
+    }
+
     /// Whether the match could as well begin a character later, as that of `\S+@\S+` could.
     private boolean beginsAnywhere(Match match) {
         String text = input(searched, match.from, match.to).string();
@@ -53,21 +65,21 @@ record PatternMarker(CustomRedactionPattern pattern, int kind, SearchedText sear
         marked.mark(marked.position(match.from), marked.position(match.to - 1) + 1, kind);
     }
 
-    private List<Match> findInParts(List<LinePart> parts, int from, int to) {
+    private List<Match> findInParts(List<LinePart> parts, int from, int to, boolean descends) {
         int first = Collections.binarySearch(parts, LinePart.value(from, from + 1), comparingInt(LinePart::to));
         List<Match> found = new ArrayList<>();
         for (int i = first < 0 ? -first - 1 : first; i < parts.size() && parts.get(i).from() < to; i++) {
             LinePart part = parts.get(i);
-            found.addAll(findInPart(part, Math.max(from, part.from()), Math.min(to, part.to())));
+            found.addAll(findInPart(part, Math.max(from, part.from()), Math.min(to, part.to()), descends));
         }
         return found;
     }
 
-    private List<Match> findInPart(LinePart part, int from, int to) {
+    private List<Match> findInPart(LinePart part, int from, int to, boolean descends) {
         // A pattern that names a key means its value, even if it matches again inside that value.
         boolean namesKey = !part.key().isEmpty() && from < part.parts().getFirst().from()
                 && BETWEEN_WORDS.splitAsStream(pattern.written()).anyMatch(part.key()::equalsIgnoreCase);
-        List<Match> found = findInParts(namesKey ? List.of() : part.parts(), from, to);
+        List<Match> found = findInParts(descends && !namesKey ? part.parts() : List.of(), from, to, true);
         if (found.isEmpty()) {
             // A value is stored without its escapes, so `.*` ends at an escaped line break.
             forEachMatch(part.parts().isEmpty() ? marked : searched, from, to, found::add);

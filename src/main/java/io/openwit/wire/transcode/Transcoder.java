@@ -9,7 +9,8 @@ import java.util.function.LongPredicate;
 /// Converts one request of another protocol to OTLP. A port creates it, a worker of the gateway calls it, and the port
 /// may read its counts when the request has an outcome.
 ///
-/// The result depends only on the request and the limits, so that a retry has the same fingerprints at every gateway.
+/// The result depends on the request alone, so that a retry has the same fingerprints at every gateway. The exception
+/// is a log line with several times, one of which crosses a limit of [#preferTimes] before the retry.
 public interface Transcoder {
     /// Writes the request to the empty sink `out`. A throttled request is converted again.
     ///

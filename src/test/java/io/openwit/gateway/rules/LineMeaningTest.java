@@ -35,6 +35,7 @@ class LineMeaningTest extends ShapingFixture {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             DAY 18:00:00,000 | 10:00:00
+            DAY 17:52:00     | 10:00:00
             DAY 15:44:20     | 10:00:00
             DAY 04:59:51     | 10:00:00
             DAY 09:59:58     | 09:59:58
@@ -56,7 +57,10 @@ class LineMeaningTest extends ShapingFixture {
             'log':{'level':'error','message':'declined'}                              | 17 declined
             'msg':'sent','alert':{'level':'error','message':'declined'}               | 0 sent
             'level':'info','alert':{'level':'error','message':'declined'}             | 9
-            'player':{'level':3}                                                      | 0
+            'player':{'level':10,'message':'hi','time':'DAYT01:00:00Z'}               | 0
+            'error':{'message':'boom'},'request':{'level':'debug','message':'hi'}     | 0 boom
+            'json':{'level':'info','message':'west','asctime':'DAY 02:59:40,000'}     | 9 west
+            'json':{'level':'info','message':'old','time':'1985-05-04T09:30:00Z'}     | 9 old
             """)
     void theObjectOfALoggerGivesLevelAndMessageAndStaysAnAttribute(String members, String row) throws Exception {
         assertThat(asLineAndAsBody("{'@timestamp':'DAYT10:00:00Z'," + members + "}")).allSatisfy(
@@ -70,6 +74,11 @@ class LineMeaningTest extends ShapingFixture {
 
         assertThat(lines("{'json':{'level':'error','message':'secret'}}")).singleElement().asString()
                 .doesNotContain("secret");
+    }
+
+    @Test
+    void anExpiredLineDoesNotGetTheTimeOfItsShipper() throws Exception {
+        assertThat(lines("{'ts':'DAYT10:00:00Z','log_processed':{'time':'1985-05-04T09:30:00Z'}}")).isEmpty();
     }
 
     @Test

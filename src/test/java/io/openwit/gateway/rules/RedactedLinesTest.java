@@ -65,7 +65,9 @@ class RedactedLinesTest extends ShapingFixture {
             textBlock = """
                     token=\\S+ | {"url":"/pay?token=a1","level":"error","n":502,"msg":"no pay"} | {n=502, url=/pay?<p>}
                     token=\\S+ | {"a":"?token=1","b":"/?token=2","level":"error","msg":"no pay"} | {a=?<p>, b=/?<p>}
-                    token=\\S+ | {"a":["?token=","b"],"level":"error","msg":"no pay"}          | {a=["?<p>","b"]}
+                    token=\\S+ | {"a":"?token=","level":"error","msg":"no pay"}                | {a=?<p>}
+                    Auth.+     | {"a":[["Auth","b"],["c"]],"level":"error","msg":"no pay"}     | {a=[["<p>","<p>"],["c"]]}
+                    pin.*      | {"db_pin":"mypin1","level":"error","msg":"no pay"}            | {db_pin=<p>}
                     token=\\S+ | token=1&token=2 level=error msg="no pay"                      | {token=<p>}
                     Auth: .*   | h="Auth: Basic a" level=error msg="no pay"                    | {h=<p>}
                     Auth: .*$  | {"h":"é Auth: a","level":"error","msg":"no pay"}              | {h=é <p>}
