@@ -88,7 +88,7 @@ final class RequestPartsBuilder implements OpenBatchProvider {
     @Override
     public long routingHash(long resourceHash) {
         ExportRequest request = pending.request();
-        if (request.signal() != Signal.LOGS || request.transcoder() instanceof Transcoder its && its.hasIds()) {
+        if (alwaysRoutesByResource()) {
             return resourceHash;
         }
         if (request.record() instanceof SourceRange records) {
@@ -98,6 +98,12 @@ final class RequestPartsBuilder implements OpenBatchProvider {
             routedHash = resourceHash;
         }
         return routedHash;
+    }
+
+    /// A `log.record.uid` does not count here, because the reader finds it after the row has been routed.
+    private boolean alwaysRoutesByResource() {
+        ExportRequest request = pending.request();
+        return request.signal() != Signal.LOGS || request.transcoder() instanceof Transcoder its && its.hasIds();
     }
 
     @Override
@@ -257,7 +263,8 @@ final class RequestPartsBuilder implements OpenBatchProvider {
 
     private void keepSections(List<OpenPart> filled, TimeUniquenessChecker.Precision times) {
         RequestDedupName given = pending.request().name();
-        boolean needsName = given != null;
+        // Logs with a uid need the name too, because the window of requests is longer than that of rows.
+        boolean needsName = given != null || !alwaysRoutesByResource();
         List<Section> wholes = new ArrayList<>(filled.size());
         for (OpenPart part : filled) {
             needsName |= !part.batch.columns().partMatchesAlone();

@@ -153,6 +153,8 @@ final class RequestToColumnsReader {
         with.recordTime(TimeUnit.MILLISECONDS.toNanos(request.recordMillis()));
         with.records(records);
         with.recordIds(request.transcoder() instanceof Transcoder foreign ? foreign::hasId : null);
+        // Offsets identify the logs from Kafka. Dead letters lack the values that rules hide, so two may look equal.
+        with.identifyByUid(request.record() == null && !request.encoding().isRedacted());
         with.tenant(request.caller().tenant());
         with.defaultService(request.caller().service());
         with.checkTimes(!shared.clockSuspect().getAsBoolean());

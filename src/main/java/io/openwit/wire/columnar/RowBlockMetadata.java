@@ -53,6 +53,11 @@ public final class RowBlockMetadata {
         count = i + 1;
     }
 
+    /// Notes that a row has an identity, so that it is recognised as a duplicate on its own.
+    public void identify(int row) {
+        matchesAlone[row] = true;
+    }
+
     /// Size of a row, as [#add] received it.
     public int bytes(int row) {
         return bytes[row];

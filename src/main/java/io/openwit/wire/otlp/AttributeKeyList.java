@@ -13,6 +13,7 @@ import io.openwit.wire.redact.SearchedText;
 import io.openwit.wire.redact.SecretNameAsValueDetector;
 import io.openwit.wire.rules.AttributeKeyRule;
 import io.openwit.wire.rules.AttributeKeyRules;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
@@ -26,6 +27,9 @@ final class AttributeKeyList {
     static final int LEFT_OUT = -1;
 
     private static final int KEY_TAG = 1;
+
+    /// Source: OpenTelemetry semantic conventions, "General log identification attributes".
+    private static final byte[] UID = "log.record.uid".getBytes(UTF_8);
 
     /// Dictionary number of the types if all values are strings.
     private static final int NO_TYPES = DictColumn.NULL;
@@ -52,6 +56,9 @@ final class AttributeKeyList {
     final long added;
 
     private final int sent;
+
+    /// The position of `log.record.uid` in the order received; -1 unless the client has sent that key.
+    final int uidAt;
 
     private final long high;
     private final long low;
@@ -123,6 +130,7 @@ final class AttributeKeyList {
         letters = new byte[count + Bytes.SLACK];
         types = new byte[names.count() + Bytes.SLACK];
         int end = 0;
+        int uid = -1;
         for (int i = 0; i < count; i++) {
             int length = Slice.length(source.key(i));
             System.arraycopy(protobuf, Slice.at(source.key(i)), bytes, end, length);
@@ -130,8 +138,12 @@ final class AttributeKeyList {
             if (kept) {
                 prefixes[i] = new EncodedKeyPrefix(bytes, end, length);
             }
+            if (i < sent && Arrays.equals(bytes, end, end + length, UID, 0, UID.length)) {
+                uid = i;
+            }
             end += length;
         }
+        uidAt = uid;
         fingerprint.reset();
         for (int place = 0; place < count; place++) {
             int i = source.at(place);

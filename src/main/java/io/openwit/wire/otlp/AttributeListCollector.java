@@ -164,6 +164,30 @@ final class AttributeListCollector {
         return 0;
     }
 
+    /// Identifies each row whose list has a usable `log.record.uid`.
+    void identifyByUid(RowBlockCollector rows) {
+        for (int g = 0; g < table.groupCount; g++) {
+            SameKeyAttributeLists group = table.groups[g];
+            for (int a = 0; group.keys.uidAt >= 0 && a < group.size; a++) {
+                int at = group.valuesAt(group.keys.uidAt) + a;
+                if (table.letters[at] == 's' && isUsableUid(table.contents[at])) {
+                    rows.identify(table.members[group.membersAt + a]);
+                }
+            }
+        }
+    }
+
+    /// Different events may share an empty uid, or one with a mask of `redact`, such as `<card>`.
+    private boolean isUsableUid(long text) {
+        byte[] bytes = row.protobuf.bytes();
+        for (int at = Slice.at(text); at < Slice.end(text); at++) {
+            if (bytes[at] == '<') {
+                return false;
+            }
+        }
+        return Slice.length(text) > 0;
+    }
+
     /// Stores the service name of the first list, after the rules have been applied to it; null if there is none.
     void storeService(DictColumn column, byte[] key) {
         int[] places = table.keysOf[0].names().services();

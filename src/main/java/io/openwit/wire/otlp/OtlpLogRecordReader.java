@@ -51,6 +51,9 @@ final class OtlpLogRecordReader extends OtlpRowReader {
     @Nullable
     IntPredicate hasId;
 
+    /// As in [OtlpReader#identifyByUid].
+    boolean identifiesByUid;
+
     private final int[] severity = new int[RowBlockCollector.ROWS];
     private final long[] severityText = new long[RowBlockCollector.ROWS];
     private final int[] dropped = new int[RowBlockCollector.ROWS];
@@ -301,6 +304,9 @@ final class OtlpLogRecordReader extends OtlpRowReader {
             out.bodyType.appendNulls(count);
         } else {
             storeBodies(out, count);
+        }
+        if (identifiesByUid) {
+            attributes.identifyByUid(rows);
         }
         attributes.store(out.attributes, out.attributesTypes, rows.high, rows.low);
 

@@ -169,6 +169,11 @@ public final class OtlpReader {
         logs.hasId = hasId;
     }
 
+    /// Sets whether the attribute `log.record.uid` counts as the id of a log record.
+    public void identifyByUid(boolean identifies) {
+        logs.identifiesByUid = identifies;
+    }
+
     /// Sets the operator's rules for the next requests.
     ///
     /// @param seen counts the attributes of their rows, after [#count] and [#publish]

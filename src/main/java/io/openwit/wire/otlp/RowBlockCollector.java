@@ -451,6 +451,11 @@ final class RowBlockCollector {
         corrections[i] |= reasons;
     }
 
+    /// As [RowBlockMetadata#identify].
+    void identify(int i) {
+        block.identify(i);
+    }
+
     /// Stores the rows of the block and clears it.
     void store() throws MalformedRequestException {
         if (block.count() == 0) {

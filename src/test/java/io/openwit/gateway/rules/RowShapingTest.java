@@ -404,6 +404,26 @@ class RowShapingTest extends ShapingFixture {
     }
 
     @Test
+    void noRuleGivesTwoEventsTheSameUid() throws Exception {
+        String set = "set: [{attributes: {log.record.uid: a}, overwrite: true}]";
+        for (String rule : List.of(set, "drop: [log.record.uid]", "redact.patterns.n: 'id\\d'")) {
+            use(Signal.LOGS, rule);
+            send(request("shop", log("m", "log.record.uid", "id1")));
+            long first = source.batches.getFirst().header().fingerprintLow(0);
+
+            send(request("shop", log("m", "log.record.uid", "id2"), log("m")));
+
+            assertThat(source.batches.getFirst().header())
+                    .matches(its -> its.fingerprintLow(0) != first && its.matchesAlone(0) && !its.matchesAlone(1));
+        }
+        use(Signal.LOGS, "parse: [{}]\nredact.patterns.n: 'uid=\\d+'");
+
+        send(request("shop", log("msg=m log.record.uid=1"), log("msg=m log.record.uid=a")));
+
+        assertThat(source.batches.getFirst().header()).matches(its -> !its.matchesAlone(0) && its.matchesAlone(1));
+    }
+
+    @Test
     void eventsThatDifferOnlyInWhatTheRulesRemoveAreNoRetries() throws Exception {
         use(Signal.LOGS, "set: [{attributes: {team: all}, overwrite: true}]\n" + DEBUG);
         LogRecord.Builder same = log("same");
