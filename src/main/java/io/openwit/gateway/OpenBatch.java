@@ -175,6 +175,9 @@ final class OpenBatch {
         long rowsLeft = rowsOf(parts);
         long newLeft = accepted.rows();
         long duplicatesLeft = accepted.duplicates();
+        if (duplicatesLeft > 0 && duplicatesLeft < rowsLeft) {
+            parts.forEach(part -> part.request.noteDuplicatesEstimated());
+        }
         for (Part part : parts) {
             long duplicates = duplicatesLeft * part.rows / rowsLeft;
             long fresh = Math.min(newLeft, part.rows - duplicates);

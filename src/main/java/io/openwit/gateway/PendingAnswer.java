@@ -27,6 +27,11 @@ public final class PendingAnswer {
         return request == null ? FirstRejectedRows.NONE : request.firstRejections();
     }
 
+    /// Whether the [#outcome] counts exactly the duplicates of this request. Known when the outcome is.
+    public boolean hasExactDuplicates() {
+        return request != null && !request.areDuplicatesEstimated();
+    }
+
     /// Whether a retry is recognised only after [#undelivered]. Known when the [#outcome] is.
     public boolean needsLostAnswer() {
         return request != null && request.identity().needsLostAnswer();

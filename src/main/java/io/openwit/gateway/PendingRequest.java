@@ -43,6 +43,7 @@ final class PendingRequest {
     /// Set for a [#part] of a run.
     private @Nullable KafkaAssignment assignment;
     private volatile boolean mayBeStored;
+    private volatile boolean areDuplicatesEstimated;
 
     private volatile FirstRejectedRows firstRejections = FirstRejectedRows.NONE;
 
@@ -90,6 +91,15 @@ final class PendingRequest {
     /// Notes that an ingest node may have rows of this request, whatever the answer will be.
     void noteMayBeStored() {
         mayBeStored = true;
+    }
+
+    /// Notes that the outcome counts a share of a batch's duplicates, which may belong to other requests.
+    void noteDuplicatesEstimated() {
+        areDuplicatesEstimated = true;
+    }
+
+    boolean areDuplicatesEstimated() {
+        return areDuplicatesEstimated;
     }
 
     /// Whether both are a [#part] of the same submission.

@@ -10,6 +10,7 @@ import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.FakeNode.Offer;
 import io.openwit.gateway.GatewayFixture.Call;
@@ -71,7 +72,7 @@ class OutcomeTest {
                 for (boolean worseFirst : new boolean[] {true, false}) {
                     PendingRequest request = new PendingRequest(new ExportRequest(
                             new Caller(ACME, "test", java.util.Set.of()),
-                            io.openwit.base.model.Signal.LOGS,
+                            Signal.LOGS,
                             RequestEncoding.PROTOBUF,
                             body(),
                             null,
@@ -263,6 +264,28 @@ class OutcomeTest {
         Call short1 = at.send(LogsRequest.of(2));
         at.run();
         assertThat(short1.outcome()).isInstanceOf(Unavailable.class);
+    }
+
+    @Test
+    void theDuplicatesOfASharedBatchAreExactOnlyIfTheyAreAllOrNone() throws Exception {
+        byte[] log = LogsRequest.of(1);
+        Caller caller = new Caller(ACME, "test", java.util.Set.of(Signal.LOGS));
+        for (int duplicates = 0; duplicates <= 2; duplicates++) {
+            at.send(log);
+            try (var body = at.gateway.newBody(ACME, "grpc")) {
+                body.write(log, 0, log.length);
+                PendingAnswer answer = at.gateway
+                        .submit(new ExportRequest(caller, Signal.LOGS, RequestEncoding.PROTOBUF, body, null, "grpc"));
+                at.run();
+                at.clocks.advance(LONGEST_WAIT);
+                at.run();
+
+                at.node().next().answer(new Accepted(2 - duplicates, duplicates, 0, ""));
+
+                assertThat(answer.outcome().join()).isInstanceOf(Accepted.class);
+                assertThat(answer.hasExactDuplicates()).isEqualTo(duplicates != 1);
+            }
+        }
     }
 
     @Test

@@ -199,8 +199,12 @@ final class IncomingHttpExportCall {
             return HttpAnswer.of(outcome, request.signal(), json);
         }
         HttpAnswer answer = plan.answer().apply(accepted);
-        // Only a request with batches of its own knows its duplicates.
-        return !request.apart() ? answer : answer.with(Map.of(
+        if (!request.apart()) {
+            return accepted.duplicates() > 0 && pending != null && pending.hasExactDuplicates()
+                    ? answer.with(Map.of("X-OpenWit-Rows-Duplicate", Long.toString(accepted.duplicates())))
+                    : answer;
+        }
+        return answer.with(Map.of(
                 "X-OpenWit-Rows-Accepted", Long.toString(accepted.rows()),
                 "X-OpenWit-Rows-Duplicate", Long.toString(accepted.duplicates()),
                 "X-OpenWit-Rows-Rejected", Long.toString(accepted.rejected())))

@@ -68,6 +68,16 @@ class ProtocolsTest extends ProtocolFixture {
 
     @ParameterizedTest
     @EnumSource
+    void aDroppedDuplicateIsCountedInAHeader(Shipper shipper) throws Exception {
+        assertThat(oneRow(shipper).headers().firstValue("X-OpenWit-Rows-Duplicate")).isEmpty();
+
+        behind.node = _ -> new Accepted(0, 1, 0, "");
+
+        assertThat(oneRow(shipper).headers().firstValue("X-OpenWit-Rows-Duplicate")).contains("1");
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void aDuplicateIsASuccessAndIsCountedOnRequest(Shipper shipper) throws Exception {
         behind.node = _ -> new Accepted(0, 1, 0, "");
 
