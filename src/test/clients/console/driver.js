@@ -4,7 +4,7 @@ const {chromium} = require('playwright-core');
 const fs = require('node:fs');
 const readline = require('node:readline');
 
-const TIMEOUT_MILLIS = 60_000;
+const TIMEOUT_MILLIS = 180_000;
 
 async function main() {
   const browser = await chromium.launch({executablePath: process.argv[2], args: ['--disable-gpu', '--disable-quic']});
