@@ -48,7 +48,9 @@ public class KafkaBrokerProcess implements AutoCloseable {
 
     private final Path directory;
     private final int port;
-    private final Set<TopicPartition> partitions = new HashSet<>();
+
+    /// Those of the topics that were created here.
+    protected final Set<TopicPartition> partitions = new HashSet<>();
     private final Admin admin;
     private Process process;
 

@@ -82,6 +82,7 @@ public final class KafkaBroker extends KafkaBrokerProcess {
             } else if (--users == 0) {
                 Set<String> topics = Futures.getUnchecked(admin().listTopics().names());
                 Futures.getUnchecked(admin().deleteTopics(topics).all());
+                partitions.clear();
             }
         }
     }
