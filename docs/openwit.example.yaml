@@ -49,7 +49,7 @@ ingestion:
       # whether the node reads Kafka topics
       enabled: false
   batching:
-    # a batch closes when it has this many rows
+    # a batch closes when it has this many rows; if this key is set, a larger request is split
     batch_size: 8192
     # a batch closes when it has this many bytes of OTLP, or earlier when its Arrow messages reach 4 MiB; a larger
     # request is split over several batches

@@ -1,6 +1,7 @@
 package io.openwit.gateway;
 
 import static io.openwit.gateway.GatewaySettings.BATCH_BYTES;
+import static io.openwit.gateway.GatewaySettings.BATCH_SIZE;
 import static io.openwit.gateway.GatewaySettings.BUFFER_BYTES;
 import static io.openwit.gateway.GatewaySettings.BUFFER_MESSAGES;
 
@@ -39,10 +40,16 @@ public record GatewayConfig(ConfigValues keys, int maxRequestBytes, RowContentLi
         reader = reader.withPartBytes((int) Math.min(keys.get(BATCH_BYTES), RowContentLimits.MAX_ROW_BYTES));
     }
 
+    /// A batch with more rows is split. That costs time, so `batch_size` is such a limit only if it is set.
+    int maxBatchRows() {
+        return keys.where(BATCH_SIZE).isEmpty() ? Integer.MAX_VALUE : keys.get(BATCH_SIZE);
+    }
+
     /// The configuration of a gateway that reads a single request, and makes one attempt to deliver it.
     GatewayConfig forOneRequest(int requestBytes, RowContentLimits rows) {
         long bufferBytes = Math.max(keys.get(BUFFER_BYTES), requestBytes);
-        ConfigValues forOne = keys.with(BUFFER_MESSAGES, 1, "dry run").with(BUFFER_BYTES, bufferBytes, "dry run");
+        ConfigValues forOne = keys.with(BUFFER_MESSAGES, 1, "dry run").with(BUFFER_BYTES, bufferBytes, "dry run")
+                .with(BATCH_SIZE, Integer.MAX_VALUE, "dry run");
         Limits once = new Limits(1, limits.maxOpenBatches, limits.maxOpenBytes, 1, limits.sendBackoff);
         return new GatewayConfig(forOne, requestBytes, rows, once);
     }

@@ -15,7 +15,7 @@ public final class GatewaySettings {
 
     public static final ConfigKey<Integer> BATCH_SIZE = BATCHING.key(
             "ingestion.batching.batch_size", integer(1, 1 << 20), 8192,
-            "a batch closes when it has this many rows");
+            "a batch closes when it has this many rows; if this key is set, a larger request is split");
     public static final ConfigKey<Long> BATCH_BYTES = BATCHING.key(
             "ingestion.batching.batch_bytes", size(4 * KIB, 32 * MIB), 4 * MIB,
             "a batch closes when it has this many bytes of OTLP, or earlier when its Arrow messages reach 4 MiB; a"

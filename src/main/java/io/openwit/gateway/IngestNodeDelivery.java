@@ -16,8 +16,12 @@ import io.openwit.gateway.OpenBatch.Key;
 import io.openwit.gateway.OpenBatch.Part;
 import io.openwit.gateway.limits.Jitter;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -45,44 +49,85 @@ final class IngestNodeDelivery {
     private final Jitter jitter;
     private final Backoff backoff;
     private final Executor virtualThreads;
+    private final int maxBatchRows;
 
     IngestNodeDelivery(GatewayDependencies shared, Jitter jitter, Executor virtualThreads) {
         this.shared = shared;
         backoff = new Backoff(shared.config().limits().sendBackoff(), LONGEST_PAUSE);
         refusals = new RecentlyFullNodes(shared.clocks());
         metrics = shared.telemetry().metrics();
+        maxBatchRows = shared.config().maxBatchRows();
         this.jitter = jitter;
         this.virtualThreads = virtualThreads;
     }
 
     /// Sends a batch without waiting for the answer.
     void send(Key key, Batch batch, List<Part> parts) {
+        Consumer<Outcome> onEnd = outcome -> settle(key, parts, outcome);
+        if (batch.header().rows() > maxBatchRows) {
+            onThread(onEnd, () -> deliverSlices(key, batch, parts));
+        } else {
+            sendWhole(key, batch, parts, onEnd);
+        }
+    }
+
+    /// Delivers a batch that exceeds `batch_size`. If a slice fails, the rows that are not sent yet get its outcome.
+    private void deliverSlices(Key key, Batch batch, List<Part> parts) {
+        Deque<Part> unsent = new ArrayDeque<>(parts);
+        Outcome failure = null;
+        try {
+            BatchSplitter splitter = new BatchSplitter(shared, batch, maxBatchRows, key.route());
+            while (failure == null && !unsent.isEmpty()) {
+                List<CompletableFuture<Outcome>> answers = new ArrayList<>();
+                for (Batch slice : splitter.next()) {
+                    List<Part> owners = OpenBatch.take(unsent, slice.header().rows());
+                    CompletableFuture<Outcome> answer = new CompletableFuture<>();
+                    answers.add(answer);
+                    sendWhole(key, slice, owners, outcome -> {
+                        answer.complete(outcome);
+                        settle(key, owners, outcome);
+                    });
+                }
+                failure = answers.stream().map(CompletableFuture::join)
+                        .filter(outcome -> !(outcome instanceof Accepted)).findFirst().orElse(null);
+            }
+            shared.buffers().give(batch.rows().array());
+        } catch (MalformedBatchException | RuntimeException | Error e) {
+            failure = failed(key.route(), OpenBatch.rowsOf(parts), e);
+        }
+        if (failure != null && !unsent.isEmpty()) {
+            settle(key, List.copyOf(unsent), failure);
+        }
+    }
+
+    private void sendWhole(Key key, Batch batch, List<Part> parts, Consumer<Outcome> onEnd) {
         FailedDeliveryAttempts attempts = new FailedDeliveryAttempts(key, shared, refusals);
         IngestNodeRoute to;
         try {
             to = attempts.next().orElseThrow();
         } catch (RuntimeException | Error e) {
-            settle(key, parts, failed(key.route(), OpenBatch.rowsOf(parts), e));
+            onEnd.accept(failed(key.route(), OpenBatch.rowsOf(parts), e));
             return;
         }
         if (!to.name().equals(key.route().name())) {
             metrics.reroutes.labelValues("node_out").inc();
         }
-        BatchInDelivery inFlight = new BatchInDelivery(key, batch, parts, OpenBatch.rowsOf(parts), attempts, to);
+        BatchInDelivery inFlight = new BatchInDelivery(key, batch, parts, OpenBatch.rowsOf(parts), attempts, to, onEnd);
         if (to.node() instanceof AsyncBatchConsumer queue) {
             submit(queue, inFlight);
         } else if (to.node() instanceof ClusterIngestNode && parts.stream().anyMatch(p -> p.request().isFetched())) {
-            onThread(inFlight, () -> settle(key, parts, deliverRecords(inFlight)));
+            onThread(onEnd, () -> onEnd.accept(deliverRecords(inFlight)));
         } else {
-            onThread(inFlight, () -> end(inFlight, consume(to, batch)));
+            onThread(onEnd, () -> end(inFlight, consume(to, batch)));
         }
     }
 
     /// A batch that is being delivered.
     ///
     /// @param first the node of the first attempt
+    /// @param onEnd gets the outcome of the last attempt, and answers the requests
     private record BatchInDelivery(Key key, Batch batch, List<Part> parts, int rows, FailedDeliveryAttempts attempts,
-            IngestNodeRoute first) {}
+            IngestNodeRoute first, Consumer<Outcome> onEnd) {}
 
     private Outcome deliverRecords(BatchInDelivery inFlight) {
         try {
@@ -120,18 +165,18 @@ final class IngestNodeDelivery {
             if (outcome instanceof Accepted) {
                 end(inFlight, outcome);
             } else {
-                onThread(inFlight, () -> end(inFlight, outcome));
+                onThread(inFlight.onEnd, () -> end(inFlight, outcome));
             }
         } catch (RuntimeException | Error e) {
             LOG.log(Level.SEVERE, "requests not answered: node=" + inFlight.first + " rows=" + inFlight.rows, e);
         }
     }
 
-    private void onThread(BatchInDelivery inFlight, Runnable delivery) {
+    private void onThread(Consumer<Outcome> onEnd, Runnable delivery) {
         try {
             virtualThreads.execute(delivery);
         } catch (RejectedExecutionException e) {
-            settle(inFlight.key, inFlight.parts, new Unavailable("the gateway is stopping"));
+            onEnd.accept(new Unavailable("the gateway is stopping"));
         }
     }
 
@@ -147,7 +192,7 @@ final class IngestNodeDelivery {
         } catch (RuntimeException | Error e) {
             last = failed(inFlight.first, inFlight.rows, e);
         }
-        settle(inFlight.key, inFlight.parts, last);
+        inFlight.onEnd.accept(last);
     }
 
     /// Counts the rows of a batch by their outcome, then answers its requests.

@@ -42,7 +42,7 @@ final class KafkaBatchDelivery {
     private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofMillis(500));
 
     /// The memory for a batch that is opened to remove rows.
-    private static final long MAX_OPENED_BYTES = 512L << 20;
+    static final long MAX_OPENED_BYTES = 512L << 20;
 
     private final GatewayDependencies shared;
     private final Jitter jitter;

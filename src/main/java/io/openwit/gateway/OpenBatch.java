@@ -10,6 +10,7 @@ import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.base.telemetry.Telemetry.Timing;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 
@@ -163,6 +164,20 @@ final class OpenBatch {
         return rows;
     }
 
+    /// Removes and returns the parts with the first rows. If a part is cut, its request awaits one more outcome.
+    static List<Part> take(Deque<Part> parts, int rows) {
+        List<Part> taken = new ArrayList<>();
+        for (int left = rows; left > 0; left -= taken.getLast().rows) {
+            Part first = parts.removeFirst();
+            if (first.rows > left) {
+                first.request.addPart();
+                parts.addFirst(new Part(first.request, first.rows - left));
+            }
+            taken.add(new Part(first.request, Math.min(first.rows, left)));
+        }
+        return taken;
+    }
+
     /// Passes each request of a batch its share of the outcome.
     ///
     /// The number of duplicates is known only for the whole batch. If several requests share it, each gets a number in
@@ -186,7 +201,8 @@ final class OpenBatch {
             newLeft -= fresh;
             duplicatesLeft -= duplicates;
             long rejected = part.rows - fresh - duplicates;
-            part.request.done(new Accepted(fresh, duplicates, rejected, rejected > 0 ? accepted.notice() : ""));
+            String notice = rejected > 0 ? accepted.notice() : "";
+            part.request.done(new Accepted(fresh, duplicates, rejected, notice, accepted.batch()));
         }
     }
 }

@@ -28,8 +28,8 @@ import java.util.logging.Logger;
 /// A batch is closed:
 ///
 /// - at [#batchRows] rows or [#batchBytes] of OTLP, after the whole request has been read;
-/// - before a request that would exceed `batchBytes` or that needs its own batch, and after a request with its own
-///   batch;
+/// - before a request that would exceed `batchBytes` or [#maxBatchRows], or that needs its own batch, and after a
+///   request with its own batch;
 /// - [#batchTimeout] after its first row;
 /// - early, if no request of its tenant is waiting and [BatchLinger] expects none;
 /// - if there are too many open batches, or too many bytes in them: the least recently used batch first.
@@ -44,6 +44,7 @@ final class OpenBatches {
 
     private final GatewayConfig.Limits limits;
     private final int batchRows;
+    private final int maxBatchRows;
     private final long batchBytes;
     private final Duration batchTimeout;
     private final IngestNodeDelivery delivery;
@@ -71,6 +72,7 @@ final class OpenBatches {
         GatewayConfig config = shared.config();
         limits = config.limits();
         batchRows = config.keys().get(GatewaySettings.BATCH_SIZE);
+        maxBatchRows = config.maxBatchRows();
         batchBytes = config.keys().get(GatewaySettings.BATCH_BYTES);
         batchTimeout = Duration.ofMillis(config.keys().get(GatewaySettings.BATCH_TIMEOUT_MS));
         this.delivery = delivery;
@@ -92,7 +94,7 @@ final class OpenBatches {
     /// @param apart whether the request needs its own batch
     OpenBatch join(Key key, int bytes, boolean apart) {
         OpenBatch batch = open.get(key);
-        if (batch != null && (apart || batch.bytes() + bytes > batchBytes)) {
+        if (batch != null && (apart || !hasRoom(batch, bytes))) {
             close(batch);
             batch = null;
         }
@@ -107,6 +109,12 @@ final class OpenBatches {
             batch.markFull();
         }
         return batch;
+    }
+
+    /// The rows of the request are estimated from its size, so that few batches have to be split.
+    private boolean hasRoom(OpenBatch batch, int requestBytes) {
+        long bytes = batch.bytes() + requestBytes;
+        return bytes <= batchBytes && batch.columns().rows() * bytes / Math.max(1, batch.bytes()) <= maxBatchRows;
     }
 
     /// Creates a batch for a piece of a split part.

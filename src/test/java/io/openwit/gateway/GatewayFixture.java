@@ -70,6 +70,7 @@ public final class GatewayFixture implements AutoCloseable {
     public static final class Limits {
         int workers = 1;
         int batchRows = 1000;
+        boolean isBatchSizeSet;
         int batchBytes = 1 << 20;
         int maxOpenBatches = 100;
         long maxOpenBytes = 10 << 20;
@@ -83,8 +84,9 @@ public final class GatewayFixture implements AutoCloseable {
         public volatile Map<TenantId, Quota> quotas = Map.of();
 
         GatewayConfig config() {
+            var keys = GatewayKeys.of(batchRows, batchBytes, TIMEOUT, maxBufferBytes, maxBufferRequests);
             return new GatewayConfig(
-                    GatewayKeys.of(batchRows, batchBytes, TIMEOUT, maxBufferBytes, maxBufferRequests),
+                    isBatchSizeSet ? keys.with(GatewaySettings.BATCH_SIZE, batchRows, "test") : keys,
                     maxRequestBytes,
                     rows,
                     new GatewayConfig.Limits(workers, maxOpenBatches, maxOpenBytes, sendAttempts,

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -86,6 +87,28 @@ class KafkaTest {
                 awaitCommitted(broker, RECORDS);
                 assertStoredOnce(Sql.of(node), RECORDS, "seed " + seed);
                 assertLoadArrives(directory, broker, Sql.of(node));
+            }
+        }
+    }
+
+    @Test
+    void recordsAreSplitByBatchSizeAndRecognisedWithAnotherSize(@TempDir Path directory) throws Exception {
+        try (KafkaBroker broker = KafkaBroker.shared()) {
+            broker.create(TOPIC, 1);
+            broker.send(TOPIC, 0, IntStream.range(0, 30).mapToObj(i -> withoutExactTimes(i * ROWS)).toList());
+            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+            settings.putAll(kafka(broker, 0));
+            for (String size : List.of("7", "13")) {
+                settings.put("ingestion.batching.batch_size", size);
+                settings.put("ingestion.kafka.group_id", group + size);
+                try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                    await().atMost(LIMIT).until(() -> broker.isReadBy(group + size));
+                    node.awaitDone("handoff", LIMIT);
+
+                    assertStoredOnce(Sql.of(node), 30, "with batch_size " + size);
+                    assertThat(Sql.of(node).number("select max(n) from (select count(*) n from logs group by batch_id)"))
+                            .isEqualTo(7);
+                }
             }
         }
     }

@@ -47,6 +47,11 @@ public record BatchId(NodeId node, int incarnation, long epoch, long sequence) i
                 "not a batch id (NODE-INCARNATION-EPOCH-SEQUENCE, e.g. n1-5e0f93aa-3-8192): " + shown);
     }
 
+    /// The id of the batch that the node has appended so many batches earlier in this epoch.
+    public BatchId minus(int batches) {
+        return new BatchId(node, incarnation, epoch, sequence - batches);
+    }
+
     @Override
     public int compareTo(BatchId other) {
         int byNode = node.compareTo(other.node);

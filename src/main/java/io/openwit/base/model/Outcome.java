@@ -1,6 +1,7 @@
 package io.openwit.base.model;
 
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// What happened to a batch or to a whole request. Each source converts it to the answer of its transport in one
@@ -13,12 +14,20 @@ public sealed interface Outcome {
     /// @param rejected rows that cannot be stored because of their content
     /// @param notice one line for the client: why the first row was rejected, and what was lost of the others;
     ///     empty if there is nothing to tell
-    record Accepted(long rows, long duplicates, long rejected, String notice) implements Outcome {
+    /// @param batch a batch with some of the rows or duplicates; null if no ingest node has named one. It is only an
+    ///     example, so it does not count for [#equals]
+    record Accepted(long rows, long duplicates, long rejected, String notice, @Nullable BatchId batch)
+            implements
+                Outcome {
         public Accepted {
             if (rows < 0 || duplicates < 0 || rejected < 0) {
                 throw new IllegalArgumentException(
                         "negative count: rows=" + rows + " duplicates=" + duplicates + " rejected=" + rejected);
             }
+        }
+
+        public Accepted(long rows, long duplicates, long rejected, String notice) {
+            this(rows, duplicates, rejected, notice, null);
         }
 
         /// The sum of both outcomes, with the first notice that is not empty.
@@ -27,7 +36,19 @@ public sealed interface Outcome {
                     rows + other.rows,
                     duplicates + other.duplicates,
                     rejected + other.rejected,
-                    notice.isEmpty() ? other.notice : notice);
+                    notice.isEmpty() ? other.notice : notice,
+                    batch == null || rows == 0 && other.rows > 0 ? other.batch : batch);
+        }
+
+        @Override
+        public boolean equals(Object object) {
+            return object instanceof Accepted other && rows == other.rows && duplicates == other.duplicates
+                    && rejected == other.rejected && notice.equals(other.notice);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(rows, duplicates, rejected, notice);
         }
     }
 

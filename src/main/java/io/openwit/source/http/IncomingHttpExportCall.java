@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.netty.buffer.ByteBuf;
+import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Throttled;
@@ -199,6 +200,9 @@ final class IncomingHttpExportCall {
             return HttpAnswer.of(outcome, request.signal(), json);
         }
         HttpAnswer answer = plan.answer().apply(accepted);
+        if (accepted.batch() instanceof BatchId batch) {
+            answer = answer.with(Map.of("X-OpenWit-Batch-Id", batch.toString()));
+        }
         if (!request.apart()) {
             return accepted.duplicates() > 0 && pending != null && pending.hasExactDuplicates()
                     ? answer.with(Map.of("X-OpenWit-Rows-Duplicate", Long.toString(accepted.duplicates())))

@@ -1,5 +1,6 @@
 package io.openwit.wal.ingest;
 
+import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.telemetry.BatchTrace;
@@ -13,9 +14,11 @@ import org.jspecify.annotations.Nullable;
 final class GroupAcknowledgements {
     private final List<PendingWalAppend> batches;
     private final int[] duplicates;
+    private final BatchId lastId;
 
     /// Copies what the answers need, because the writer uses its group again.
-    GroupAcknowledgements(CommitGroup group) {
+    GroupAcknowledgements(CommitGroup group, BatchId lastId) {
+        this.lastId = lastId;
         batches = List.copyOf(group.batches());
         duplicates = new int[batches.size()];
         Arrays.setAll(duplicates, i -> group.entries().get(i).duplicates());
@@ -28,7 +31,8 @@ final class GroupAcknowledgements {
             telemetry.record(Stage.APPEND, now - pending.offeredNanos());
             int left = 2 * i + 1;
             pending.answerAsleep(
-                    new Outcome.Accepted(pending.batch().header().rows() - duplicates[i], duplicates[i], 0, ""),
+                    new Outcome.Accepted(pending.batch().header().rows() - duplicates[i], duplicates[i], 0, "",
+                            lastId.minus(batches.size() - 1 - i)),
                     left < batches.size() ? batches.get(left) : null,
                     left + 1 < batches.size() ? batches.get(left + 1) : null);
         }

@@ -236,10 +236,9 @@ final class WriteLoop implements Stepper {
         }
         List<PendingWalAppend> batches = group.batches();
         BatchId last = wal.lastId();
-        long sequence = last.sequence() - batches.size();
+        int later = batches.size();
         for (PendingWalAppend pending : batches) {
-            BatchId id = new BatchId(last.node(), last.incarnation(), last.epoch(), ++sequence);
-            BatchTrace trace = telemetry.spans().batch(pending.batch().header(), id);
+            BatchTrace trace = telemetry.spans().batch(pending.batch().header(), last.minus(--later));
             pending.appended(trace);
             if (trace.isSampled()) {
                 telemetry.share(force, trace).with(StageSpanAttribute.BATCHES, batches.size()).close();
@@ -269,7 +268,7 @@ final class WriteLoop implements Stepper {
         for (PendingWalAppend pending : group.batches()) {
             telemetry.metrics().walWriteMillis.observe((now - pending.offeredNanos()) / 1e6);
         }
-        GroupAcknowledgements acknowledgements = new GroupAcknowledgements(group);
+        GroupAcknowledgements acknowledgements = new GroupAcknowledgements(group, wal.lastId());
         if (copy == null) {
             acknowledgements.give(telemetry, now);
         } else {

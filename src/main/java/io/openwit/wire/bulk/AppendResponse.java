@@ -7,6 +7,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
+import io.openwit.base.model.BatchId;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
@@ -50,6 +51,7 @@ sealed interface AppendResponse {
     int ACCEPTED_DUPLICATES = 2;
     int ACCEPTED_REJECTED = 3;
     int ACCEPTED_NOTICE = 4;
+    int ACCEPTED_BATCH_ID = 5;
 
     int REJECTED = 3;
     int REJECTED_REFUSAL = 1;
@@ -89,11 +91,14 @@ sealed interface AppendResponse {
                 out.writeFixed64(HELLO_KEY_LOW, key.low());
                 yield HELLO;
             }
-            case Answer(Accepted(long rows, long duplicates, long rejected, String reason)) -> {
+            case Answer(Accepted(long rows, long duplicates, long rejected, String reason, BatchId batch)) -> {
                 out.writeUInt64(ACCEPTED_ROWS, rows);
                 out.writeUInt64(ACCEPTED_DUPLICATES, duplicates);
                 out.writeUInt64(ACCEPTED_REJECTED, rejected);
                 out.writeString(ACCEPTED_NOTICE, cut(reason));
+                if (batch != null) {
+                    out.writeString(ACCEPTED_BATCH_ID, batch.toString());
+                }
                 yield ACCEPTED;
             }
             case Answer(Rejected(Refusal refusal, String detail)) -> {
@@ -152,7 +157,8 @@ sealed interface AppendResponse {
                     new FingerprintKey(fixed.applyAsLong(HELLO_KEY_HIGH), fixed.applyAsLong(HELLO_KEY_LOW)));
             case ACCEPTED -> new Answer(new Accepted(
                     number.applyAsLong(ACCEPTED_ROWS), number.applyAsLong(ACCEPTED_DUPLICATES),
-                    number.applyAsLong(ACCEPTED_REJECTED), text.apply(ACCEPTED_NOTICE)));
+                    number.applyAsLong(ACCEPTED_REJECTED), text.apply(ACCEPTED_NOTICE),
+                    fields.hasField(ACCEPTED_BATCH_ID) ? BatchId.parse(text.apply(ACCEPTED_BATCH_ID)) : null));
             case REJECTED -> new Answer(
                     new Rejected(refusal(number.applyAsLong(REJECTED_REFUSAL)), text.apply(REJECTED_DETAIL)));
             case THROTTLED -> new Answer(new Throttled(

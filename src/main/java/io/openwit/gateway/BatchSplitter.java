@@ -1,0 +1,137 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.DuplicateLookup;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.RowMask;
+import io.openwit.base.telemetry.BatchSamplingMark;
+import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.read.DecodedBatchRows;
+import io.openwit.wire.columnar.read.SealedBatchDecoder;
+import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/// Splits a sealed batch into slices of at most `batch_size` rows, a few at a time. Owned by one virtual thread.
+///
+/// A part is cut only at multiples of that size from its own first row. So a retry has the same fingerprints, whatever
+/// shares its batch. The last cut keeps the fingerprint of the part, and is sent when the others are durable. So a
+/// retry is also recognised after `batch_size` has changed.
+///
+/// Design note: the reader cannot cut by rows, because each piece holds its own columns until the request is read.
+final class BatchSplitter {
+    private static final int MAX_SLICES_IN_FLIGHT = 64;
+
+    /// The slices of Kafka records share their offsets, so the ingest node compares each with all earlier ones.
+    private static final int MAX_KAFKA_SLICES = 1_024;
+
+    private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(1);
+
+    /// Odd, so that different cuts of a part get different fingerprints. Stored fingerprints depend on it.
+    private static final long CUT_FACTOR = 0x9E3779B97F4A7C15L;
+
+    private final GatewayDependencies shared;
+    private final Batch whole;
+    private final BatchHeader header;
+    private final int maxRows;
+
+    /// The rows that an ingest node had before the first slice.
+    private final RowMask stored;
+
+    /// The first row that is in no slice yet, its part, and its position in that part.
+    private int row;
+    private int part;
+    private int rowInPart;
+    private boolean isPartStored;
+
+    private record Cut(long high, long low, int rows, boolean matches) {}
+
+    BatchSplitter(GatewayDependencies shared, Batch whole, int batchSize, IngestNodeRoute route) {
+        this.shared = shared;
+        this.whole = whole;
+        header = whole.header();
+        boolean isFromKafka = !header.sources().isEmpty();
+        maxRows = isFromKafka ? Math.max(batchSize, Math.ceilDiv(header.rows(), MAX_KAFKA_SLICES)) : batchSize;
+        stored = isFromKafka || route.failing().getAsBoolean() ? RowMask.NONE : lookUp(route.node(), header);
+    }
+
+    private static RowMask lookUp(BatchConsumer node, BatchHeader header) {
+        if (node instanceof DuplicateLookup lookup) {
+            return DuplicateLookup.await(lookup.recognise(header.copy()), LOOKUP_LIMIT.toNanos()).orElse(RowMask.NONE);
+        }
+        return node instanceof ClusterIngestNode member ? member.lookUp(header, true) : RowMask.NONE;
+    }
+
+    /// The next slices in the order of their rows. They end when they take as much memory as the whole batch.
+    /// Call it again only after all of them are accepted.
+    List<Batch> next() throws MalformedBatchException {
+        List<Batch> slices = new ArrayList<>();
+        // Opened rows are several times as large, so a gateway opens one batch at a time.
+        synchronized (shared) {
+            DecodedBatchRows opened = new SealedBatchDecoder(KafkaBatchDelivery.MAX_OPENED_BYTES)
+                    .open(header.signal(), whole.rows().duplicate());
+            BatchSealer sealer = new BatchSealer(BatchSealer.Codec.LZ4_FRAME, shared.buffers()::room);
+            SelectedRowsBatchBuilder copy = new SelectedRowsBatchBuilder();
+            long bytesLeft = whole.rows().array().length;
+            do {
+                BatchHeader next = nextHeader();
+                copy.reset();
+                copy.add(opened, row - next.rows(), row);
+                slices.add(new Batch(next, copy.seal(sealer)));
+                bytesLeft -= slices.getLast().rows().array().length;
+            } while (row < header.rows() && bytesLeft > 0 && slices.size() < MAX_SLICES_IN_FLIGHT && !isAtLastCut());
+        }
+        return slices;
+    }
+
+    private boolean isAtLastCut() {
+        return rowInPart > 0 && header.partMatches(part) && header.partRows(part) - rowInPart <= maxRows;
+    }
+
+    private BatchHeader nextHeader() {
+        int from = row;
+        List<Cut> cuts = new ArrayList<>();
+        while (row < header.rows()) {
+            int rows = Math.min(maxRows, header.partRows(part) - rowInPart);
+            if (row - from + rows > maxRows) {
+                break;
+            }
+            cuts.add(nextCut(rows));
+            row += rows;
+            rowInPart += rows;
+            if (rowInPart == header.partRows(part)) {
+                part++;
+                rowInPart = 0;
+            }
+        }
+        // The whole batch is never sent, so the first slice takes its origin.
+        BatchId first = header.origin().orElseThrow();
+        BatchId origin = from == 0 ? first : shared.origins().next(BatchSamplingMark.of(first));
+        List<SourceRange> sources = new ArrayList<>(header.sources());
+        sources.addFirst(SourceRange.ofOrigin(origin));
+        var slice = new BatchHeader.Writer(header.signal(), header.tenant(), row - from, cuts.size(), sources)
+                .sourceBytes(header.sourceBytes() * row / header.rows() - header.sourceBytes() * from / header.rows())
+                .times(header.minTime(), header.maxTime());
+        for (int i = from; i < row; i++) {
+            slice.row(header.fingerprintHigh(i), header.fingerprintLow(i), header.matchesAlone(i));
+        }
+        cuts.forEach(cut -> slice.part(cut.high, cut.low, cut.rows, cut.matches));
+        return slice.finish();
+    }
+
+    private Cut nextCut(int rows) {
+        if (rowInPart == 0) {
+            isPartStored = IntStream.range(row, row + header.partRows(part)).allMatch(stored::contains);
+        }
+        boolean keepsName = isPartStored || !header.partMatches(part) || rowInPart + rows == header.partRows(part);
+        long change = keepsName ? 0 : ((long) rowInPart << Integer.SIZE | rows) * CUT_FACTOR;
+        change ^= change >>> Integer.SIZE;
+        return new Cut(header.partHigh(part) + change, header.partLow(part) ^ change, rows, header.partMatches(part));
+    }
+}
