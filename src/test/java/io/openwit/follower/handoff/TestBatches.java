@@ -76,13 +76,19 @@ public final class TestBatches {
     public static Batch ofRecords(TenantId tenant, List<LogRecord> logs) throws MalformedRequestException {
         ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
         request.addResourceLogsBuilder().addScopeLogsBuilder().addAllLogRecords(logs);
-        byte[] bytes = request.build().toByteArray();
+        return ofRequest(tenant, request.build(), logs.getFirst().getTimeUnixNano());
+    }
+
+    /// A request as the gateway stores it without rules.
+    public static Batch ofRequest(TenantId tenant, ExportLogsServiceRequest request, long arrivalNanos)
+            throws MalformedRequestException {
+        byte[] bytes = request.toByteArray();
         OpenBatchColumns columns = OpenBatchColumns.of(Signal.LOGS);
         columns.reset(tenant);
         columns.beginPart();
         new OtlpReader(RowContentLimits.DEFAULT, new FingerprintKey(0, 1)).read(
                 Signal.LOGS, Arrays.copyOf(bytes, bytes.length + Bytes.SLACK), 0, bytes.length,
-                logs.getFirst().getTimeUnixNano(), new SingleBatchProvider(columns), new RequestRowOutcomes());
+                arrivalNanos, new SingleBatchProvider(columns), new RequestRowOutcomes());
         columns.endPart();
         return columns.seal(new BatchSealer());
     }

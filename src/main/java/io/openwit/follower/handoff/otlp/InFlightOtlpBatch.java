@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.otlp.LogResourceCheckpoints.Coverage;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,6 +32,12 @@ abstract class InFlightOtlpBatch {
 
     /// The sum of [#sealedBytes] over all earlier batches of its queue. Set by [OutputRowQueue#add].
     long offset;
+
+    /// Whether the filler still has to find the [#coverage]. Set by [OutputRowQueue#add].
+    boolean needsCoverage;
+
+    /// Covers no row, unless the filler has replaced it.
+    Coverage coverage = Coverage.NONE;
 
     /// Whether the selection has left so few rows that opening the batch costs about as much as writing them.
     boolean isMostlyLeftOut;

@@ -16,6 +16,7 @@ final class OtlpRequestFiller implements AutoCloseable {
     private static final int MAX_BATCHES = 1024;
 
     private final OtlpRequestWriter writer = new OtlpRequestWriter();
+    private final LogResourceCheckpoints checkpoints = new LogResourceCheckpoints();
 
     /// The batch that was opened last. The search for rejected rows sends the same batch many times.
     private @Nullable Opened opened;
@@ -60,7 +61,7 @@ final class OtlpRequestFiller implements AutoCloseable {
     @Nullable
     ByteBuffer choose(InFlightOtlpBatch inFlightBatch) throws IOException {
         ByteBuffer sealed = inFlightBatch.isWithdrawn() ? null : read(inFlightBatch);
-        if (sealed != null && !inFlightBatch.chooseUnopened()) {
+        if (sealed != null && (inFlightBatch.needsCoverage || !inFlightBatch.chooseUnopened())) {
             decode(inFlightBatch, sealed.duplicate());
         }
         return inFlightBatch.isWithdrawn() ? null : sealed;
@@ -93,6 +94,9 @@ final class OtlpRequestFiller implements AutoCloseable {
         try {
             for (int i = 0; i < MAX_BATCHES && !queue.fresh.isEmpty(); i++) {
                 InFlightOtlpBatch next = queue.fresh.getFirst();
+                if (next.needsCoverage && !next.isWithdrawn()) {
+                    open(next);
+                }
                 if (queue.isPrepared(next) || !queue.mayLeave(next) || !appendUnsent(next, maxBytes, pieces)) {
                     break;
                 }
@@ -159,6 +163,10 @@ final class OtlpRequestFiller implements AutoCloseable {
         try {
             DecodedBatchRows rows = writer.open(inFlightBatch.signal, sealed);
             inFlightBatch.choose(rows);
+            if (inFlightBatch.needsCoverage) {
+                inFlightBatch.coverage = checkpoints.add(inFlightBatch, rows);
+                inFlightBatch.needsCoverage = false;
+            }
             return rows;
         } catch (MalformedBatchException e) {
             giveUp(inFlightBatch, e);

@@ -22,10 +22,11 @@ import org.jspecify.annotations.Nullable;
 /// Owned by the sender's thread.
 final class OutputRowQueue {
     /// A log record does not leave while a request is in flight with a record that is older by more than this. It might
-    /// overtake that request, and Loki rejects a line that is far behind the newest one of its stream.
+    /// overtake that request, and Loki rejects a line that is far behind the newest one of its stream. For the
+    /// exception, see [LogResourceCheckpoints].
     ///
     /// Source: `validateEntries` in Loki's `pkg/ingester/stream.go`, which allows half of `max_chunk_age`.
-    private static final long MAX_OVERTAKING_NANOS = Duration.ofMinutes(5).toNanos();
+    static final long MAX_OVERTAKING_NANOS = Duration.ofMinutes(5).toNanos();
 
     record Key(TenantId tenant, Signal signal) {}
 
@@ -61,6 +62,15 @@ final class OutputRowQueue {
     /// For each request in flight, the time of its oldest row.
     private final PriorityQueue<Long> inFlight = new PriorityQueue<>();
 
+    /// For each request in flight, the [InFlightOtlpBatch#sequence] of its first batch.
+    private final PriorityQueue<Long> inFlightSequences = new PriorityQueue<>();
+
+    /// The time of the newest log record so far, since 1970.
+    private long newestNanos;
+
+    /// Batches get a coverage until [#newestNanos] reaches this time. Traffic without late records saves that work.
+    private long coverUntilNanos;
+
     private final int maxInFlight;
     private long endOffset;
 
@@ -84,6 +94,13 @@ final class OutputRowQueue {
         batch.offset = endOffset;
         endOffset += batch.sealedBytes();
         fresh.addLast(batch);
+        if (key.signal == Signal.LOGS && batch.newestNanos() != Long.MAX_VALUE) {
+            newestNanos = Math.max(newestNanos, batch.newestNanos());
+            if (batch.oldestNanos() < newestNanos - MAX_OVERTAKING_NANOS) {
+                coverUntilNanos = newestNanos + MAX_OVERTAKING_NANOS;
+            }
+            batch.needsCoverage = newestNanos < coverUntilNanos;
+        }
     }
 
     /// The oldest batch with rows that wait; null if there is none.
@@ -126,10 +143,15 @@ final class OutputRowQueue {
         return rows == null ? Stream.of(fresh.getFirst()) : rows.pieces().stream().map(Piece::inFlightBatch);
     }
 
-    /// Whether rows of the batch may overtake the requests in flight; see [#MAX_OVERTAKING_NANOS].
+    /// Whether rows of the batch may overtake the requests in flight; see [#MAX_OVERTAKING_NANOS]. A batch that needs
+    /// its coverage passes, so that the filler opens it and asks again.
     boolean mayLeave(InFlightOtlpBatch batch) {
-        return key.signal != Signal.LOGS || inFlight.isEmpty()
-                || batch.newestNanos() <= inFlight.element() + MAX_OVERTAKING_NANOS;
+        if (key.signal != Signal.LOGS || inFlight.isEmpty() || batch.needsCoverage) {
+            return true;
+        }
+        boolean areCheckpointsDelivered = batch.coverage.sequence() < inFlightSequences.element();
+        long nanos = areCheckpointsDelivered ? batch.coverage.uncoveredNanos() : batch.newestNanos();
+        return nanos <= inFlight.element() + MAX_OVERTAKING_NANOS;
     }
 
     boolean hasRequests() {
@@ -214,10 +236,12 @@ final class OutputRowQueue {
         rowBytes = (double) bytes / rows.rows();
         isMostlyLeftOut = rows.first().isMostlyLeftOut;
         inFlight.add(rows.oldestNanos());
+        inFlightSequences.add(rows.first().sequence);
     }
 
     void requestEnded(OtlpRequestRowIndices rows) {
         inFlight.remove(rows.oldestNanos());
+        inFlightSequences.remove(rows.first().sequence);
     }
 
     /// Begins a pause, which is longer after each failure. Requests that were in flight together fail as one.
