@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
             "Exits with 0 only if all nodes have finished."
         })
 final class EraseCommand extends AdminClientCommand {
-    private static final long LOOK_MILLIS = 100;
+    private static final long POLL_MILLIS = 100;
     private static final long RENEW_MILLIS = 1_000;
 
     /// The longest time for which the command keeps a tenant paused while another node's storage erases it.
@@ -67,7 +67,7 @@ final class EraseCommand extends AdminClientCommand {
         try (ErasureNodeCoverage scope = new ErasureNodeCoverage(tenant, this::connect)) {
             scope.find(admin, furtherUrls, without);
             if (isLooking) {
-                scope.look();
+                scope.refresh();
             } else {
                 showPlan(scope);
                 confirm();
@@ -184,10 +184,10 @@ final class EraseCommand extends AdminClientCommand {
     private static void await(ErasureNodeCoverage scope, long endNanos, Predicate<NodeErasureClient> isDone)
             throws InterruptedException {
         while (!scope.nodes().stream().allMatch(isDone) && System.nanoTime() - endNanos < 0) {
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             for (NodeErasureClient node : scope.nodes()) {
                 if (!node.isFinished()) {
-                    node.look();
+                    node.refresh();
                 }
             }
         }

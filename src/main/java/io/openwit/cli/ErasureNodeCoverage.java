@@ -149,9 +149,9 @@ final class ErasureNodeCoverage implements AutoCloseable {
 
     /// Reads the state of each node. One that has finished an earlier erasure of the tenant, but has missed the last
     /// order, counts as missing.
-    void look() throws InterruptedException {
+    void refresh() throws InterruptedException {
         for (NodeErasureClient node : nodes()) {
-            node.look();
+            node.refresh();
         }
         List<NodeErasureClient> ordered = nodes().stream()
                 .filter(node -> node.ordered().isPresent())

@@ -70,7 +70,7 @@ final class NodeErasureClient {
     }
 
     /// Reads the state again. A failure is noted, because the node may be restarting.
-    void look() throws InterruptedException {
+    void refresh() throws InterruptedException {
         try {
             state = admin.get(PATH + "/state" + query, State.class);
             failure = null;

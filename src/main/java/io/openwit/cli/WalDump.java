@@ -93,7 +93,7 @@ public final class WalDump implements BatchReader {
     @Override
     public void batch(StoredBatch batch, ByteBuffer rows) {
         if (!rows.hasRemaining()) {
-            for (int row = 0; row < batch.header().rows() && !enough(); row++) {
+            for (int row = 0; row < batch.header().rows() && !shouldStop(); row++) {
                 line(batch, row, false);
             }
             return;
@@ -101,7 +101,7 @@ public final class WalDump implements BatchReader {
         try {
             DecodedBatchRows opened = DecodedBatchRows.open(new Batch(batch.header(), rows), MAX_OPENED_BYTES);
             OtlpWriter writer = new OtlpWriter(opened);
-            for (int row = 0; row < opened.rows() && !enough(); row++) {
+            for (int row = 0; row < opened.rows() && !shouldStop(); row++) {
                 if (selection.duplicates() || !batch.duplicate(row)) {
                     json.read(batch.header().signal(), writer, row);
                     line(batch, row, true);
@@ -137,7 +137,7 @@ public final class WalDump implements BatchReader {
     }
 
     @Override
-    public boolean enough() {
+    public boolean shouldStop() {
         return lines >= selection.limit() || outFailure != null;
     }
 

@@ -124,7 +124,7 @@ public final class DrainState {
         store = shared;
         view = seen;
         if (drains()) {
-            tell(true);
+            notifyListeners(true);
         }
     }
 
@@ -225,11 +225,11 @@ public final class DrainState {
         desired = now;
         if (now.drains() != before.drains()) {
             LOG.info(now.drains() ? "the node drains, and " + untilUndrain() : "the node takes work again");
-            tell(now.drains());
+            notifyListeners(now.drains());
         }
     }
 
-    private void tell(boolean drains) {
+    private void notifyListeners(boolean drains) {
         listeners.forEach(listener -> listener.accept(drains));
     }
 }

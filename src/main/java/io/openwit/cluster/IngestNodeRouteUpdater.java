@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 /// The thread `routing` steps it. The other public methods are thread-safe.
 public final class IngestNodeRouteUpdater implements Stepper {
     /// How long a change in the cluster waits at most until it takes effect.
-    static final long LOOK_NANOS = 250_000_000L;
+    static final long POLL_NANOS = 250_000_000L;
 
     /// A node that gossip has not heard for this long is left even if it answers, because new gateways do not know it.
     static final Duration MAX_UNHEARD = Duration.ofSeconds(30);
@@ -153,26 +153,26 @@ public final class IngestNodeRouteUpdater implements Stepper {
     @Override
     public boolean step() {
         List<Connection> lost = probe();
-        ClusterView heard = cluster.get();
-        ClusterView view = new ClusterView(heard.members().stream().map(this::keepWhileItAnswers).toList());
+        ClusterView gossiped = cluster.get();
+        ClusterView view = new ClusterView(gossiped.members().stream().map(this::keepWhileItAnswers).toList());
         lost.addAll(connect(view));
         disconnect(view);
         if (key == null) {
             links.values().stream()
                     .flatMap(link -> link.connection().fingerprintKey().stream())
                     .findFirst()
-                    .ifPresent(told -> key = told);
+                    .ifPresent(announced -> key = announced);
         }
         Set<NodeId> failing = new HashSet<>(links.keySet());
         failing.removeIf(node -> !route(node).failing().getAsBoolean());
         Map<NodeId, Fitness> nodes = RoutingPlanner.fitness(view, RoutingPlanner.plan(view), failing);
         nodes.keySet().retainAll(links.keySet());
         fitness = nodes;
-        claimer.see(view, Maps.transformValues(links, Link::connection), node -> link(node).probe().isHung());
-        formerOwners.rerouted().follow(heard);
+        claimer.updateNodes(view, Maps.transformValues(links, Link::connection), node -> link(node).probe().isHung());
+        formerOwners.rerouted().follow(gossiped);
         // Another gateway may have left a node that this one keeps.
-        formerOwners.see(RoutingPlanner.fitness(heard, RoutingPlanner.plan(heard), failing),
-                heard.members().stream().filter(formerOwners.rerouted()::isRecent).map(seen -> seen.member().node())
+        formerOwners.updateNodes(RoutingPlanner.fitness(gossiped, RoutingPlanner.plan(gossiped), failing),
+                gossiped.members().stream().filter(formerOwners.rerouted()::isRecent).map(seen -> seen.member().node())
                         .filter(links::containsKey).map(node -> link(node).connection()).toList());
         RoutingPlanner.table(nodes).ifPresent(table -> publish(table, nodes));
         // Clients wait for these answers. The new table comes first, so that no further batch takes their place.
@@ -183,7 +183,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        LockSupport.parkNanos(this, LOOK_NANOS);
+        LockSupport.parkNanos(this, POLL_NANOS);
     }
 
     /// @return the connections to the nodes that have been found to hang
@@ -192,7 +192,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
         steppedNanos += passedNanos;
         links.forEach((node, link) -> {
             if (link.probe().step(passedNanos)) {
-                claimer.answered(node);
+                claimer.onAnswer(node);
             }
         });
         silence = links.keySet().stream()

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Claims Kafka offsets at all ingest nodes that may have their records, including those that are down.
 ///
-/// The thread `routing` calls [#answered] and [#see]. The other methods are thread-safe.
+/// The thread `routing` calls [#onAnswer] and [#updateNodes]. The other methods are thread-safe.
 public final class KafkaOffsetClaimer {
     /// Limits one wait for the answers. The batch then asks again.
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -79,21 +79,21 @@ public final class KafkaOffsetClaimer {
 
     /// Adds the [#nodes] of the gateway's last start. Gossip does not name a node that died before this start.
     public void expect(List<String> nodes) {
-        nodes.forEach(node -> answered(new NodeId(node)));
+        nodes.forEach(node -> onAnswer(new NodeId(node)));
     }
 
     public List<String> nodes() {
         return reached.stream().map(NodeId::value).sorted().toList();
     }
 
-    void answered(NodeId node) {
+    void onAnswer(NodeId node) {
         answeredNanos.put(node, clocks.monotonicNanos());
         reached.add(node);
         logged.remove(node);
     }
 
     /// @param connections all that are open
-    void see(ClusterView view, Map<NodeId, Connection> connections, Predicate<NodeId> isHung) {
+    void updateNodes(ClusterView view, Map<NodeId, Connection> connections, Predicate<NodeId> isHung) {
         long now = clocks.monotonicNanos();
         view.members().stream()
                 .filter(seen -> seen.alive() || clocks.wallNanos() - seen.heardNanos() < MEMORY.toNanos() / 2)
@@ -162,8 +162,8 @@ public final class KafkaOffsetClaimer {
         List<Holder> silent = new ArrayList<>();
         Map<Boolean, List<Holder>> byOwn =
                 all.stream().collect(Collectors.partitioningBy(each -> own.equals(each.connection)));
-        RowMask known = ask(header, byOwn.getOrDefault(true, List.of()), silent)
-                .union(ask(header, byOwn.getOrDefault(false, List.of()), silent));
+        RowMask known = lookUpAt(header, byOwn.getOrDefault(true, List.of()), silent)
+                .union(lookUpAt(header, byOwn.getOrDefault(false, List.of()), silent));
         if (!silent.isEmpty() && known.count() < header.rows()) {
             if (mayWait && silent.stream().anyMatch(Holder::isAwaited)) {
                 return Optional.empty();
@@ -174,7 +174,7 @@ public final class KafkaOffsetClaimer {
     }
 
     /// @param silent gets the nodes that do not answer
-    private RowMask ask(BatchHeader header, List<Holder> nodes, List<Holder> silent) {
+    private RowMask lookUpAt(BatchHeader header, List<Holder> nodes, List<Holder> silent) {
         long deadlineNanos = clocks.monotonicNanos() + PATIENCE.toNanos();
         List<Future<Optional<RowMask>>> lookups = nodes.stream()
                 .map(node -> node.connection == null ? DuplicateLookup.NO_ANSWER : node.connection.recognise(header))

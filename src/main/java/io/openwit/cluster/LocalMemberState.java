@@ -84,7 +84,7 @@ public final class LocalMemberState {
     }
 
     /// Ends the start. A process that has been replaced meanwhile goes on leaving.
-    public synchronized void becomeReady() {
+    public synchronized void markReady() {
         if (phase == MemberState.JOINING) {
             phase = MemberState.READY;
             publishReadiness();

@@ -51,19 +51,19 @@ public final class ReplacedProcessCheck {
         return sources.members()
                 .flatMap(view -> DuplicateNodeCheck.later(view.get(), node, epoch))
                 .or(sources.postgres())
-                .or(this::askStorage);
+                .or(this::queryStorage);
     }
 
     /// Asks only while an endpoint rejects this process as stale. The rejection alone proves nothing, because an
     /// endpoint that is not OpenWit's may reject it by mistake.
-    private Optional<String> askStorage() {
+    private Optional<String> queryStorage() {
         long now = clocks.monotonicNanos();
         if (!alarms.standing().containsKey(Alarm.STALE_SENDER.label()) || now - askedStorageNanos < ASK_STORAGE_NANOS) {
             return Optional.empty();
         }
         askedStorageNanos = now;
         try {
-            return sources.storage().ask().stream()
+            return sources.storage().fetchEpochs().stream()
                     .filter(known -> known.orElse(0) > epoch)
                     .findFirst()
                     .map(known -> "storage knows a later start of node " + node + ", with epoch " + known.getAsLong()

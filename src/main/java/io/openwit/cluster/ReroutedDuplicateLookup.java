@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
 /// have, and sends their answers with the batch. A node that does not answer costs duplicates, never rows.
 /// `docs/internals/decisions/0015-ask-the-former-owner.md` shows why.
 ///
-/// The thread `routing` calls [#see]. The other methods are thread-safe.
+/// The thread `routing` calls [#updateNodes]. The other methods are thread-safe.
 final class ReroutedDuplicateLookup {
     /// How long a batch waits for all answers together.
     static final Duration PATIENCE = Duration.ofSeconds(1);
@@ -64,7 +64,7 @@ final class ReroutedDuplicateLookup {
     /// have seen the next change already.
     ///
     /// @param connections to the nodes that are [recent][RecentlyReroutedTenants#isRecent]
-    void see(Map<NodeId, Fitness> nodes, List<Connection> connections) {
+    void updateNodes(Map<NodeId, Fitness> nodes, List<Connection> connections) {
         owners = connections;
         overdue.keySet().retainAll(connections);
         if (!nodes.equals(seen)) {
@@ -92,15 +92,15 @@ final class ReroutedDuplicateLookup {
             return RowMask.NONE;
         }
         Future<Optional<RowMask>> ofOwn = own.recognise(header.copy());
-        return askOthers(header, own)
+        return lookUpAtOthers(header, own)
                 .union(DuplicateLookup.await(ofOwn, IngestNodeProbe.MAX_PATIENCE.toNanos()).orElse(RowMask.NONE));
     }
 
     private Batch withAnswers(Batch batch, Connection to) {
-        return new Batch(batch.header(), batch.rows(), askOthers(batch.header(), to));
+        return new Batch(batch.header(), batch.rows(), lookUpAtOthers(batch.header(), to));
     }
 
-    private RowMask askOthers(BatchHeader lent, Connection to) {
+    private RowMask lookUpAtOthers(BatchHeader lent, Connection to) {
         List<Connection> others = owners.stream().filter(owner -> !owner.equals(to)).toList();
         if (others.isEmpty()) {
             return RowMask.NONE;

@@ -42,7 +42,7 @@ import java.util.function.Supplier;
 /// The thread `routing` steps it. The other public methods are thread-safe.
 public final class StandaloneMemberRoutes implements Stepper {
     /// The time between two looks while a first hello is awaited.
-    private static final long HELLO_LOOK_NANOS = 50_000_000L;
+    private static final long HELLO_POLL_NANOS = 50_000_000L;
 
     private final Own own;
     private final Connector connector;
@@ -120,7 +120,7 @@ public final class StandaloneMemberRoutes implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        LockSupport.parkNanos(this, hasTriedAll ? IngestNodeRouteUpdater.LOOK_NANOS : HELLO_LOOK_NANOS);
+        LockSupport.parkNanos(this, hasTriedAll ? IngestNodeRouteUpdater.POLL_NANOS : HELLO_POLL_NANOS);
     }
 
     private Reach reach(Member member) {

@@ -52,7 +52,7 @@ public final class StartEpochFinder {
         if (hasWal && StorageEndpointConfigReader.isStorageInside(config)) {
             return known; // the storage was lost or restored together with the WAL
         }
-        for (OptionalLong ofStorage : storage.ask()) {
+        for (OptionalLong ofStorage : storage.fetchEpochs()) {
             known = Math.max(known, ofStorage.orElseGet(() -> ofClock(clocks)));
         }
         return known;

@@ -7,5 +7,5 @@ import java.util.OptionalLong;
 @FunctionalInterface
 public interface StorageEpochLookup {
     /// One answer for each endpoint; empty for an endpoint that does not answer, or does not know the request.
-    List<OptionalLong> ask() throws InterruptedException;
+    List<OptionalLong> fetchEpochs() throws InterruptedException;
 }

@@ -38,7 +38,7 @@ final class UnreachableMemberAlarm {
     /// @param members the other ingest nodes that are alive and have finished their start
     void report(Map<Member, Reach> members) {
         Set<NodeId> found = new HashSet<>();
-        members.forEach((member, reach) -> cure(member, reach).ifPresent(cure -> {
+        members.forEach((member, reach) -> diagnose(member, reach).ifPresent(cure -> {
             found.add(member.node());
             alarms.raise(Alarm.NO_ROUTE_TO_MEMBER, member.node().value(), "this node sends no rows to " + member.node()
                     + ", so a retry that reaches both is stored twice: " + cure);
@@ -51,7 +51,7 @@ final class UnreachableMemberAlarm {
     }
 
     /// Why the member is not reached, and what to change; empty if nothing is known to be wrong.
-    private static Optional<String> cure(Member member, Reach reach) {
+    private static Optional<String> diagnose(Member member, Reach reach) {
         String server = member.ports().getOrDefault(RoutingPlanner.PORT_NAME, "");
         String bind = "set ingest_node.bind of " + member.node() + " to an address that other machines can reach";
         return switch (reach) {

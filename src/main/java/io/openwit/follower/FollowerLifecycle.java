@@ -21,7 +21,7 @@ import java.util.logging.Logger;
 /// Starts, drains and stops all [FollowerService]s of a node, phase by phase and in the order of their list.
 public final class FollowerLifecycle {
     private static final Logger LOG = Logger.getLogger(FollowerLifecycle.class.getName());
-    private static final long LOOK_NANOS = 5_000_000L;
+    private static final long POLL_NANOS = 5_000_000L;
 
     private final List<FollowerService> all;
     private final ShutdownDeadline deadline;
@@ -117,7 +117,7 @@ public final class FollowerLifecycle {
         }
         while (awaited.values().stream().anyMatch(BooleanSupplier::getAsBoolean)
                 && deadline.timeToFlush().isPositive() && !Thread.currentThread().isInterrupted()) {
-            clocks.pause(LOOK_NANOS);
+            clocks.pause(POLL_NANOS);
         }
         awaited.keySet().stream()
                 .filter(cursor -> cursor.lagBytes() > 0)

@@ -52,7 +52,7 @@ final class ColumnsPool {
         idleBytes = 0;
     }
 
-    void give(OpenBatchColumns columns) {
+    void release(OpenBatchColumns columns) {
         Pooled pooled = new Pooled(columns, columns.heldBytes());
         if (idleBytes + pooled.bytes <= maxIdleBytes) {
             idleBytes += pooled.bytes;

@@ -209,7 +209,7 @@ public final class Gateway implements AutoCloseable {
     ///
     /// @param connection asked for only if the tenant has a quota
     /// @return null if the request may go on; otherwise the tenant has too many connections
-    public @Nullable Throttled count(Caller caller, Supplier<QuotaCountedConnection> connection, String source) {
+    public @Nullable Throttled enforceConnectionQuota(Caller caller, Supplier<QuotaCountedConnection> connection, String source) {
         TenantQuotaUsage use = quotas.of(caller.tenant());
         return use == null ? null : use.connect(connection.get(), source);
     }
@@ -375,7 +375,7 @@ public final class Gateway implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        workers.forEach(GatewayWorker::hurry);
+        workers.forEach(GatewayWorker::stopLingering);
     }
 
     /// Chooses the same worker for the small requests of a tenant and signal, so that they share batches. For large

@@ -115,7 +115,7 @@ final class GatewayWorker implements Stepper {
     }
 
     /// Makes batches close as soon as no request is waiting.
-    void hurry() {
+    void stopLingering() {
         hurry = true;
         wakeup.wake();
     }
@@ -124,7 +124,7 @@ final class GatewayWorker implements Stepper {
     public boolean step() {
         int read = 0;
         int readBytes = 0;
-        sortArrived();
+        enqueueArrived();
         while (read < READS_PER_STEP && readBytes < BYTES_PER_STEP) {
             PendingRequest request = waiting.poll();
             if (request == null) {
@@ -164,11 +164,11 @@ final class GatewayWorker implements Stepper {
     }
 
     private boolean closeDue(boolean grown) {
-        sortArrived();
+        enqueueArrived();
         return open.closeDue(waiting::holds, waiting.size() == 0, grown, hurry);
     }
 
-    private void sortArrived() {
+    private void enqueueArrived() {
         for (PendingRequest request = arrived.poll(); request != null; request = arrived.poll()) {
             waiting.add(request.request().caller().tenant(), request.request().body().length(), request);
         }

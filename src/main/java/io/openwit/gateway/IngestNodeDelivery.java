@@ -91,7 +91,7 @@ final class IngestNodeDelivery {
                 failure = answers.stream().map(CompletableFuture::join)
                         .filter(outcome -> !(outcome instanceof Accepted)).findFirst().orElse(null);
             }
-            shared.buffers().give(batch.rows().array());
+            shared.buffers().release(batch.rows().array());
         } catch (MalformedBatchException | RuntimeException | Error e) {
             failure = failed(key.route(), OpenBatch.rowsOf(parts), e);
         }
@@ -135,7 +135,7 @@ final class IngestNodeDelivery {
                     () -> new FailedDeliveryAttempts(inFlight.key, shared, refusals), inFlight.batch, inFlight.parts);
             Outcome outcome = delivery.deliver(inFlight.first, IngestNodeDelivery::consume);
             if (delivery.hasReleasedBatch()) {
-                shared.buffers().give(inFlight.batch.rows().array());
+                shared.buffers().release(inFlight.batch.rows().array());
             }
             return outcome;
         } catch (MalformedBatchException | RuntimeException | Error e) {
@@ -148,7 +148,7 @@ final class IngestNodeDelivery {
         AtomicBoolean isAnswered = new AtomicBoolean();
         Consumer<Outcome> once = outcome -> {
             if (!isAnswered.getAndSet(true)) {
-                answered(inFlight, outcome);
+                onAnswer(inFlight, outcome);
             }
         };
         try {
@@ -159,7 +159,7 @@ final class IngestNodeDelivery {
     }
 
     /// Runs on a thread of the ingest node, so it neither waits nor throws.
-    private void answered(BatchInDelivery inFlight, Outcome answer) {
+    private void onAnswer(BatchInDelivery inFlight, Outcome answer) {
         try {
             Outcome outcome = checked(inFlight.first, inFlight.rows, answer);
             if (outcome instanceof Accepted) {
@@ -184,7 +184,7 @@ final class IngestNodeDelivery {
     private void end(BatchInDelivery inFlight, Outcome first) {
         if (first instanceof Accepted) {
             // After a failure, an earlier call may still read the memory, so it cannot be reused.
-            shared.buffers().give(inFlight.batch.rows().array());
+            shared.buffers().release(inFlight.batch.rows().array());
         }
         Outcome last;
         try {

@@ -184,7 +184,7 @@ final class OpenBatch {
     /// proportion to its rows. The sum is exact, and a client that asks for its own number gets its own batches.
     static void answer(List<Part> parts, Outcome outcome) {
         if (!(outcome instanceof Accepted accepted) || parts.size() == 1) {
-            parts.forEach(part -> part.request.done(outcome));
+            parts.forEach(part -> part.request.onOutcome(outcome));
             return;
         }
         long rowsLeft = rowsOf(parts);
@@ -202,7 +202,7 @@ final class OpenBatch {
             duplicatesLeft -= duplicates;
             long rejected = part.rows - fresh - duplicates;
             String notice = rejected > 0 ? accepted.notice() : "";
-            part.request.done(new Accepted(fresh, duplicates, rejected, notice, accepted.batch()));
+            part.request.onOutcome(new Accepted(fresh, duplicates, rejected, notice, accepted.batch()));
         }
     }
 }

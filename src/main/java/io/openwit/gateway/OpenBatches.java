@@ -157,7 +157,7 @@ final class OpenBatches {
         if (batch.parts().isEmpty()) {
             forget(batch);
             batch.timing().close();
-            pool.give(batch.columns());
+            pool.release(batch.columns());
         }
     }
 
@@ -257,12 +257,12 @@ final class OpenBatches {
             if (!isForContent(e) || !OpenBatch.haveRecords(batch.parts())) {
                 LOG.log(Level.SEVERE, "batch not encoded: key=" + batch.key() + " requests=" + batch.parts().size(), e);
             }
-            Throwable mistake = isForContent(e) ? e : null;
+            Throwable error = isForContent(e) ? e : null;
             delivery.settle(
-                    batch.key(), batch.parts(), new Unavailable("the gateway failed to encode the batch", mistake));
+                    batch.key(), batch.parts(), new Unavailable("the gateway failed to encode the batch", error));
             return;
         }
-        pool.give(batch.columns());
+        pool.release(batch.columns());
         delivery.send(batch.key(), sealed, batch.parts());
     }
 
@@ -277,7 +277,7 @@ final class OpenBatches {
 
     /// Whether an error may be caused by the content of a request. Other errors, such as a full heap, can happen with
     /// any request.
-    static boolean isForContent(Throwable mistake) {
-        return mistake instanceof RuntimeException || mistake instanceof StackOverflowError;
+    static boolean isForContent(Throwable error) {
+        return error instanceof RuntimeException || error instanceof StackOverflowError;
     }
 }

@@ -146,7 +146,7 @@ final class PendingRequest {
     }
 
     /// Reports the outcome of reading the request, or of one of its parts.
-    void done(Outcome outcome) {
+    void onOutcome(Outcome outcome) {
         Outcome result;
         Supplier<CompletableFuture<Boolean>> keep;
         synchronized (this) {

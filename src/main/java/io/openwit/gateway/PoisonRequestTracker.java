@@ -60,7 +60,7 @@ final class PoisonRequestTracker {
     ///
     /// @param again whether the same content had failed before; then the request's body still has its bytes
     CompletableFuture<Outcome> answer(ExportRequest request, long content, boolean again, Outcome outcome) {
-        if (!(outcome instanceof Unavailable(_, Throwable mistake)) || mistake == null) {
+        if (!(outcome instanceof Unavailable(_, Throwable error)) || error == null) {
             return CompletableFuture.completedFuture(outcome);
         }
         if (!again) {
@@ -70,7 +70,7 @@ final class PoisonRequestTracker {
         if (request.body().length() > MAX_KEPT_BYTES || !keeping.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(outcome);
         }
-        String reason = "internal error in OpenWit: " + FailureText.of(mistake);
+        String reason = "internal error in OpenWit: " + FailureText.of(error);
         byte[] value = Arrays.copyOf(request.body().array(), request.body().length());
         RejectedRowSink.Rows whole = new RejectedRowSink.Rows(0, reason, request.encoding(), value);
         // Called from a stage, so that an exception also reaches the next one.

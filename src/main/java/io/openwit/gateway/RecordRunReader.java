@@ -146,8 +146,8 @@ final class RecordRunReader {
         whole.addPart();
         part.outcome().thenAccept(outcome -> {
             run.setOutcome(from, to, outcome);
-            whole.done(outcome instanceof Rejected ? NO_ROWS : outcome);
+            whole.onOutcome(outcome instanceof Rejected ? NO_ROWS : outcome);
         });
-        part.done(ofReading);
+        part.onOutcome(ofReading);
     }
 }

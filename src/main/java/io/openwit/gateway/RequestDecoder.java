@@ -96,7 +96,7 @@ final class RequestDecoder {
         if (!pending.keepsBody()) {
             request.body().releaseArray();
         }
-        pending.done(outcome);
+        pending.onOutcome(outcome);
         // Before the batch closes, so that a client which has its answer finds its attributes counted.
         reader.publishCounts();
     }

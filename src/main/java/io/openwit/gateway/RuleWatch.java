@@ -25,15 +25,15 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Tells the operator what the rules do: how many rows each matches, which one is slow, and which one lacks a zone.
-/// One thread calls [#look]; the other methods are thread-safe.
+/// One thread calls [#check]; the other methods are thread-safe.
 ///
 /// Design note: it samples the workers, so that a rule is named while it holds them up, and no row reads a clock.
 public final class RuleWatch {
-    /// The time between two calls of [#look].
+    /// The time between two calls of [#check].
     public static final Duration PERIOD = Duration.ofMillis(250);
 
     /// A rule is slow if a worker was busy with it in most of so many looks.
-    private static final int LOOKS = 12;
+    private static final int SAMPLES = 12;
 
     /// An alarm ends this long after its last cause, or with a change of the rules.
     private static final Duration ALARM_LIFE = Duration.ofMinutes(5);
@@ -68,7 +68,7 @@ public final class RuleWatch {
     }
 
     void watch(RuleOutcomes ofWorker) {
-        workers.add(new Watched(ofWorker, new String[LOOKS]));
+        workers.add(new Watched(ofWorker, new String[SAMPLES]));
     }
 
     /// Counts what the rules have done to a request.
@@ -92,15 +92,15 @@ public final class RuleWatch {
                 (long) metrics.ruleMatches.labelValues(rule.label()).get())).toList();
     }
 
-    public void look() {
+    public void check() {
         counters();
         long now = clocks.monotonicNanos();
         clearAlarms(nanos -> now - nanos > ALARM_LIFE.toNanos());
-        slot = (slot + 1) % LOOKS;
+        slot = (slot + 1) % SAMPLES;
         for (Watched watched : workers) {
             String running = watched.worker.running();
             watched.seen[slot] = running;
-            if (running != null && Arrays.stream(watched.seen).filter(running::equals).count() > LOOKS / 2) {
+            if (running != null && Arrays.stream(watched.seen).filter(running::equals).count() > SAMPLES / 2) {
                 raise(Alarm.RULE_SLOW, running, "the rule `" + running + "` takes most of a worker's time, so other"
                         + " requests wait: simplify its pattern or expression");
             }

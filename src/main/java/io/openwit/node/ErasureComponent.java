@@ -55,7 +55,7 @@ final class ErasureComponent {
     /// Call this before the storage takes batches.
     void add(StorageNode own) {
         storage = Optional.of(own);
-        own.obey(erasures);
+        own.setErasures(erasures);
         erasures.add(new StorageEraser(own));
         erasures.add(new QuarantineErasureCheck(own));
     }

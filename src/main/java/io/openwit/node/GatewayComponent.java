@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The gateway of this process: its workers and the OTLP sources.
 final class GatewayComponent {
-    private static final long LOOK_MILLIS = 2;
+    private static final long POLL_MILLIS = 2;
 
     private final Wiring wiring;
     private final Gateway gateway;
@@ -79,7 +79,7 @@ final class GatewayComponent {
         for (int i = 0; i < workers.size(); i++) {
             working.start("gateway-" + (i + 1), workers.get(i));
         }
-        working.start("rule-watch", Job.every(RuleWatch.PERIOD, wiring.clocks(), gateway.ruleWatch()::look));
+        working.start("rule-watch", Job.every(RuleWatch.PERIOD, wiring.clocks(), gateway.ruleWatch()::check));
         grpc = wiring.get(SourceSettings.GRPC_ENABLED)
                 ? new OtlpGrpcServer(wiring.config(), wiring.tls().server(GrpcSettings.GRPC_TLS), gateway,
                         wiring.telemetry(), wiring.virtualThreads())
@@ -139,7 +139,7 @@ final class GatewayComponent {
             accessCheck.stop();
             gateway.close();
             while (!gateway.idle() && wiring.shutdownDeadline().timeToFlush().isPositive()) {
-                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -94,7 +94,7 @@ final class GossipComponent {
     }
 
     private void join() throws CommandException {
-        membership.lookFor(file.read());
+        membership.addAddresses(file.read());
         receiving.start("gossip", membership.receiver());
         try {
             membership.join();

@@ -35,7 +35,7 @@ import java.util.function.BooleanSupplier;
 /// The connections of a gateway to its ingest nodes, each with a thread that keeps it open, and the thread that follows
 /// the cluster. Called by one thread at a time.
 final class IngestConnections implements IngestNodeRouteUpdater.Connector {
-    private static final long LOOK_MILLIS = 20;
+    private static final long POLL_MILLIS = 20;
 
     private final Wiring wiring;
     private final StepperThreads.Group routing;
@@ -95,8 +95,8 @@ final class IngestConnections implements IngestNodeRouteUpdater.Connector {
     /// @return whether the condition has come true within the limit
     boolean await(BooleanSupplier condition, long limitMillis) throws InterruptedException {
         try {
-            for (long waited = 0; waited < limitMillis && !condition.getAsBoolean(); waited += LOOK_MILLIS) {
-                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            for (long waited = 0; waited < limitMillis && !condition.getAsBoolean(); waited += POLL_MILLIS) {
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             }
             return condition.getAsBoolean();
         } catch (InterruptedException e) {

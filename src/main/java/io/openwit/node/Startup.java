@@ -87,7 +87,7 @@ final class Startup {
             case CONTROL -> controlNode();
         };
         cluster.drain().awaitFirstStep();
-        cluster.state().becomeReady();
+        cluster.state().markReady();
         announcementSteps.add("readiness", () -> leave(cluster));
     }
 
@@ -259,7 +259,7 @@ final class Startup {
         cluster.refuseSecondNode();
         FollowerWiring followers = new FollowerWiring(
                 wiring, reloaded::config, metadata, storage, buckets, objects, cluster::liveIngestNodes);
-        buckets.obeyNotes();
+        buckets.applyNotes();
         IngestComponent ingest = new IngestComponent(wiring, memory, metadata, followers, gateways, erasure);
         shutdownSteps.add("ingest node", ingest::stop);
         metadata.noteEpoch(ingest.node().epoch());

@@ -38,8 +38,8 @@ public record SourceRejectionCounter(String source, Metrics metrics, @Nullable T
     /// Logs and counts a mistake of OpenWit. The client may retry, which it would not do after INTERNAL or 500.
     ///
     /// @param what was being done, for the log
-    public RpcStatus internal(String what, Throwable mistake) {
-        LOG.log(Level.SEVERE, "export failed: source=" + source + " " + what, mistake);
+    public RpcStatus internal(String what, Throwable error) {
+        LOG.log(Level.SEVERE, "export failed: source=" + source + " " + what, error);
         count("internal");
         return retryLater("internal error; the server has logged it");
     }

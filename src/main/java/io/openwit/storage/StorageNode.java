@@ -284,9 +284,9 @@ public final class StorageNode implements AutoCloseable {
     }
 
     /// Call this before the steppers and the Flight servers start.
-    public void obey(ErasedTenants erased) {
-        stagingWriter.obey(erased);
-        lakeImport().ifPresent(importer -> importer.obey(erased));
+    public void setErasures(ErasedTenants erased) {
+        stagingWriter.setErasures(erased);
+        lakeImport().ifPresent(importer -> importer.setErasures(erased));
     }
 
     public TenantStorageFiles.Size sizeOf(TenantId tenant) throws IOException {

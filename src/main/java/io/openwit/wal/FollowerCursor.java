@@ -78,11 +78,11 @@ public final class FollowerCursor {
     }
 
     /// Leaves the rows that [Frame#lentRows] returned to the caller until [#returnRows].
-    public void leaveRows() {
-        cursor.leaveRows();
+    public void retainRows() {
+        cursor.retainRows();
     }
 
-    /// Takes back all rows that [#leaveRows] has left to the caller, so that their memory may be reused.
+    /// Takes back all rows that [#retainRows] has left to the caller, so that their memory may be reused.
     public void returnRows() {
         cursor.returnRows();
     }

@@ -119,8 +119,8 @@ public final class Frame {
     }
 
     /// The rows that are no duplicates, as set bits.
-    public BitSet keep() {
-        return head.keep();
+    public BitSet newRowBits() {
+        return head.newRowBits();
     }
 
     /// The CRC32C of [#rows], derived from the checksum that the frame stores.
@@ -139,7 +139,7 @@ public final class Frame {
     }
 
     /// Like [#rows], but in the follower's read buffer or in the [WalTailCache]: valid until the follower is used
-    /// again, or longer after [FollowerCursor#leaveRows]. Other followers may share the bytes, so the caller must not
+    /// again, or longer after [FollowerCursor#retainRows]. Other followers may share the bytes, so the caller must not
     /// change them.
     public ByteBuffer lentRows() throws IOException {
         return cursor.rows(segment, head);

@@ -86,7 +86,7 @@ final class FrameCursor implements Closeable {
         position = newPosition;
         try {
             if (in == null || at == null || in.reader().header().heads() || !isIn(newPosition, at)) {
-                leave();
+                closeSegment();
             } else if (mark == null) {
                 find(in, at);
             } else {
@@ -100,7 +100,7 @@ final class FrameCursor implements Closeable {
         } catch (IOException e) {
             // The cursor keeps its old position, and the next call opens the file again.
             position = before;
-            leave();
+            closeSegment();
             throw e;
         }
     }
@@ -147,7 +147,7 @@ final class FrameCursor implements Closeable {
             }
         } catch (IOException | RuntimeException | Error e) {
             // The next call opens the file again and finds the same batch.
-            leave();
+            closeSegment();
             throw e;
         }
     }
@@ -161,7 +161,7 @@ final class FrameCursor implements Closeable {
             if (closed && candidate.end() <= position) {
                 continue;
             }
-            passGapBefore(candidate);
+            skipGapBefore(candidate);
             if (withRows && !candidate.hasRows()) {
                 if (holdsMore(candidate)) {
                     lost(candidate, "its rows are gone, and a WAL reader still needs them");
@@ -183,7 +183,7 @@ final class FrameCursor implements Closeable {
 
     /// Reports what is missing between the position and the segment. Segments follow one another without gaps, and a
     /// heads file is deleted only when every follower has durably passed it, so anything missing here is damage.
-    private void passGapBefore(Segment candidate) {
+    private void skipGapBefore(Segment candidate) {
         long first = candidate.first();
         if (first > position) {
             if (!segments.droppedHeads(position, first)) {
@@ -251,7 +251,7 @@ final class FrameCursor implements Closeable {
         }
     }
 
-    private void leave() throws IOException {
+    private void closeSegment() throws IOException {
         FrameIterator in = iterator;
         iterator = null;
         segment = null;
@@ -282,14 +282,14 @@ final class FrameCursor implements Closeable {
             // Not `at.end()` in a segment file: the writer may have moved it since the limit was read.
             position = Math.max(position, heads ? at.end() : at.first() + limit);
             if (closed) {
-                leave();
+                closeSegment();
             }
             return closed;
         }
         WalGroupHeader next = in.nextGroup(limit);
         if (next == null) {
             if (!readsElsewhere(in, at)) {
-                passOverGroup(in, at, limit);
+                skipDamagedGroup(in, at, limit);
             }
             return true;
         }
@@ -313,13 +313,13 @@ final class FrameCursor implements Closeable {
         if (heads) {
             at.headsGone();
         }
-        leave();
+        closeSegment();
         return true;
     }
 
-    private void passOverGroup(FrameIterator in, Segment at, long limit) throws IOException {
+    private void skipDamagedGroup(FrameIterator in, Segment at, long limit) throws IOException {
         long from = in.nextGroupAt();
-        long until = in.passOver(from, limit);
+        long until = in.skipDamaged(from, limit);
         boolean heads = in.reader().header().heads();
         long damagedFrom = heads ? position : at.first() + from;
         long damagedTo = heads ? at.end() : at.first() + until;
@@ -336,7 +336,7 @@ final class FrameCursor implements Closeable {
         FrameHeader head = in.nextFrame(limit, withRows ? this::keepHead : UnaryOperator.identity());
         if (head == null) {
             if (!readsElsewhere(in, at)) {
-                passOverFrames(in, at, offset);
+                skipDamagedFrames(in, at, offset);
             }
             return null;
         }
@@ -346,7 +346,7 @@ final class FrameCursor implements Closeable {
         Frame frame = new Frame(this, at, head, of, framesLeft);
         if (withRows && wanted.test(frame)) {
             if (in.reader().rowsOf(head, limit) == null) {
-                passOverRows(in, at, head, offset);
+                skipDamagedRows(in, at, head, offset);
                 return null;
             }
             loan.count(at.number(), offset + head.headBytes(), head.rowBytes());
@@ -359,7 +359,7 @@ final class FrameCursor implements Closeable {
         return lastHead.put(view).flip();
     }
 
-    private void passOverRows(FrameIterator in, Segment at, FrameHeader head, long offset) throws IOException {
+    private void skipDamagedRows(FrameIterator in, Segment at, FrameHeader head, long offset) throws IOException {
         long behind = head.position() + head.logLength();
         if (copies.haveCopyOf(at, head)) {
             // Read the rest of the group from its copy too, so that no batch overtakes another.
@@ -377,7 +377,7 @@ final class FrameCursor implements Closeable {
         position = behind;
     }
 
-    private void passOverFrames(FrameIterator in, Segment at, long offset) {
+    private void skipDamagedFrames(FrameIterator in, Segment at, long offset) {
         // A heads file does not tell how long the damaged frame is in the segment, so only its first byte is reported.
         boolean heads = in.reader().header().heads();
         long from = heads ? position : at.first() + offset;
@@ -389,7 +389,7 @@ final class FrameCursor implements Closeable {
     // --- rows
 
     /// The rows of a frame that this cursor has delivered. They are valid until the cursor is used again, or longer
-    /// after [#leaveRows].
+    /// after [#retainRows].
     ByteBuffer rows(Segment of, FrameHeader head) throws IOException {
         if (!withRows) {
             throw new IllegalStateException("this WAL reader was opened without rows");
@@ -417,11 +417,11 @@ final class FrameCursor implements Closeable {
 
     /// Leaves the memory of the lent rows to the caller until [#returnRows]. The cursor reads the next rows into other
     /// memory.
-    void leaveRows() {
+    void retainRows() {
         loan.keep();
         FrameIterator in = iterator;
         if (in != null) {
-            in.reader().leaveBuffer();
+            in.reader().retainBuffer();
         } else {
             buffer = NO_BUFFER;
         }
@@ -434,7 +434,7 @@ final class FrameCursor implements Closeable {
     @Override
     public void close() throws IOException {
         loan.returnAll();
-        leave();
+        closeSegment();
     }
 
     ErasedTenants erased() {

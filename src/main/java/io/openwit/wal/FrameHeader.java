@@ -94,11 +94,11 @@ record FrameHeader(
     }
 
     /// The rows that are no duplicates, as set bits.
-    BitSet keep() {
-        return keep(header.rows(), mask);
+    BitSet newRowBits() {
+        return newRowBits(header.rows(), mask);
     }
 
-    static BitSet keep(int rows, long[] mask) {
+    static BitSet newRowBits(int rows, long[] mask) {
         BitSet keep = new BitSet(rows);
         keep.set(0, rows);
         keep.andNot(BitSet.valueOf(mask));

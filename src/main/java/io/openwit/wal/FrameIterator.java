@@ -80,7 +80,7 @@ final class FrameIterator implements Closeable {
     ///
     /// @param damagedAt offset of the damaged group
     /// @return the new [#nextGroupAt]
-    long passOver(long damagedAt, long limit) throws IOException {
+    long skipDamaged(long damagedAt, long limit) throws IOException {
         long next = in.header().heads() ? -1 : in.search(damagedAt + WalGroupHeader.ALIGNMENT, limit);
         moveTo(next < 0 ? limit : next);
         return nextGroupAt;
@@ -95,7 +95,7 @@ final class FrameIterator implements Closeable {
         for (long at = nextGroupAt; at < limit; at = nextGroupAt) {
             WalGroupHeader group = nextGroup(limit);
             if (group == null) {
-                damage.skipped(at, passOver(at, limit), "no whole group");
+                damage.skipped(at, skipDamaged(at, limit), "no whole group");
             } else {
                 visitor.visit(group);
                 last = group;

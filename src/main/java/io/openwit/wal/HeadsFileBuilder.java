@@ -47,7 +47,7 @@ final class HeadsFileBuilder {
             return chunk;
         }
 
-        private void give(ByteBuffer chunk) {
+        private void recycle(ByteBuffer chunk) {
             free.add(chunk.clear());
         }
     }
@@ -106,7 +106,7 @@ final class HeadsFileBuilder {
     /// Gives the memory back. The draft cannot be used any more.
     void giveUp() {
         givenUp = true;
-        filled.forEach(memory::give);
+        filled.forEach(memory::recycle);
         filled.clear();
     }
 
@@ -121,7 +121,7 @@ final class HeadsFileBuilder {
         try {
             for (long at = SegmentHeader.BLOCK_BYTES; !filled.isEmpty(); at += Memory.CHUNK_BYTES) {
                 file.write(new ByteBuffer[] {filled.getFirst().flip()}, 1, at);
-                memory.give(filled.removeFirst());
+                memory.recycle(filled.removeFirst());
             }
             return heads.finish(file, end, lastCrc);
         } finally {

@@ -60,7 +60,7 @@ final class SegmentVerifier {
         void frame(WalGroupHeader group, FrameHeader head, ByteBuffer rows) throws IOException;
 
         /// Whether to stop reading.
-        default boolean enough() {
+        default boolean shouldStop() {
             return false;
         }
     }
@@ -108,7 +108,7 @@ final class SegmentVerifier {
                     name, fileBytes, positionOf(fileBytes),
                     "the file is truncated: it has " + fileBytes + " bytes of " + limit));
         }
-        while (at < readable && !visitor.enough()) {
+        while (at < readable && !visitor.shouldStop()) {
             WalGroupHeader group = groupAt(at, limit);
             if (knownEnd < 0 && (group == null || !payloadIsWhole(at, group))) {
                 if (nextGroup(at, group, limit) < 0) {
@@ -217,7 +217,7 @@ final class SegmentVerifier {
         boolean whole = true;
         long at = groupAt + WalGroupHeader.BYTES;
         long framesEnd = at + group.length();
-        for (int i = 0; i < group.count() && !visitor.enough(); i++) {
+        for (int i = 0; i < group.count() && !visitor.shouldStop(); i++) {
             FrameHeader head = headAt(at, framesEnd);
             if (head == null) {
                 int left = group.count() - i;

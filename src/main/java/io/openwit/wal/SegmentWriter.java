@@ -128,7 +128,7 @@ final class SegmentWriter {
             broken = false;
             return first;
         } catch (IOException e) {
-            throw surviveIfFull(e);
+            throw recoverIfFull(e);
         }
     }
 
@@ -149,7 +149,7 @@ final class SegmentWriter {
         try {
             roll(segments.clock().next(), WalGroupHeader.BYTES);
         } catch (IOException e) {
-            throw surviveIfFull(e);
+            throw recoverIfFull(e);
         }
         broken = false;
         return current().number();
@@ -213,7 +213,7 @@ final class SegmentWriter {
     /// Keeps the writer usable if it has only lacked room.
     ///
     /// @return what the caller throws
-    private IOException surviveIfFull(IOException cause) throws IOException {
+    private IOException recoverIfFull(IOException cause) throws IOException {
         if (cause instanceof WalFullException) {
             broken = false;
         } else if (DiskErrorClassifier.isFull(cause)) {
@@ -233,7 +233,7 @@ final class SegmentWriter {
         nextFirst = forced;
         capacity.setInOpenSegment(0);
         if (file != null) {
-            disown(file, forced - current().first());
+            invalidateGroup(file, forced - current().first());
         }
         closeFile();
         return new WalFullException("the volume of " + config.directory() + " is full", cause);
@@ -243,7 +243,7 @@ final class SegmentWriter {
     ///
     /// All of its frames may have reached the disk, but its batches were throttled and its positions will be used
     /// again. A reader that has this segment but not the next one must not take the group for a part of the WAL.
-    private static void disown(DiskFile full, long offset) throws IOException {
+    private static void invalidateGroup(DiskFile full, long offset) throws IOException {
         try {
             full.write(new ByteBuffer[] {ByteBuffer.allocateDirect(WalGroupHeader.BYTES)}, 1, offset);
         } catch (IOException e) {

@@ -48,7 +48,7 @@ final class Segments {
         return erased;
     }
 
-    void obey(ErasedTenants erasures) {
+    void setErasures(ErasedTenants erasures) {
         erased = erasures;
     }
 

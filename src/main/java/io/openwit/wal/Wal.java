@@ -320,8 +320,8 @@ public final class Wal implements AutoCloseable {
     // --- erasures
 
     /// Makes [Frame#isErased] follow these erasures. Call this before the WAL is read.
-    public void obey(ErasedTenants erased) {
-        segments.obey(erased);
+    public void setErasures(ErasedTenants erased) {
+        segments.setErasures(erased);
     }
 
     public ErasedTenants erased() {

@@ -39,7 +39,7 @@ final class WalBatchIterator implements WalVerifier.Visit, SegmentVerifier.Visit
         if (oldest < 0) {
             oldest = verifier.header().first();
         }
-        boolean isWanted = !verifier.endsBefore(from) && verifier.header().first() < to && !reader.enough();
+        boolean isWanted = !verifier.endsBefore(from) && verifier.header().first() < to && !reader.shouldStop();
         return isWanted ? Optional.of(verifier.run(this, false)) : Optional.empty();
     }
 
@@ -86,7 +86,7 @@ final class WalBatchIterator implements WalVerifier.Visit, SegmentVerifier.Visit
     }
 
     @Override
-    public boolean enough() {
-        return reader.enough();
+    public boolean shouldStop() {
+        return reader.shouldStop();
     }
 }

@@ -34,7 +34,7 @@ public final class WalCapacity {
     }
 
     /// Asks the file system for its free bytes, unless that was done a moment ago. No other method here waits for it.
-    public void lookAtVolume() {
+    public void refreshFreeBytes() {
         freeSpace.refresh();
     }
 

@@ -108,7 +108,7 @@ public final class WalClock {
     /// clock is probably ahead, and is not trusted.
     ///
     /// @param rowNanos since 1970; `Long.MIN_VALUE` if no row has a time
-    public void witness(long rowNanos) {
+    public void observeRowTime(long rowNanos) {
         if (rowNanos != Long.MIN_VALUE && rowNanos < clocks.wallNanos() - DAY_NANOS) {
             trustSinceNanos = clocks.monotonicNanos();
         }

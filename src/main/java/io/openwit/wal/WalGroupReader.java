@@ -97,7 +97,7 @@ final class WalGroupReader implements Closeable {
 
     /// Leaves the buffer's memory to the caller, which has a view of it. The reader still reads from that memory, but
     /// takes new memory for further bytes of the file.
-    void leaveBuffer() {
+    void retainBuffer() {
         isLeft = true;
     }
 

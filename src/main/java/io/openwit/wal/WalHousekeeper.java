@@ -71,7 +71,7 @@ final class WalHousekeeper implements Stepper {
     @Override
     public boolean step() {
         long now = clocks.monotonicNanos();
-        capacity.lookAtVolume();
+        capacity.refreshFreeBytes();
         checks.step();
         if (now - pausedUntilNanos < 0) {
             return false;

@@ -85,7 +85,7 @@ final class WalRecovery {
             settleLast(before);
             findDoubtful();
         }
-        passOverUnreadable(before == null ? 0 : before.number());
+        skipUnreadable(before == null ? 0 : before.number());
     }
 
     private void list() throws IOException {
@@ -150,7 +150,7 @@ final class WalRecovery {
 
     /// Moves the end behind the damaged segments after the last readable one, so that their positions and epochs are
     /// never used again.
-    private void passOverUnreadable(long last) {
+    private void skipUnreadable(long last) {
         long from = end;
         for (long bytes : unreadable.tailMap(last, false).values()) {
             end += Math.max(WalGroupHeader.ALIGNMENT, WalGroupHeader.aligned(bytes));
@@ -209,7 +209,7 @@ final class WalRecovery {
                     last = group;
                     continue;
                 }
-                long next = iterator.passOver(at, limit);
+                long next = iterator.skipDamaged(at, limit);
                 if (next == limit) {
                     iterator.moveTo(endOfLost(in, at, group));
                     break;

@@ -58,7 +58,7 @@ public final class WalTailReader implements Closeable {
         void lost();
 
         /// Asked between two groups.
-        boolean enough();
+        boolean shouldStop();
     }
 
     public WalTailReader(Wal wal) {
@@ -86,11 +86,11 @@ public final class WalTailReader implements Closeable {
                 position = walk(segment, segment.path(), position, until, visitor);
             }
             // The housekeeper may also have recycled the segment during the walk above.
-            if (position < until && !visitor.enough() && !segment.hasRows()) {
+            if (position < until && !visitor.shouldStop() && !segment.hasRows()) {
                 position = walk(segment, segment.headsPath(), position, until, visitor);
             }
             if (position < until) {
-                if (visitor.enough()) {
+                if (visitor.shouldStop()) {
                     return position;
                 }
                 visitor.lost();
@@ -119,7 +119,7 @@ public final class WalTailReader implements Closeable {
                 // The groups of a heads file stand on no boundaries, so the position of this one is not known.
                 return isHeads ? from : Math.max(from, segment.first() + in.nextGroupAt());
             }
-            if (group.first() >= until || group.first() > from && visitor.enough()) {
+            if (group.first() >= until || group.first() > from && visitor.shouldStop()) {
                 return Math.min(group.first(), until);
             }
             if (group.first() >= from && group.kind() == WalGroupHeader.Kind.DATA) {

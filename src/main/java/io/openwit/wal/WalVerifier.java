@@ -105,8 +105,8 @@ public final class WalVerifier {
         }
 
         /// The rows that are no duplicates, as set bits.
-        public BitSet keep() {
-            return FrameHeader.keep(header.rows(), mask);
+        public BitSet newRowBits() {
+            return FrameHeader.newRowBits(header.rows(), mask);
         }
     }
 
@@ -120,7 +120,7 @@ public final class WalVerifier {
         void batch(StoredBatch batch, ByteBuffer rows) throws IOException;
 
         /// Whether to stop reading.
-        boolean enough();
+        boolean shouldStop();
 
         /// Called for each damage when its file has been read.
         void damaged(Damage damage);
@@ -249,7 +249,7 @@ public final class WalVerifier {
         WalBatchIterator walk = new WalBatchIterator(from.bytes(), Long.MAX_VALUE, reader);
         TreeMap<Long, String> segments = segmentsFrom(from.bytes());
         List<SegmentReport> read = visitSegments(segments, files.heads(), reader::damaged, walk);
-        if (!reader.enough()) {
+        if (!reader.shouldStop()) {
             long last = segments.isEmpty() ? 0 : segments.lastKey();
             findMissingEnd(files.farthestPosition(), read.isEmpty() ? 0 : read.getLast().end(), last, reader::damaged);
         }
@@ -376,7 +376,7 @@ public final class WalVerifier {
         }
 
         @Override
-        public boolean enough() {
+        public boolean shouldStop() {
             return position.isPresent();
         }
 

@@ -173,7 +173,7 @@ class AdminServerTest {
             new DeadLetterPages(() -> letters).addTo(made);
         }
         LocalMemberState state = new LocalMemberState(drain);
-        state.becomeReady();
+        state.markReady();
         LocalMemberDescription own = new LocalMemberDescription(config, state, Map::of, new SystemClocks());
         new ClusterPage(BATCH.node(), own::alone, _ -> false, drain, Optional.empty(), () -> {}, telemetry.audit())
                 .addTo(made);

@@ -392,7 +392,7 @@ class WalDumpTest {
         new WalVerifier(new FileSystemDisk(), directory).read(WalPosition.BEGINNING, new WalPosition(Long.MAX_VALUE),
                 dump);
 
-        assertThat(dump.enough()).isTrue();
+        assertThat(dump.shouldStop()).isTrue();
         assertThat(dump.outFailure()).get().extracting(IOException::getMessage).isEqualTo("Broken pipe");
     }
 }

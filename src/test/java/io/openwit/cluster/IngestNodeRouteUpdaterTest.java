@@ -271,7 +271,7 @@ class IngestNodeRouteUpdaterTest {
 
     private void pass(int seconds) {
         for (int step = 0; step < 4 * seconds; step++) {
-            clocks.pass(IngestNodeRouteUpdater.LOOK_NANOS);
+            clocks.pass(IngestNodeRouteUpdater.POLL_NANOS);
             routes.step();
         }
     }

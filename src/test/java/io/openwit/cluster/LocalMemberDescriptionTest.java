@@ -61,7 +61,7 @@ class LocalMemberDescriptionTest {
 
     @Test
     void drainingNodeAnnouncesWaitingWorkUntilItIsEmpty() throws IOException {
-        state.becomeReady();
+        state.markReady();
 
         drain.command(true);
         assertThat(member.now().state()).isEqualTo(MemberState.DRAINING);
@@ -77,7 +77,7 @@ class LocalMemberDescriptionTest {
         state.onReadiness(readiness::add);
 
         state.leave();
-        state.becomeReady();
+        state.markReady();
 
         assertThat(member.now().state()).isEqualTo(MemberState.LEAVING);
         assertThat(readiness).containsExactly(false);

@@ -106,7 +106,7 @@ class LoneRequestTest {
     @Test
     void clientsAndTheWorkerTakeTurnsWithoutLosingARow() throws InterruptedException {
         fixture.node().answerAll();
-        fixture.worker.hurry();
+        fixture.worker.stopLingering();
         AtomicBoolean isOver = new AtomicBoolean();
         Thread worker = Thread.ofPlatform().daemon().start(() -> {
             while (!isOver.get()) {

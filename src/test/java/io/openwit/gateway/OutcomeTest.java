@@ -83,9 +83,9 @@ class OutcomeTest {
                             _ -> {});
                     request.addPart();
                     request.addPart();
-                    request.done(new Accepted(0, 0, 0, ""));
-                    request.done(fromBest.get(worseFirst ? worse : better));
-                    request.done(fromBest.get(worseFirst ? better : worse));
+                    request.onOutcome(new Accepted(0, 0, 0, ""));
+                    request.onOutcome(fromBest.get(worseFirst ? worse : better));
+                    request.onOutcome(fromBest.get(worseFirst ? better : worse));
 
                     assertThat(request.outcome().join()).isEqualTo(fromBest.get(worse));
                 }
@@ -222,7 +222,7 @@ class OutcomeTest {
             if (outcome == REJECTED) {
                 assertThat(call.outcome()).isInstanceOfSatisfying(Unavailable.class, unavailable -> {
                     assertThat(unavailable.detail()).isEqualTo("too large");
-                    assertThat(unavailable.mistake()).isNotNull();
+                    assertThat(unavailable.error()).isNotNull();
                 });
             } else {
                 assertThat(call.outcome()).isEqualTo(outcome);

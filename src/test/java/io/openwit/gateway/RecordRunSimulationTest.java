@@ -222,7 +222,7 @@ class RecordRunSimulationTest {
                     new ExportRequest(new Caller(GatewayFixture.ACME, "kafka", Set.of(signal)), signal, encoding, body,
                             null, new SourceRange("topic", 3, from, to - 1), 0, false, "kafka"),
                     run);
-            at.worker.hurry();
+            at.worker.stopLingering();
             at.run();
             Outcome ofRun = answer.outcome().join();
             return IntStream.range(0, run.size()).mapToObj(record -> run.outcome(record, ofRun))

@@ -21,18 +21,18 @@ class RuleWatchTest {
         watch.watch(worker);
         for (int i = 0; i < 40; i++) {
             worker.run(i % 2 == 0 ? "discard a" : "discard b");
-            watch.look();
+            watch.check();
         }
         assertThat(telemetry.alarms().standing()).isEmpty();
 
-        watch.look();
+        watch.check();
         worker.run(null);
         clocks.advance(Duration.ofMinutes(5));
-        watch.look();
+        watch.check();
         assertThat(telemetry.alarms().standing().get("rule-slow")).contains("`discard b`").doesNotContain("discard a");
 
         clocks.advance(RuleWatch.PERIOD);
-        watch.look();
+        watch.check();
         assertThat(telemetry.alarms().standing()).isEmpty();
     }
 }

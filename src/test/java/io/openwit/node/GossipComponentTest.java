@@ -125,7 +125,7 @@ class GossipComponentTest {
                 assertThat(healthy(node, MemberRole.STORAGE)).isEqualTo(2);
             });
         }
-        states.forEach(LocalMemberState::becomeReady);
+        states.forEach(LocalMemberState::markReady);
         await().untilAsserted(() -> assertThat(started.getFirst().view().alive())
                 .hasSize(3)
                 .allMatch(member -> member.state() == MemberState.READY && member.ports().containsKey("gossip")));

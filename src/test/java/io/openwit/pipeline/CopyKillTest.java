@@ -84,7 +84,7 @@ class CopyKillTest {
             assertThat(run.await(CopiedNodes.LIMIT)).isTrue();
         }
         nodes.deleteDisk("n1");
-        nodes.toStorage.correct();
+        nodes.toStorage.heal();
         assertThat(loads.account(nodes.storage).lost()).as("rows that only the bucket has").isPositive();
     }
 

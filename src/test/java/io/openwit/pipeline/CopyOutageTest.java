@@ -66,7 +66,7 @@ class CopyOutageTest {
         try (NodeInJvm node = startMember("ingest", nodes.settings("n1"));
                 NodeInJvm gateway =
                         startMember("gateway", Shape.withoutPostgres(directory.resolve("g1"), "g1"), node)) {
-            passOutage(gateway, node, nodes.toBucket::cut, nodes.toBucket::correct);
+            passOutage(gateway, node, nodes.toBucket::cut, nodes.toBucket::heal);
         }
     }
 
@@ -136,7 +136,7 @@ class CopyOutageTest {
             awaitPassed(node, "metastore");
         }
         nodes.deleteDisk("n1");
-        nodes.toStorage.correct();
+        nodes.toStorage.heal();
         nodes.toBucket.cut();
 
         try (NodeInJvm node = nodes.start(nodes.settings("n1"))) {
@@ -145,7 +145,7 @@ class CopyOutageTest {
             Thread.ofPlatform().start(drain);
             soon().until(() -> node.admin("/health/ready").contains("for the recovery from the copy of the WAL"));
             assertThat(drain).isNotDone();
-            nodes.toBucket.correct();
+            nodes.toBucket.heal();
 
             assertSucceeded(drain.get());
             assertThat(nodes.storedRows()).isEqualTo(nodes.sentRows());
@@ -206,7 +206,7 @@ class CopyOutageTest {
                 nodes.awaitStoredOnce(2 * ROWS);
                 soon().until(() -> node.metric("openwit_rows_refused_total") > 0);
                 assertThat(committed.call()).isEqualTo(1);
-                nodes.toBucket.correct();
+                nodes.toBucket.heal();
 
                 soon().until(committed, offset -> offset == 2);
                 awaitPassed(node, "handoff");

@@ -60,7 +60,7 @@ class CopyReplacementTest {
         }
         nodes.deleteDisk("n1");
         List<ObjectUrl> objects = nodes.objects("n1");
-        nodes.toStorage.correct();
+        nodes.toStorage.heal();
         settings.put(KEEP_SECONDS, "1");
 
         try (NodeInJvm node = nodes.start(settings)) {
@@ -93,7 +93,7 @@ class CopyReplacementTest {
             node.stop();
             node.startAgain();
             nodes.assertKept("n1", objects);
-            nodes.toStorage.correct();
+            nodes.toStorage.heal();
             awaitEachRowOnceAndNoObject();
             soon().until(() -> nodes.objectsAndMarks("n1").isEmpty());
             awaitNoAlarm(node, "wal-copy");
@@ -119,7 +119,7 @@ class CopyReplacementTest {
             awaitPassed(node, "metastore");
         }
         nodes.deleteDisk("n1");
-        nodes.toStorage.correct();
+        nodes.toStorage.heal();
         backend.answerWith(_ -> Answer.ok());
         settings.put("node.data_dir", backup.toString());
         settings.put(KEEP_SECONDS, "1");
@@ -139,7 +139,7 @@ class CopyReplacementTest {
             deliver(node, 1);
             leaveBacklog(node, 2);
             node.stop();
-            nodes.toStorage.correct();
+            nodes.toStorage.heal();
             backend.answerWith(_ -> Answer.ok());
             node.startAgain();
             deliver(node, 1);
@@ -163,7 +163,7 @@ class CopyReplacementTest {
         try (NodeInJvm node = nodes.start(settings)) {
             leaveBacklog(node, 2);
             node.stop();
-            nodes.toStorage.correct();
+            nodes.toStorage.heal();
             backend.answerWith(_ -> Answer.ok());
             node.startAgain();
             Path wal = directory.resolve("n1/wal");
@@ -231,7 +231,7 @@ class CopyReplacementTest {
             bytes[new String(bytes, ISO_8859_1).indexOf("default") + 1024] ^= 1;
             Files.write(first, bytes);
             Files.delete(directory.resolve("n1/wal/000002.wal"));
-            nodes.toStorage.correct();
+            nodes.toStorage.heal();
             backend.answerWith(_ -> Answer.ok());
             node.startAgain();
 

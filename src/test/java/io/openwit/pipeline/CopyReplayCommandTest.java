@@ -63,7 +63,7 @@ class CopyReplayCommandTest {
             FutureTask<Ended> replay =
                     new FutureTask<>(() -> nodes.replay("n1", "--endpoint", "grpc://127.0.0.1:" + ofReplay.port()));
             Thread.ofPlatform().start(replay);
-            nodes.toStorage.correct();
+            nodes.toStorage.heal();
             node.startAgain();
             nodes.send(node, 1);
             ofReplay.release();
@@ -168,7 +168,7 @@ class CopyReplayCommandTest {
         ObjectUrl missing = objectsWithRows().get(1);
         nodes.store.delete(missing);
         List<ObjectUrl> rest = nodes.objects("n1");
-        nodes.toStorage.correct();
+        nodes.toStorage.heal();
 
         try (NodeInJvm node = nodes.start(settings)) {
             awaitAlarm(node, "wal-copy-damaged", missing + " is missing");

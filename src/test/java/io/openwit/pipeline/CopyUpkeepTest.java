@@ -61,7 +61,7 @@ class CopyUpkeepTest {
             assertThat(node.metric("openwit_wal_copy_objects")).isPositive();
             assertThat(new ObjectMapper().readTree(node.admin("/api/flow")).findValues("kind"))
                     .extracting(JsonNode::asText).contains("copy");
-            nodes.toStorage.correct();
+            nodes.toStorage.heal();
 
             soon().until(() -> nodes.objects("n1").isEmpty());
             assertThat(nodes.storedRows()).isEqualTo(nodes.sentRows());

@@ -171,7 +171,7 @@ class EraseTest {
             await().atMost(LIMIT)
                     .until(() -> node.admin("/api/erase/state?tenant=acme").contains("wait for output:cloud"));
             node.stop();
-            toPostgres.correct();
+            toPostgres.heal();
             node.startAgain();
             backend.answerWith(_ -> Answer.ok());
             await().atMost(LIMIT)

@@ -169,7 +169,7 @@ class LakeRecoveryTest {
                     awaitAlarm(node, "lake-publish-failed");
                     assertThatThrownBy(() -> Sql.of(node).number("select count(*) from logs"))
                             .hasMessageContaining("refused");
-                    away.correct();
+                    away.heal();
                     awaitNoAlarm(node, "lake-");
                     rows += 10;
                     assertThat(Sql.of(node).number("select count(*) from logs")).isEqualTo(rows);

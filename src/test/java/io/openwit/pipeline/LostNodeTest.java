@@ -124,7 +124,7 @@ class LostNodeTest {
                     }
 
                     @Override
-                    public boolean enough() {
+                    public boolean shouldStop() {
                         return false;
                     }
 

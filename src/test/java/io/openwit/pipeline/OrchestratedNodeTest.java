@@ -54,7 +54,7 @@ class OrchestratedNodeTest {
                 assertThat(probe(node, "live")).isEqualTo(200);
                 assertThat(probe(node, "ready")).isEqualTo(503);
 
-                postgres.correct();
+                postgres.heal();
                 node.awaitReady();
                 assertThat(probe(node, "ready")).isEqualTo(200);
 

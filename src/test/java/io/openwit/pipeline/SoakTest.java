@@ -255,7 +255,7 @@ class SoakTest {
 
     /// Measures how long no row is acknowledged.
     private static final class Stalls implements AutoCloseable {
-        private static final long LOOK_MILLIS = 20;
+        private static final long POLL_MILLIS = 20;
 
         private final Thread thread;
         private long lastNanos = System.nanoTime();
@@ -273,7 +273,7 @@ class SoakTest {
                     acknowledged = now;
                     moved();
                 }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS));
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
             }
         }
 

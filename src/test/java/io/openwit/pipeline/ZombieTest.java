@@ -59,7 +59,7 @@ class ZombieTest {
                 long stopped = System.nanoTime();
 
                 copy(directory.resolve("first"), directory.resolve("second"));
-                toStorage.correct();
+                toStorage.heal();
                 settings.put("node.data_dir", directory.resolve("second").toString());
                 try (NodeInJvm second = NodeInJvm.start(directory, "standalone", settings)) {
                     clients.moveTo(second.port("http"));
@@ -96,7 +96,7 @@ class ZombieTest {
                 post(first, "owed", 200);
                 signal("STOP", first);
                 long stopped = System.nanoTime();
-                toStorage.correct();
+                toStorage.heal();
 
                 settings.put("node.data_dir", directory.resolve("second").toString());
                 try (NodeInJvm second = NodeInJvm.start(directory, "standalone", settings)) {

@@ -49,7 +49,7 @@ record Delivered(
                 frame.offset(),
                 frame.arrivalNanos(),
                 frame.logAgeNanos(),
-                frame.keep(),
+                frame.newRowBits(),
                 frame.headerOnly());
     }
 

@@ -240,10 +240,10 @@ class ErasureCrashTest {
                     disk, RunningStorage.config(SteppedStore.ROOT).withFlush(Duration.ofSeconds(3), 1_000), clocks, 1);
             Telemetry telemetry = storage.telemetry;
             erasures = new ErasureRunner(disk, Setup.DATA.resolve("erasures"), clocks, telemetry);
-            storage.stagingWriter.obey(erasures);
+            storage.stagingWriter.setErasures(erasures);
             Random random = new Random(disk.operations() + clocks.monotonicNanos());
             wal = Wal.open(Setup.config(64).wal(), disk, clocks, random, telemetry, () -> 0);
-            wal.obey(erasures);
+            wal.setErasures(erasures);
             ingest = new SteppedNode(
                     IngestNode.over(wal, Setup.config(64), disk, clocks, random, telemetry, () -> {}), clocks);
             ArchiveWriter archive = new ArchiveWriter(ArchiveConfig.at(ARCHIVE, 1 << 30).withFiles(12_000, 2, 8),

@@ -103,7 +103,8 @@ class MutantsTest {
         mustBeSeen("duplicates sent", 4,
                 inClass("wal.Frame", "hasDuplicates", instead(code -> code.iconst_0().ireturn())));
         mustBeSeen("no letter", 4,
-                inClass("follower.handoff.DeadLetterWriter", "keep", instead(code -> code.loadConstant("").areturn())));
+                inClass("follower.handoff.DeadLetterWriter", "persist",
+                    instead(code -> code.loadConstant("").areturn())));
         List<String> asItIs = new ArrayList<>(
                 search(new MutantLoader(MutantsTest.class.getClassLoader(), "", ClassTransform.ACCEPT_ALL), 1,
                         SEEDS_WITHOUT_MISTAKE));

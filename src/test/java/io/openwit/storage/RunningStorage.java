@@ -187,7 +187,7 @@ public final class RunningStorage implements AutoCloseable {
         try (MissingBatchLookup lookup = new MissingBatchLookup(sender)) {
             TenantId tenant = new TenantId("acme");
             return lookup
-                    .ask(Stream.of(ids).map(id -> new FindMissingBatchesRpc.Wanted(BatchId.parse(id), day, tenant))
+                    .findMissing(Stream.of(ids).map(id -> new FindMissingBatchesRpc.Wanted(BatchId.parse(id), day, tenant))
                             .toList())
                     .orElseThrow()
                     .missing()

@@ -128,7 +128,7 @@ class StorageErasureTest {
     void newRowsOfANodeThatWasSetBackBelowTheCutAreStored() throws Exception {
         ErasureRunner erasures =
                 new ErasureRunner(disk, SteppedStore.ROOT.resolveSibling("erasures"), clocks, process.telemetry);
-        process.stagingWriter.obey(erasures);
+        process.stagingWriter.setErasures(erasures);
         store(ACME);
         BatchId cut = BatchId.parse("n1-0000000a-7-1");
         erasures.order(new ErasureRunner.Order(
@@ -149,7 +149,7 @@ class StorageErasureTest {
     void anOrderIsRefusedIfALaterBatchHasStagedOrStorageHasRestartedSinceThePlan() throws Exception {
         Path directory = SteppedStore.ROOT.resolveSibling("erasures");
         ErasureRunner erasures = new ErasureRunner(disk, directory, clocks, process.telemetry);
-        process.stagingWriter.obey(erasures);
+        process.stagingWriter.setErasures(erasures);
         TenantId acme = new TenantId("acme");
         String watch = erasures.watch(acme);
         store(ACME, new Rows(5, "acme", SealedLogs.MIDNIGHT, 1), new Rows(6, "other", SealedLogs.MIDNIGHT, 1));

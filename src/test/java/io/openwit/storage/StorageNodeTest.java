@@ -173,10 +173,10 @@ public class StorageNodeTest {
         NodeId n1 = new NodeId("n1");
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir))) {
             HandoffConfig endpoint = UsualWays.flight(FlightEndpoint.parse("grpc://127.0.0.1:" + storage.node.port()));
-            assertThat(EpochAnnouncer.ask(endpoint, n1, LIMIT)).hasValue(0);
+            assertThat(EpochAnnouncer.fetchHighestEpoch(endpoint, n1, LIMIT)).hasValue(0);
             new EpochAnnouncer(endpoint, n1, 4, List.of()).run();
             new EpochAnnouncer(endpoint, n1, 2, List.of()).run();
-            assertThat(EpochAnnouncer.ask(endpoint, n1, LIMIT)).hasValue(4);
+            assertThat(EpochAnnouncer.fetchHighestEpoch(endpoint, n1, LIMIT)).hasValue(4);
         }
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir));
                 RawPut put = storage.put().schema(Signal.LOGS)) {

@@ -181,7 +181,7 @@ class DamagedWalTest {
                     }
 
                     @Override
-                    public boolean enough() {
+                    public boolean shouldStop() {
                         return false;
                     }
 

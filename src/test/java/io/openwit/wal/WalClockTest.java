@@ -94,14 +94,14 @@ class WalClockTest {
 
         for (int hours = 1; hours <= 3; hours++) {
             clocks.passSeconds(3_600);
-            clock.witness(rightTime + hours * 3_600 * SECOND);
+            clock.observeRowTime(rightTime + hours * 3_600 * SECOND);
             clock.next();
         }
         assertThat(clock.suspect()).isTrue();
 
         clocks.passSeconds(601);
-        clock.witness(clocks.wallNanos() - 5 * SECOND);
-        clock.witness(Long.MIN_VALUE);
+        clock.observeRowTime(clocks.wallNanos() - 5 * SECOND);
+        clock.observeRowTime(Long.MIN_VALUE);
         clock.next();
         assertThat(clock.suspect()).isFalse();
     }

@@ -126,7 +126,7 @@ class WalTailCacheTest {
         FollowerCursor follower = open(WalTailCache.CHUNK_BYTES);
         List<Batch> first = write(LARGE);
         ByteBuffer left = expect(follower, first).lentRows();
-        follower.leaveRows();
+        follower.retainRows();
 
         for (int i = 1; i < ROUND; i++) {
             expect(follower, write(LARGE));

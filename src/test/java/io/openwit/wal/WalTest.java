@@ -214,7 +214,7 @@ class WalTest {
         assertThat(frame.rows()).isEqualTo(first.rows());
         assertThat(frame.duplicates()).isEqualTo(1);
         assertThat(IntStream.range(0, 3).filter(frame::duplicate)).containsExactly(1);
-        assertThat(frame.keep().stream()).containsExactly(0, 2);
+        assertThat(frame.newRowBits().stream()).containsExactly(0, 2);
         assertThat(frame.arrivalNanos()).isEqualTo(clocks.wallNanos());
         assertThat(frame.segment()).isEqualTo(1);
         assertThat(frame.offset()).isEqualTo(4096 + WalGroupHeader.BYTES);
@@ -248,7 +248,7 @@ class WalTest {
 
         assertThat(frame.headerOnly()).isTrue();
         assertThat(frame.rows().remaining()).isZero();
-        assertThat(frame.keep().isEmpty()).isTrue();
+        assertThat(frame.newRowBits().isEmpty()).isTrue();
         assertThat(frame.end().bytes() - frame.position().bytes())
                 .isEqualTo(FrameHeader.FIXED_BYTES + 8 + batch.header().encodedBytes());
     }
@@ -1207,7 +1207,7 @@ class WalTest {
         assertThat(IntStream.of(4, 2, 1, 0, -1).mapToObj(segments -> {
             disk.usableBytes(reserve + segments * SEGMENT_BYTES);
             clocks.passSeconds(1);
-            wal.room().lookAtVolume();
+            wal.room().refreshFreeBytes();
             return Math.round(100 * wal.room().usedShare());
         })).containsExactly(0L, 50L, 75L, 100L, 100L);
     }
@@ -1220,7 +1220,7 @@ class WalTest {
         List<Long> segments = IntStream.of(90, 10, 0, -1).mapToObj(free -> {
             disk.usableBytes(reserve + free * SEGMENT_BYTES);
             clocks.passSeconds(1);
-            wal.room().lookAtVolume();
+            wal.room().refreshFreeBytes();
             return wal.room().capacityBytes() / SEGMENT_BYTES;
         }).toList();
 

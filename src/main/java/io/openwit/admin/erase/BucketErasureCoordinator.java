@@ -116,7 +116,7 @@ public final class BucketErasureCoordinator {
     /// Repeats the erasures that a restored backup lacks. Call this before the WAL is opened.
     ///
     /// @throws CommandException the node would send erased rows out, and cannot delete them without later ones
-    public void obeyNotes() throws CommandException, IOException, InterruptedException {
+    public void applyNotes() throws CommandException, IOException, InterruptedException {
         boolean isRestored = RestoredBackupPreparer.isFirstStart(disk, data);
         for (BucketErasureRecords notes : buckets.notes()) {
             for (Note note : read(notes, isRestored)) {

@@ -33,7 +33,7 @@ public record ErasurePeers(
     static Endpoint identify(HandoffConfig endpoint) {
         String address = endpoint.endpoint().toString();
         try (MissingBatchLookup lookup = new MissingBatchLookup(endpoint)) {
-            Optional<String> name = lookup.ask(List.of()).map(answer -> answer.start());
+            Optional<String> name = lookup.findMissing(List.of()).map(answer -> answer.start());
             return new Endpoint(address, name, name.isPresent()
                     ? Optional.empty()
                     : Optional.of("it is not OpenWit's storage, so erase the tenant with its own tools"));

@@ -133,7 +133,7 @@ public final class BatchDeadLetterStore implements ScrubPacer.Check {
                 disk.delete(directory.resolve(name));
             }
         }
-        sayWhatIsThere();
+        updateAlarm();
     }
 
     public Path directory() {
@@ -211,7 +211,7 @@ public final class BatchDeadLetterStore implements ScrubPacer.Check {
         return Math.max(MIN_BYTES, bytes);
     }
 
-    private void sayWhatIsThere() {
+    private void updateAlarm() {
         String whose = subject.isEmpty() ? "" : "output " + subject + ": ";
         String option = subject.isEmpty() ? "" : " --output " + subject;
         String restore = "restore their rows from the archive with `openwit archive restore" + option + "`";
@@ -254,7 +254,7 @@ public final class BatchDeadLetterStore implements ScrubPacer.Check {
         deadLetters.put(kept.batch(), kept);
         usedBytes += room(kept.bytes());
         telemetry.metrics().deadLetters.labelValues(source, kept.stage()).inc();
-        sayWhatIsThere();
+        updateAlarm();
         return true;
     }
 
@@ -370,7 +370,7 @@ public final class BatchDeadLetterStore implements ScrubPacer.Check {
         // The dead letter may have been removed or replaced while its files were read.
         if (deadLetter.equals(deadLetters.get(deadLetter.batch()))) {
             spoiled.put(deadLetter.batch(), damage);
-            sayWhatIsThere();
+            updateAlarm();
         }
         return new IOException(damage, cause);
     }
@@ -408,7 +408,7 @@ public final class BatchDeadLetterStore implements ScrubPacer.Check {
 
     private synchronized void foundIntact(BatchDeadLetter deadLetter) {
         if (spoiled.remove(deadLetter.batch()) != null) {
-            sayWhatIsThere();
+            updateAlarm();
         }
     }
 
@@ -455,7 +455,7 @@ public final class BatchDeadLetterStore implements ScrubPacer.Check {
         disk.syncDirectory(directory);
         disk.delete(path(batch, CHANGING));
         forget(batch);
-        sayWhatIsThere();
+        updateAlarm();
         return true;
     }
 }

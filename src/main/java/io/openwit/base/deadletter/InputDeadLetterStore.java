@@ -109,11 +109,11 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
         for (long number : files()) {
             deleteIfDone(number);
         }
-        look();
+        refresh();
     }
 
     /// Checks which files exist, and updates the alarm.
-    public synchronized void look() throws IOException {
+    public synchronized void refresh() throws IOException {
         Set<Long> there = new TreeSet<>();
         for (String name : disk.exists(directory) ? disk.list(directory) : List.<String>of()) {
             Matcher matcher = fileName.matcher(name);
@@ -172,7 +172,7 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
     /// @return the indexes in `deadLetters` of those that were stored
     /// @throws IOException the disk has failed; store all of the dead letters again
     public synchronized BitSet keep(List<InputDeadLetter> deadLetters, boolean force) throws IOException {
-        look();
+        refresh();
         long room = room();
         List<ByteBuffer> lines = new ArrayList<>();
         BitSet kept = new BitSet();
@@ -191,7 +191,7 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
                     .deadLetters
                     .labelValues(letter.source(), letter.rows() == 0 ? "unreadable" : "rejected")
                     .inc());
-            look();
+            refresh();
         }
         return kept;
     }
@@ -275,7 +275,7 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
 
     /// The numbers of the files, oldest first.
     public synchronized List<Long> files() throws IOException {
-        look();
+        refresh();
         return List.copyOf(files.keySet());
     }
 
@@ -292,7 +292,7 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
 
     /// The stamps of the newest files, by their numbers.
     public synchronized NavigableMap<Long, Stamp> stamps(int limit) throws IOException {
-        look();
+        refresh();
         NavigableMap<Long, Stamp> stamps = new TreeMap<>();
         files.descendingMap().entrySet().stream().limit(limit).forEach(file -> stamps.put(
                 file.getKey(),
@@ -408,7 +408,7 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
             }
             deleteIfDone(number);
         }
-        look();
+        refresh();
     }
 
     /// Removes the content of a tenant's dead letters from a file, durably, also of those that are done.
@@ -420,7 +420,7 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
             edits.merge(number, 1, Integer::sum);
             disk.replace(path(number), ByteBuffer.wrap(text));
             deleteIfDone(number);
-            look();
+            refresh();
         }
     }
 

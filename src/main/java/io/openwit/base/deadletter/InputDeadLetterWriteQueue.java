@@ -49,7 +49,7 @@ public final class InputDeadLetterWriteQueue implements OnDemandStepper {
     public InputDeadLetterWriteQueue(InputDeadLetterStore deadLetters, Clocks clocks, Telemetry telemetry) {
         this.deadLetters = deadLetters;
         this.telemetry = telemetry;
-        looking = Job.every(LOOK, clocks, this::look);
+        looking = Job.every(LOOK, clocks, this::refresh);
     }
 
     /// Whether the queue has room for a dead letter without a waiting caller.
@@ -146,9 +146,9 @@ public final class InputDeadLetterWriteQueue implements OnDemandStepper {
         }
     }
 
-    private void look() {
+    private void refresh() {
         try {
-            deadLetters.look();
+            deadLetters.refresh();
             if (full && deadLetters.room() > 0) {
                 full = false;
                 telemetry.alarms().clear(Alarm.DEAD_LETTERS_FULL, deadLetters.toString());

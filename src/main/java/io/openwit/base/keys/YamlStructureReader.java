@@ -153,7 +153,7 @@ public final class YamlStructureReader {
     }
 
     /// @throws InvalidConfigFileException there are mistakes
-    public void failIfMistaken() throws InvalidConfigFileException {
+    public void failIfInvalid() throws InvalidConfigFileException {
         if (!mistakes.isEmpty()) {
             throw new InvalidConfigFileException(mistakes);
         }

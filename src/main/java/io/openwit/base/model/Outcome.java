@@ -71,9 +71,9 @@ public sealed interface Outcome {
 
     /// The receiver of the request cannot be reached, is stopping or has failed. The client may try again.
     ///
-    /// @param mistake the exception that OpenWit's own code threw because of the content of this request, or of a
+    /// @param error the exception that OpenWit's own code threw because of the content of this request, or of a
     ///     request in the same batch. A retry may fail in the same way. Null if the content is not the cause
-    record Unavailable(String detail, @Nullable Throwable mistake) implements Outcome {
+    record Unavailable(String detail, @Nullable Throwable error) implements Outcome {
         public Unavailable(String detail) {
             this(detail, null);
         }

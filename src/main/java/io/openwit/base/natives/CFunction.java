@@ -9,12 +9,12 @@ public record CFunction(MethodHandle handle) {
         try {
             return handle.invokeWithArguments(arguments);
         } catch (Throwable e) {
-            throw mistake(e);
+            throw asUnchecked(e);
         }
     }
 
     /// Turns what a native call threw into an exception. Only a bug in OpenWit can cause one.
-    public static RuntimeException mistake(Throwable e) {
+    public static RuntimeException asUnchecked(Throwable e) {
         if (e instanceof Error error) {
             throw error;
         }

@@ -24,7 +24,7 @@ public final class ShutdownDeadline implements Stepper {
     /// An idle thread ends within this time. It gets it also when an earlier stage has used up all other time.
     private static final Duration LEAST_CLOSING = Duration.ofSeconds(1);
 
-    private static final long LOOK_NANOS = 20_000_000L;
+    private static final long POLL_NANOS = 20_000_000L;
 
     private final Duration timeout;
     private final Duration stall;
@@ -76,13 +76,13 @@ public final class ShutdownDeadline implements Stepper {
 
     @Override
     public boolean step() {
-        peers.forEach(Peer::look);
+        peers.forEach(Peer::check);
         return false;
     }
 
     @Override
     public void awaitWork(long maxNanos) {
-        clocks.pause(Math.min(maxNanos, LOOK_NANOS));
+        clocks.pause(Math.min(maxNanos, POLL_NANOS));
     }
 
     /// Something that a stop may wait for.
@@ -115,7 +115,7 @@ public final class ShutdownDeadline implements Stepper {
             peers.remove(this);
         }
 
-        private void look() {
+        private void check() {
             long now = clocks.monotonicNanos();
             long reached = progress.getAsLong();
             boolean isWaitedFor = isAwaited.getAsBoolean();

@@ -4,7 +4,7 @@ import io.openwit.base.model.Clocks;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// An alarm that stands while clients are told to retry for one cause. Owned by the thread that calls [#look].
+/// An alarm that stands while clients are told to retry for one cause. Owned by the thread that calls [#update].
 public final class ThrottleAlarm {
     /// A shorter time of throttling is ordinary backpressure.
     public static final Duration LASTING = Duration.ofSeconds(10);
@@ -33,7 +33,7 @@ public final class ThrottleAlarm {
     /// Call this about once a second.
     ///
     /// @param cause why clients were throttled since the last call; null if they were not
-    public void look(@Nullable String cause) {
+    public void update(@Nullable String cause) {
         long now = clocks.monotonicNanos();
         if (cause != null) {
             firstNanos = isThrottling ? firstNanos : now;

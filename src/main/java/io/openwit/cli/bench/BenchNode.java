@@ -22,7 +22,7 @@ import java.util.function.BooleanSupplier;
 /// followers.
 public final class BenchNode implements AutoCloseable {
     private static final Duration FOLLOWER_LIMIT = Duration.ofMinutes(2);
-    private static final long LOOK_MILLIS = 5;
+    private static final long POLL_MILLIS = 5;
 
     final Config config;
     private final NodeRuntime runtime;
@@ -105,7 +105,7 @@ public final class BenchNode implements AutoCloseable {
             if (System.nanoTime() - began > limit.toNanos()) {
                 return false;
             }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
         return true;
     }

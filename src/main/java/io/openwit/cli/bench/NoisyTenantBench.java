@@ -44,7 +44,7 @@ public final class NoisyTenantBench extends DiskWritingBench implements AutoClos
     private static final long FIRST_ROWS = 100_000;
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
-    private static final long LOOK_MILLIS = 20;
+    private static final long POLL_MILLIS = 20;
 
     private final Class<?> program;
     private final BenchNode node;
@@ -162,7 +162,7 @@ public final class NoisyTenantBench extends DiskWritingBench implements AutoClos
         long before = node.runtime().storedRows(STEADY_SIGNAL);
         long began = System.nanoTime();
         for (long nanos = 0; nanos < time.toNanos(); nanos = System.nanoTime() - began) {
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             long rows = node.runtime().storedRows(STEADY_SIGNAL) - before;
             long due = rows * 1_000 / STEADY_ROWS_PER_SECOND;
             millis.add(Math.max(0, (System.nanoTime() - began) / 1_000_000 - due));

@@ -33,7 +33,7 @@ public final class PipelineBench extends DiskWritingBench implements AutoCloseab
 
     private static final Duration MAX_SETTLING = Duration.ofSeconds(20);
     private static final Duration PAUSE = Duration.ofMillis(250);
-    private static final long LOOK_MILLIS = 20;
+    private static final long POLL_MILLIS = 20;
 
     /// Without a rate, the load pauses while the rows of this many staging files are not in Parquet files. Storage then
     /// always has work.
@@ -130,7 +130,7 @@ public final class PipelineBench extends DiskWritingBench implements AutoCloseab
                         read(PipelineBenchMetric.ACKNOWLEDGED_ROWS) - read(PipelineBenchMetric.PARQUET_ROWS)
                                 > maxBacklogRows);
             }
-            Thread.sleep(LOOK_MILLIS);
+            Thread.sleep(POLL_MILLIS);
         }
     }
 

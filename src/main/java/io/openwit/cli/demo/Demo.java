@@ -76,7 +76,7 @@ public record Demo(
     private static final double DUPLICATES = 0.05;
     private static final Duration LIVE = Duration.ofMillis(500);
     private static final Duration STORED_LIMIT = Duration.ofMinutes(2);
-    private static final long LOOK_MILLIS = 100;
+    private static final long POLL_MILLIS = 100;
 
     private static final List<String> QUERIES = List.of(
             "select service_name, count(*) as records, max(event_time) as latest\n"
@@ -271,7 +271,7 @@ public record Demo(
             if (followed && books(admin, reports).stream().allMatch(book -> book.lost() == 0)) {
                 return true;
             }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
         return false;
     }

@@ -18,7 +18,7 @@ public record DemoLake(Path warehouse) {
 
     private static final String NAMESPACE = "openwit";
     private static final Duration COMMIT_LIMIT = Duration.ofMinutes(2);
-    private static final long LOOK_MILLIS = 200;
+    private static final long POLL_MILLIS = 200;
 
     /// Settings of the node. It converts and commits sooner than by default, so that the demo need not wait.
     public List<String> settings() {
@@ -41,7 +41,7 @@ public record DemoLake(Path warehouse) {
             long expected = stored.getOrDefault(signal, 0L);
             long rows = committedRows(signal);
             while (rows < expected && System.nanoTime() - end < 0) {
-                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
                 rows = committedRows(signal);
             }
             out.println(String.format(Locale.ROOT, "%-8s %,12d rows in %s", signal.label(), rows, tableOf(signal))

@@ -43,7 +43,7 @@ public class KafkaBrokerProcess implements AutoCloseable {
     private static final int MAX_PORTS = 100;
 
     private static final Duration START_LIMIT = Duration.ofSeconds(120);
-    private static final long LOOK_MILLIS = 50;
+    private static final long POLL_MILLIS = 50;
     private static final String CLUSTER = "4L6g3nShT-eMCtK--X86sw";
 
     private final Path directory;
@@ -221,7 +221,7 @@ public class KafkaBrokerProcess implements AutoCloseable {
                 if (!process.isAlive() || System.nanoTime() - end >= 0) {
                     throw new IOException(lastWords(), e);
                 }
-                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             }
         }
     }

@@ -100,7 +100,7 @@ public final class ImportFileReader {
     private void read() throws IOException, CommandException {
         // A file has NULs after `copytruncate`, and files that were joined have a byte order mark in the middle.
         while (in.skipAll("\0") != LookaheadReader.END) {
-            if (in.look(BYTE_ORDER_MARK.length()).equals(BYTE_ORDER_MARK)) {
+            if (in.peekText(BYTE_ORDER_MARK.length()).equals(BYTE_ORDER_MARK)) {
                 in.skip(BYTE_ORDER_MARK.length());
             }
             int indent = in.behind(BLANK, 0);
@@ -201,7 +201,7 @@ public final class ImportFileReader {
             return false;
         }
         boolean isObject = in.peek(0) == '{';
-        String start = in.look(length < 0 ? START_BYTES : Math.min(length, START_BYTES));
+        String start = in.peekText(length < 0 ? START_BYTES : Math.min(length, START_BYTES));
         Optional<Signal> signal = isObject ? OtlpJsonSplitter.findSignal(start) : Optional.empty();
         if (signal.isPresent()) {
             return otlp.read(signal.get(), in);

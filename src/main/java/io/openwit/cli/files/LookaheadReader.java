@@ -82,13 +82,13 @@ final class LookaheadReader {
     }
 
     /// The next bytes; fewer at the end of the stream.
-    String look(int count) throws IOException {
+    String peekText(int count) throws IOException {
         int length = fill(count - 1) ? count : end - at;
         return new String(bytes, at, length, ISO_8859_1);
     }
 
     String take(int count) throws IOException {
-        String text = look(count);
+        String text = peekText(count);
         skip(text.length());
         return text;
     }

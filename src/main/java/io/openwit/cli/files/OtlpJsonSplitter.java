@@ -79,7 +79,7 @@ final class OtlpJsonSplitter {
         signal = itsSignal;
         line = in.line();
         int length = JsonValueScanner.length(in, 0, PIECE_BYTES);
-        if (length > 0 && convert(in.look(length)).isEmpty()) {
+        if (length > 0 && convert(in.peekText(length)).isEmpty()) {
             in.skip(length);
             return true;
         }

@@ -50,7 +50,7 @@ public final class ControlPlane {
     private final Supplier<ClusterView> view;
     private final NodeOverloadWatch overloadWatch;
     private final Duration lease;
-    private final Duration lookInterval;
+    private final Duration checkInterval;
     private final Clocks clocks;
     private final Telemetry telemetry;
 
@@ -58,7 +58,7 @@ public final class ControlPlane {
     private Map<NodeId, DrainCommandRecord> orders = Map.of();
 
     private Set<NodeId> overloaded = Set.of();
-    private long lookedNanos;
+    private long checkedNanos;
 
     /// Guarded by `this`.
     private IngestRoutingExclusions exclusions = IngestRoutingExclusions.NONE;
@@ -71,25 +71,25 @@ public final class ControlPlane {
 
     /// @param start names this start of this control node; no other start has the same name
     /// @param lease usually [#LEASE]
-    /// @param lookInterval between two looks at the load of the nodes
+    /// @param checkInterval between two looks at the load of the nodes
     public ControlPlane(
             String start,
             ControlPlaneStore store,
             Supplier<ClusterView> view,
             NodeOverloadThresholds thresholds,
             Duration lease,
-            Duration lookInterval,
+            Duration checkInterval,
             Clocks clocks,
             Telemetry telemetry) {
         this.start = start;
         this.store = store;
         this.view = view;
         this.lease = lease;
-        this.lookInterval = lookInterval;
+        this.checkInterval = checkInterval;
         this.clocks = clocks;
         this.telemetry = telemetry;
         overloadWatch = new NodeOverloadWatch(thresholds, telemetry.alarms());
-        lookedNanos = clocks.monotonicNanos() - lookInterval.toNanos();
+        checkedNanos = clocks.monotonicNanos() - checkInterval.toNanos();
     }
 
     public void step() {
@@ -109,7 +109,7 @@ public final class ControlPlane {
                             + " then each node can be drained only at its own admin address");
         }
         if (isLeading()) {
-            look();
+            checkMembers();
         } else {
             overloadWatch.stop();
         }
@@ -157,13 +157,13 @@ public final class ControlPlane {
         return term != 0 && clocks.monotonicNanos() - endNanos < 0;
     }
 
-    private void look() {
+    private void checkMembers() {
         ClusterView seen = view.get();
         Set<NodeId> draining = orders.keySet().stream().filter(this::drains).collect(Collectors.toSet());
         long now = clocks.monotonicNanos();
-        if (now - lookedNanos >= lookInterval.toNanos()) {
-            lookedNanos = now;
-            overloaded = overloadWatch.look(seen, draining);
+        if (now - checkedNanos >= checkInterval.toNanos()) {
+            checkedNanos = now;
+            overloaded = overloadWatch.findOverloaded(seen, draining);
         }
         Set<NodeId> drained = limited(draining, MAX_NODES);
         Set<NodeId> full = new TreeSet<>(overloaded);

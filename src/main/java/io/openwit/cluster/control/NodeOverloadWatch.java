@@ -30,7 +30,7 @@ final class NodeOverloadWatch {
 
     /// @param draining nodes that get no new work in any case
     /// @return the nodes to leave out because of their load
-    Set<NodeId> look(ClusterView view, Set<NodeId> draining) {
+    Set<NodeId> findOverloaded(ClusterView view, Set<NodeId> draining) {
         List<Member> alive = view.alive();
         busy = report(Alarm.NODE_BUSY, busy, alive.stream().filter(this::isBusy).toList());
         full = report(Alarm.NODE_OVERLOADED, full, alive.stream().filter(this::isFull).toList());
@@ -72,6 +72,6 @@ final class NodeOverloadWatch {
 
     /// Forgets everything, because another node leads.
     void stop() {
-        look(new ClusterView(List.of()), Set.of());
+        findOverloaded(new ClusterView(List.of()), Set.of());
     }
 }

@@ -191,7 +191,7 @@ final class GossipTransport implements Transport, Stepper {
                 byte[] bytes = new byte[buffer.flip().remaining()];
                 buffer.get(bytes);
                 authenticator.accept(bytes, from).flatMap(packet -> read(packet, from)).flatMap(inspect)
-                        .ifPresent(this::pass);
+                        .ifPresent(this::emit);
             }
             return packets > 0;
         } catch (ClosedChannelException e) {
@@ -217,7 +217,7 @@ final class GossipTransport implements Transport, Stepper {
         }
     }
 
-    private void pass(Message message) {
+    private void emit(Message message) {
         // Without a subscriber, or if one is too slow, the message is lost like any other packet.
         received.tryEmitNext(message);
     }

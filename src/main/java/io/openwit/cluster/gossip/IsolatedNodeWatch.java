@@ -45,7 +45,7 @@ final class IsolatedNodeWatch {
     }
 
     /// Raises, updates or clears the alarm.
-    void look() {
+    void check() {
         long now = clocks.monotonicNanos();
         List<String> foreign = seeds.foreign();
         boolean isAlone = discovery.isAlone() && !foreign.isEmpty();

@@ -81,7 +81,7 @@ final class KnownMembers {
     }
 
     /// A packet has arrived from the member at this address.
-    synchronized void heard(String address) {
+    synchronized void onPacket(String address) {
         long now = clocks.wallNanos();
         members.replaceAll((_, known) -> known.alive() && known.address().equals(address)
                 ? new Known(known.member(), known.start(), address, true, now, 0)

@@ -79,7 +79,7 @@ final class MemberDiscovery {
     }
 
     /// Adds the address of a member that is not known to be alive.
-    synchronized void lookFor(String address) {
+    synchronized void addAddress(String address) {
         if (!address.equals(self.address())) {
             former.add(address, clocks.monotonicNanos());
         }
@@ -94,7 +94,7 @@ final class MemberDiscovery {
     }
 
     /// Lets the next [#step] begin a round.
-    void hurry() {
+    void requestRound() {
         isDue = true;
     }
 

@@ -43,7 +43,7 @@ public final class Membership {
 
     private static final Logger LOG = Logger.getLogger(Membership.class.getName());
     private static final String NAMESPACE = "openwit";
-    private static final long LOOK_MILLIS = 20;
+    private static final long POLL_MILLIS = 20;
 
     /// Interval between two pings, each to another member.
     private static final int PING_INTERVAL_MILLIS = 500;
@@ -110,7 +110,7 @@ public final class Membership {
         transport = new GossipTransport(listen, advertised, run, secret, authenticator, hosts, clocks, this::inspect);
         String address = transport.address();
         seeds = new SeedAddresses(seedNames.stream().filter(seed -> !seed.equals(address)).toList(), hosts,
-                this::hurry);
+                this::requestDiscovery);
         discovery = new MemberDiscovery(
                 new io.scalecube.cluster.Member(start, null, address, NAMESPACE), seeds, addresses,
                 (to, message) -> transport.send(to, message).subscribe(), clocks);
@@ -119,15 +119,15 @@ public final class Membership {
         members.alive(self, start, address);
     }
 
-    private void hurry() {
-        discovery.hurry();
+    private void requestDiscovery() {
+        discovery.requestRound();
         transport.wake();
     }
 
     private Optional<Message> inspect(Message message) {
         String sender = message.sender();
         if (sender != null) {
-            members.heard(sender);
+            members.onPacket(sender);
         }
         return discovery.inspect(message).flatMap(leaveMessages::filter);
     }
@@ -143,8 +143,8 @@ public final class Membership {
     }
 
     /// Adds the addresses that [#knownAddresses] gave in an earlier start. They are asked as the seeds are.
-    public void lookFor(List<String> remembered) {
-        remembered.reversed().forEach(discovery::lookFor);
+    public void addAddresses(List<String> remembered) {
+        remembered.reversed().forEach(discovery::addAddress);
     }
 
     /// The gossip addresses of other members, also of former ones; 64 at most.
@@ -178,7 +178,7 @@ public final class Membership {
         }
         cluster = starting;
         isSearching = true;
-        hurry();
+        requestDiscovery();
     }
 
     /// Waits until the seeds have told their members, and those have answered this node. Once a member has answered,
@@ -192,7 +192,7 @@ public final class Membership {
             if ((!others.isEmpty() || seeds.foreign().isEmpty()) && soon - end < 0) {
                 end = soon;
             }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
     }
 
@@ -245,7 +245,7 @@ public final class Membership {
         public boolean step() {
             boolean hasAsked = isSearching && discovery.step();
             if (hasAsked) {
-                isolationWatch.look();
+                isolationWatch.check();
             }
             return transport.step() || hasAsked;
         }
@@ -289,7 +289,7 @@ public final class Membership {
                     boolean wasAlone = addresses.isEmpty();
                     addresses.put(id, event.member().address());
                     if (wasAlone) {
-                        hurry(); // the next round clears the alarm
+                        requestDiscovery(); // the next round clears the alarm
                     }
                 } catch (ProtocolException e) {
                     LOG.log(Level.WARNING, "a node is ignored, because it does not say what it is: address="
@@ -302,7 +302,7 @@ public final class Membership {
             String id = event.member().id();
             others.remove(id);
             addresses.remove(id);
-            discovery.lookFor(event.member().address());
+            discovery.addAddress(event.member().address());
             members.lost(id, why);
         }
     }
@@ -338,7 +338,7 @@ public final class Membership {
             }
             // News of a known member always pass, because the library records each gap in a sender's news. They end
             // seconds before the member is removed. A message has one piece of news.
-            boolean isOfStranger = ScalecubeMemberRecordCodec.news(message).stream()
+            boolean isOfStranger = ScalecubeMemberRecordCodec.gossipedEntries(message).stream()
                     .anyMatch(entry -> isGoodbye(entry) && !members.containsKey(entry.member().id()));
             return isOfStranger ? Optional.empty() : Optional.of(message);
         }

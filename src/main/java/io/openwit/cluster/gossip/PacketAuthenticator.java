@@ -129,11 +129,11 @@ final class PacketAuthenticator {
     /// Makes room before a run is added. If all runs are active, the one that was silent longest goes.
     private void forgetSilent(long now) {
         long limit = FORGET_RUN_AFTER.toNanos();
-        runs.values().removeIf(run -> now - run.heardNanos() > limit);
-        memberAddresses.values().removeIf(heard -> now - heard > limit);
+        runs.values().removeIf(run -> now - run.lastPacketNanos() > limit);
+        memberAddresses.values().removeIf(seenNanos -> now - seenNanos > limit);
         if (runs.size() >= MAX_RUNS) {
             runs.entrySet().stream()
-                    .min(Map.Entry.comparingByValue((a, b) -> Long.signum(a.heardNanos() - b.heardNanos())))
+                    .min(Map.Entry.comparingByValue((a, b) -> Long.signum(a.lastPacketNanos() - b.lastPacketNanos())))
                     .ifPresent(oldest -> runs.remove(oldest.getKey()));
         }
     }
@@ -171,7 +171,7 @@ final class PacketAuthenticator {
         /// Bit n stands for the packet `highest - n`.
         private long seen;
 
-        private long heardNanos;
+        private long lastPacketNanos;
 
         /// Whether this packet is the first with its number. A packet that is more than 64 behind the newest counts as
         /// repeated.
@@ -183,7 +183,7 @@ final class PacketAuthenticator {
                 long ahead = number - highest;
                 seen = ahead >= WINDOW ? 1 : seen << ahead | 1;
                 highest = number;
-                heardNanos = nowNanos;
+                lastPacketNanos = nowNanos;
                 return true;
             }
             long behind = highest - number;
@@ -191,13 +191,13 @@ final class PacketAuthenticator {
                 return false;
             }
             seen |= 1L << behind;
-            heardNanos = nowNanos;
+            lastPacketNanos = nowNanos;
             return true;
         }
 
         /// When the last new packet arrived, by the monotonic clock.
-        long heardNanos() {
-            return heardNanos;
+        long lastPacketNanos() {
+            return lastPacketNanos;
         }
     }
 }

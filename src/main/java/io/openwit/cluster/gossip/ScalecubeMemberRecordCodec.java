@@ -41,7 +41,7 @@ final class ScalecubeMemberRecordCodec {
     }
 
     /// The records that a member passes on as news; empty for other messages.
-    static List<Entry> news(Message message) {
+    static List<Entry> gossipedEntries(Message message) {
         if (!GossipProtocolImpl.GOSSIP_REQ.equals(message.qualifier()) || !NEWS.isInstance(message.data())) {
             return List.of();
         }

@@ -173,7 +173,7 @@ final class ArchiveCatalogueFormat {
     ///
     /// @param in begins where its array begins
     /// @return the rows that were passed
-    static int passJoined(ByteBuffer in, ArchiveSelection selection) {
+    static int skipJoined(ByteBuffer in, ArchiveSelection selection) {
         CRC32C crc = new CRC32C();
         byte[] bytes = in.array();
         int at = in.position();

@@ -54,7 +54,7 @@ final class ArchiveCatalogueReader {
             piece.flip();
             long pieceAt = at;
             while (true) {
-                int passedRows = skimmed.isPresent() ? ArchiveCatalogueFormat.passJoined(piece, skimmed.get()) : 0;
+                int passedRows = skimmed.isPresent() ? ArchiveCatalogueFormat.skipJoined(piece, skimmed.get()) : 0;
                 long offset = pieceAt + piece.position();
                 ArchiveCatalogueEntry entry = ArchiveCatalogueFormat.read(piece);
                 if (entry == null) {

@@ -253,7 +253,7 @@ public final class ArchiveCatalogueTailReader {
     }
 
     /// Moves the mark to the end of the last slice.
-    public void pass(Slice slice) {
+    public void advancePast(Slice slice) {
         done = slice.end;
         doneOffset = sliceEndOffset;
         hasMetDone = true;

@@ -47,7 +47,7 @@ final class ArchiveCompaction {
     /// Planned merges of the current day.
     private final Deque<List<ArchiveDayCatalogue.Listed>> merges = new ArrayDeque<>();
 
-    private @Nullable LocalDate looking;
+    private @Nullable LocalDate currentDay;
     private int nextFile;
     private @Nullable Merging merging;
 
@@ -126,7 +126,7 @@ final class ArchiveCompaction {
 
     /// Removes a day that takes batches again.
     void dayGoesOn(LocalDate date) {
-        if (date.equals(looking)) {
+        if (date.equals(currentDay)) {
             abandon();
         }
         days.remove(date);
@@ -157,30 +157,30 @@ final class ArchiveCompaction {
             merging = new Merging(sources, nextFile++);
             return true;
         }
-        LocalDate date = looking != null ? looking : days.pollFirst();
-        looking = date;
+        LocalDate date = currentDay != null ? currentDay : days.pollFirst();
+        currentDay = date;
         if (date == null) {
             return false;
         }
         try {
-            look(dayDir());
+            findCandidates(dayDir());
         } catch (NoSuchFileException e) {
             LOG.info("archive day was deleted and is not compacted: day=" + date + " file=" + e.getFile());
             merges.clear();
         }
         if (merges.isEmpty()) {
-            looking = null;
+            currentDay = null;
         }
         return true;
     }
 
     /// Abandons the current work. Its day is checked again later.
     void abandon() {
-        LocalDate date = looking;
+        LocalDate date = currentDay;
         if (date != null) {
             days.add(date);
         }
-        looking = null;
+        currentDay = null;
         merges.clear();
         try (Merging _ = merging) {
             merging = null;
@@ -190,10 +190,10 @@ final class ArchiveCompaction {
     }
 
     private Path dayDir() {
-        return config.dir().resolve(ArchiveDayPaths.folderOf(requireNonNull(looking)));
+        return config.dir().resolve(ArchiveDayPaths.folderOf(requireNonNull(currentDay)));
     }
 
-    private void look(Path dir) throws IOException {
+    private void findCandidates(Path dir) throws IOException {
         if (!disk.exists(dir)) {
             return;
         }
@@ -253,7 +253,7 @@ final class ArchiveCompaction {
 
     /// Checks the files only if there is something to merge. Most streams have one file a day.
     private void planRun(Path dir, List<ArchiveDayCatalogue.Listed> run) throws IOException {
-        if (!pays(run)) {
+        if (!isWorthMerging(run)) {
             return;
         }
         List<ArchiveDayCatalogue.Listed> whole = new ArrayList<>();
@@ -269,12 +269,12 @@ final class ArchiveCompaction {
     }
 
     /// Whether a merge is worthwhile: there are several files, or one without an end mark.
-    private static boolean pays(List<ArchiveDayCatalogue.Listed> run) {
+    private static boolean isWorthMerging(List<ArchiveDayCatalogue.Listed> run) {
         return run.size() > 1 || run.stream().anyMatch(file -> !file.ended);
     }
 
     private void add(List<ArchiveDayCatalogue.Listed> run) {
-        if (!pays(run)) {
+        if (!isWorthMerging(run)) {
             return;
         }
         long bytes = run.stream().mapToLong(file -> file.length).sum();

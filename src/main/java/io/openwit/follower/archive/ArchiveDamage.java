@@ -15,9 +15,9 @@ import java.util.function.Consumer;
 public record ArchiveDamage(Path file, long offset, long rows, String what) {
     /// Returns a consumer that passes each damage on only once.
     static Consumer<ArchiveDamage> once(Consumer<ArchiveDamage> damages) {
-        Set<ArchiveDamage> told = new HashSet<>();
+        Set<ArchiveDamage> reported = new HashSet<>();
         return damage -> {
-            if (told.add(damage)) {
+            if (reported.add(damage)) {
                 damages.accept(damage);
             }
         };

@@ -209,7 +209,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
     }
 
     @Override
-    public ArchivedRows.Reader lastingReader(ArchivedRows last) {
+    public ArchivedRows.Reader detachedReader(ArchivedRows last) {
         Path file = Path.of(last.place());
         Archived entry = last.batches().getFirst();
         long offset = last.offset();

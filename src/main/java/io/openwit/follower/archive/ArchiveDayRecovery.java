@@ -64,7 +64,7 @@ final class ArchiveDayRecovery {
     /// @param sureBytes as for [ArchiveDayWriter#open]
     /// @return the length of the catalogue
     long recover(long sureBytes) throws IOException {
-        long catalogueBytes = learn(sureBytes);
+        long catalogueBytes = readValidEntries(sureBytes);
         catalogue.truncate(catalogueBytes);
         if (catalogueBytes == 0) {
             catalogue.write(new ByteBuffer[] {ByteBuffer.wrap(ArchiveCatalogueFormat.MAGIC)}, 1, 0);
@@ -88,7 +88,7 @@ final class ArchiveDayRecovery {
     ///
     /// @return the length of the catalogue
     long takeOver() throws IOException {
-        long catalogueBytes = learn(ArchiveDayWriter.ALL);
+        long catalogueBytes = readValidEntries(ArchiveDayWriter.ALL);
         for (UnfinishedArchiveStream stream : List.copyOf(streams.values())) {
             if (disk.size(stream.path) != stream.length) {
                 streams.remove(stream.key);
@@ -98,7 +98,7 @@ final class ArchiveDayRecovery {
     }
 
     /// @return the end of the last valid entry within the limit
-    private long learn(long limit) throws IOException {
+    private long readValidEntries(long limit) throws IOException {
         ArchiveDayCatalogue listed = new ArchiveDayCatalogue();
         long catalogueBytes = ArchiveCatalogueReader.read(catalogue, limit, listed::add);
         files = listed.nextFile();

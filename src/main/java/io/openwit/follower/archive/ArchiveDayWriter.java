@@ -221,7 +221,7 @@ final class ArchiveDayWriter implements Closeable {
     }
 
     /// Lists a gap between the batches so far and the next one.
-    void leaveOut(ArchiveGap gap) throws IOException {
+    void recordGap(ArchiveGap gap) throws IOException {
         small.flush();
         add(new ArchiveCatalogueEntry.LeftOut(gap));
     }
@@ -276,7 +276,7 @@ final class ArchiveDayWriter implements Closeable {
             try {
                 all.force();
             } catch (IOException e) {
-                hearErrors();
+                clearPendingErrors();
                 throw e;
             }
         } else {
@@ -300,7 +300,7 @@ final class ArchiveDayWriter implements Closeable {
 
     /// Forces each file once after a failed force, to clear pending errors. Otherwise Linux would report each of them
     /// to the next handle that opens the file, one after the other.
-    private void hearErrors() {
+    private void clearPendingErrors() {
         for (UnfinishedArchiveStream stream : dirty) {
             try {
                 requireNonNull(stream.handle).force();
@@ -364,7 +364,7 @@ final class ArchiveDayWriter implements Closeable {
     private String freeName(Path signalDir, BatchId first) {
         ArchiveFileName name = ArchiveFileName.of(first);
         for (int times = 1; disk.exists(signalDir.resolve(name.text())); times++) {
-            name = ArchiveFileName.again(first, times);
+            name = ArchiveFileName.withSuffix(first, times);
         }
         return name.text();
     }

@@ -28,7 +28,7 @@ record ArchiveFileName(String text, BatchId first, int merges) {
     }
 
     /// @param times number of names that were already taken
-    static ArchiveFileName again(BatchId first, int times) {
+    static ArchiveFileName withSuffix(BatchId first, int times) {
         return new ArchiveFileName(first + ".again-" + times + ArchiveDayPaths.STREAM_SUFFIX, first, -1);
     }
 

@@ -64,14 +64,14 @@ public record ArchiveGap(long first, long end, Path file) {
     /// Creates the file of a gap. The file is durable when this returns.
     ///
     /// @throws IOException the file could not be written in either directory
-    static ArchiveGap leave(Disk disk, Path dir, long first, long end, Clocks clocks) throws IOException {
+    static ArchiveGap create(Disk disk, Path dir, long first, long end, Clocks clocks) throws IOException {
         Instant now = Instant.ofEpochSecond(Math.floorDiv(clocks.wallNanos(), 1_000_000_000L));
         List<Path> folders = folders(dir);
         try {
-            return leaveIn(disk, folders.get(0), first, end, now);
+            return createIn(disk, folders.get(0), first, end, now);
         } catch (IOException e) {
             try {
-                return leaveIn(disk, folders.get(1), first, end, now);
+                return createIn(disk, folders.get(1), first, end, now);
             } catch (IOException second) {
                 e.addSuppressed(second);
                 throw e;
@@ -79,7 +79,7 @@ public record ArchiveGap(long first, long end, Path file) {
         }
     }
 
-    private static ArchiveGap leaveIn(Disk disk, Path folder, long first, long end, Instant now) throws IOException {
+    private static ArchiveGap createIn(Disk disk, Path folder, long first, long end, Instant now) throws IOException {
         disk.createDirectories(folder);
         ArchiveGap gap = new ArchiveGap(first, end, folder.resolve(first + "-" + end + ".json"));
         String json = "{\"first\":" + first + ",\"end\":" + end + ",\"bytes\":" + gap.bytes() + ",\"left_at\":\"" + now

@@ -49,7 +49,7 @@ final class ArchiveGaps {
                 unlisted.add(gap);
             }
         }
-        say();
+        updateAlarm();
     }
 
     /// Called when the archive's position has passed the gap, which makes it effective.
@@ -62,7 +62,7 @@ final class ArchiveGaps {
     /// Writes the gaps that are not yet in a catalogue into the catalogue of this day.
     void listIn(ArchiveDayWriter day) throws IOException {
         for (ArchiveGap gap : unlisted) {
-            day.leaveOut(gap);
+            day.recordGap(gap);
             listedTo = Math.max(listedTo, gap.end());
         }
         unlisted.clear();
@@ -78,7 +78,7 @@ final class ArchiveGaps {
     }
 
     /// Raises or clears the alarm. An operator may have deleted the files.
-    void say() throws IOException {
+    void updateAlarm() throws IOException {
         List<ArchiveGap> left = ArchiveGap.list(disk, dir);
         if (left.isEmpty()) {
             alarms.clear(Alarm.ARCHIVE_GAP);

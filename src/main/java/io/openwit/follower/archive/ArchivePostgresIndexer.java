@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the thread that steps it.
 public final class ArchivePostgresIndexer implements OnDemandStepper {
-    private static final Duration LOOK = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
     private final Path dir;
     private final Disk disk;
@@ -52,10 +52,10 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
     private final Job job;
 
     /// What has been written to Postgres for each day.
-    private final TreeMap<LocalDate, Told> told = new TreeMap<>();
+    private final TreeMap<LocalDate, IndexedDay> indexed = new TreeMap<>();
 
     /// The gaps that have been written to Postgres; null if Postgres may have lost them.
-    private @Nullable List<ArchiveGap> toldGaps;
+    private @Nullable List<ArchiveGap> indexedGaps;
 
     /// The day to which the archive currently writes. Its catalogue is read incrementally. The other catalogues rarely
     /// change, and are read from the start when they do.
@@ -64,7 +64,7 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
     private OptionalLong deletedBefore = OptionalLong.empty();
 
     /// @param catalogueBytes end of the last catalogue entry that Postgres has
-    private record Told(long catalogueBytes, Total total) {}
+    private record IndexedDay(long catalogueBytes, Total total) {}
 
     /// A day whose catalogue is read incrementally.
     private static final class Followed {
@@ -90,7 +90,7 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
         this.tables = tables;
         reader = new ArchiveReader(disk, dir);
         alarms = telemetry.alarms();
-        job = Job.inRounds(LOOK, clocks, this::update);
+        job = Job.inRounds(POLL_INTERVAL, clocks, this::update);
     }
 
     @Override
@@ -106,12 +106,12 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
     /// The alarm ends only when all days are up to date.
     private boolean update() {
         try {
-            if (look()) {
+            if (indexNextDay()) {
                 return true;
             }
             alarms.clear(Alarm.ARCHIVE_INDEX_BEHIND);
         } catch (IOException | MetastoreConfigException e) {
-            toldGaps = null;
+            indexedGaps = null;
             alarms.raise(Alarm.ARCHIVE_INDEX_BEHIND,
                     "the archive's index in Postgres is not up to date: " + e.getMessage());
         }
@@ -121,30 +121,30 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
     /// Updates the first day that is out of date.
     ///
     /// @return whether there may be more days to update
-    private boolean look() throws IOException, MetastoreConfigException {
+    private boolean indexNextDay() throws IOException, MetastoreConfigException {
         tables.prepare();
         List<LocalDate> days = days();
         OptionalLong deleted = reader.deletedBefore();
         if (!deleted.equals(deletedBefore) && !days.isEmpty()) {
             // A trimmed catalogue can have grown to the length that it had before.
-            told.remove(days.getFirst());
+            indexed.remove(days.getFirst());
             deletedBefore = deleted;
         }
-        if (!days.equals(List.copyOf(told.keySet()))) {
-            told.keySet().retainAll(days);
+        if (!days.equals(List.copyOf(indexed.keySet()))) {
+            indexed.keySet().retainAll(days);
             tables.keepDays(days);
         }
         List<ArchiveGap> gaps = ArchiveGap.list(disk, dir);
-        if (!gaps.equals(toldGaps)) {
+        if (!gaps.equals(indexedGaps)) {
             tables.writeGaps(
                     gaps.stream().collect(Collectors.toMap(ArchiveGap::first, ArchiveGap::end, Math::max)));
-            toldGaps = gaps;
+            indexedGaps = gaps;
         }
         List<LocalDate> damaged = new ArrayList<>();
         // The current day is not always the last one, because the clock may have been ahead at some time.
         LocalDate present = reader.presentDay().orElse(days.isEmpty() ? LocalDate.MIN : days.getLast());
         for (LocalDate day : days) {
-            if (tell(day, day.equals(present), damaged)) {
+            if (indexDay(day, day.equals(present), damaged)) {
                 return true;
             }
         }
@@ -152,11 +152,11 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
             // The rows of these days in Postgres are kept. The archive rebuilds the catalogues when the node starts.
             throw new IOException("the catalogues of these days are damaged: " + damaged);
         }
-        long files = told.values().stream().mapToLong(day -> day.total.files()).sum();
-        long rows = told.values().stream().mapToLong(day -> day.total.rows()).sum();
+        long files = indexed.values().stream().mapToLong(day -> day.total.files()).sum();
+        long rows = indexed.values().stream().mapToLong(day -> day.total.rows()).sum();
         if (!tables.total().equals(new Total(files, rows))) {
-            told.clear();
-            toldGaps = null;
+            indexed.clear();
+            indexedGaps = null;
             newest = null;
             tables.keepDays(days);
         }
@@ -172,9 +172,9 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
 
     /// @param damaged receives the day if its catalogue is damaged
     /// @return whether anything was written to Postgres
-    private boolean tell(LocalDate day, boolean isNewest, List<LocalDate> damaged) throws IOException {
+    private boolean indexDay(LocalDate day, boolean isNewest, List<LocalDate> damaged) throws IOException {
         Path folder = dir.resolve(ArchiveDayPaths.folderOf(day));
-        Told before = told.get(day);
+        IndexedDay before = indexed.get(day);
         Followed followed = newest;
         long whole;
         try (DiskFile file = disk.openForReading(folder.resolve(ArchiveCatalogueFormat.NAME))) {
@@ -206,14 +206,14 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
         if (isNewest) {
             newest = followed;
         }
-        tell(followed, folder);
+        indexDay(followed, folder);
         Collection<Listed> files = followed.catalogue.files();
         long rows = files.stream().mapToLong(file -> file.rows).sum();
-        told.put(day, new Told(whole, new Total(files.size(), rows)));
+        indexed.put(day, new IndexedDay(whole, new Total(files.size(), rows)));
         return true;
     }
 
-    private void tell(Followed followed, Path folder) throws IOException {
+    private void indexDay(Followed followed, Path folder) throws IOException {
         Map<String, Long> lengths = new HashMap<>();
         List<ArchiveFileRow> changed = new ArrayList<>();
         for (Listed file : followed.catalogue.files()) {

@@ -62,7 +62,7 @@ final class ArchiveReach {
     /// Reads the reach from the disk, and makes the alarm agree with it.
     ///
     /// @param keptFromNanos where `archive.retention.days` lets the archive begin
-    void review(long nowNanos, boolean isClockSure, long keptFromNanos) throws IOException {
+    void refresh(long nowNanos, boolean isClockSure, long keptFromNanos) throws IOException {
         if (isClockSure && reader.deletedBefore().orElse(0) > nowNanos) {
             // The clock was ahead. Until that time came again, every restore would report deleted rows.
             disk.create(config.dir().resolve(EXPIRED_BEFORE + nowNanos)).close();
@@ -106,7 +106,7 @@ final class ArchiveReach {
         return Math.min(oldestNanos, deletedBeforeNanos);
     }
 
-    void show(long nowNanos) {
+    void updateMetrics(long nowNanos) {
         long from = Math.min(nowNanos, Math.max(oldestNanos, deletedBeforeNanos));
         telemetry.metrics().archiveReachSeconds.set((nowNanos - from) / 1e9);
     }

@@ -78,7 +78,7 @@ public final class ArchiveReadAhead<T> implements ArchivedRows.Source {
     }
 
     private Task<T> withoutResult(ArchivedRows rows) {
-        return new Task<>(rows.readBy(source.lastingReader(rows)), CompletableFuture.completedFuture(Optional.empty()));
+        return new Task<>(rows.readBy(source.detachedReader(rows)), CompletableFuture.completedFuture(Optional.empty()));
     }
 
     private Optional<T> examine(ArchivedRows rows) {
@@ -90,7 +90,7 @@ public final class ArchiveReadAhead<T> implements ArchivedRows.Source {
     }
 
     @Override
-    public ArchivedRows.Reader lastingReader(ArchivedRows last) {
+    public ArchivedRows.Reader detachedReader(ArchivedRows last) {
         return last.reader();
     }
 

@@ -187,7 +187,7 @@ public final class ArchiveReader {
 
     /// Streams of a past day that are missing from its catalogue. They are checked twice, because a compaction may just
     /// have created or merged them.
-    List<Path> strangers(LocalDate date) throws IOException {
+    List<Path> unlistedStreams(LocalDate date) throws IOException {
         List<Path> strangers = unknownStreams(date);
         return strangers.isEmpty() ? strangers : strangers.stream().filter(unknownStreams(date)::contains).toList();
     }

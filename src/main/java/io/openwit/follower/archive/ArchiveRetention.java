@@ -108,7 +108,7 @@ final class ArchiveRetention {
         }
         try {
             removeDropped();
-            reach.review(nowNanos, byAge, startOf(firstKept));
+            reach.refresh(nowNanos, byAge, startOf(firstKept));
             removeSentRecord(today);
         } catch (IOException e) {
             failed(e);

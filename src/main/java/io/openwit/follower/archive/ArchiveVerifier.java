@@ -56,7 +56,7 @@ public final class ArchiveVerifier {
                     day.refresh();
                 }
             }
-            for (Path path : reader.strangers(date)) {
+            for (Path path : reader.unlistedStreams(date)) {
                 damages.accept(new ArchiveDamage(path, 0, -1, "the file is missing from the catalogue"));
             }
         }

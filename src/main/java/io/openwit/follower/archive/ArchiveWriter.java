@@ -88,7 +88,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     private static final int FRAMES_PER_COMMIT = 65_536;
 
     /// How often the lag is checked while the archive waits after a failure.
-    private static final long LOOK_NANOS = SECOND_NANOS / 10;
+    private static final long POLL_NANOS = SECOND_NANOS / 10;
 
     /// Without a backlog, each round takes the batches of this time.
     private static final Duration GATHER = Duration.ofMillis(50);
@@ -157,7 +157,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         }
 
         /// Asks for an early upload, because the archive fills quickly.
-        default void hurry() {}
+        default void requestEarlyUpload() {}
 
         /// Is told of each day before retention deletes it.
         default void beforeDeletion(LocalDate day) {}
@@ -201,11 +201,11 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     /// archive's follower is opened.
     ///
     /// @param dir the directory `archive`
-    public static void leaveMissed(Path dir, FollowerCursorRegistry followers, Disk disk, Clocks clocks)
+    public static void recordMissedAsGap(Path dir, FollowerCursorRegistry followers, Disk disk, Clocks clocks)
             throws IOException {
         Optional<FollowerCursorRegistry.Missed> missed = followers.missed(NAME);
         if (missed.isPresent()) {
-            ArchiveGap gap = ArchiveGap.leave(
+            ArchiveGap gap = ArchiveGap.create(
                     disk, dir, missed.get().first().bytes(), missed.get().end().bytes(), clocks);
             LOG.warning("archive skipped rows: file=" + gap.file() + " bytes=" + gap.bytes()
                     + " reason=the archive was disabled");
@@ -231,7 +231,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     public boolean step() {
         long now = clocks.monotonicNanos();
         boolean worked = false;
-        reach.show(follower.nowNanos());
+        reach.updateMetrics(follower.nowNanos());
         try {
             boolean due = stall.pauseNanos(now) == 0;
             if (due && leaving == null) {
@@ -240,7 +240,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             // Checked after the work, and also during a pause, because the WAL continues to grow. Unforced batches are
             // committed first.
             if (leaving == null ? uncommittedBatches.isEmpty() && isGapDue() : due) {
-                leaveGap();
+                skipBacklog();
                 worked = true;
             }
             // A full archive commits no batches, so a step without a failure shows that the disk works.
@@ -309,7 +309,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         long now = follower.nowNanos();
         long began = clocks.monotonicNanos();
         if (bytesSinceRetention >= config.pieceBytes()) {
-            bucket.hurry();
+            bucket.requestEarlyUpload();
         }
         Optional<String> obstacle = retention.enforce(now, byAge, bucket);
         if (state == null) {
@@ -319,7 +319,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         retentionNanos = now;
         fullPauseNanos = SECOND_NANOS + FULL_PAUSE * (clocks.monotonicNanos() - began);
         stall.retained(retention.bytes(), obstacle);
-        gaps.say();
+        gaps.updateAlarm();
     }
 
     /// The next batch opens a day again, as one that was closed earlier.
@@ -368,10 +368,10 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         if (stall.pauseNanos(now) > 0) {
             telemetry.loopTimes().enter(State.BLOCKED);
             // During this pause no batches are read; only the lag is checked.
-            Stepper.super.awaitWork(Math.min(Math.min(maxNanos, LOOK_NANOS), stall.pauseNanos(now)));
+            Stepper.super.awaitWork(Math.min(Math.min(maxNanos, POLL_NANOS), stall.pauseNanos(now)));
         } else if (stall.isFull()) {
             telemetry.loopTimes().enter(State.BLOCKED);
-            Stepper.super.awaitWork(Math.min(wait, LOOK_NANOS));
+            Stepper.super.awaitWork(Math.min(wait, POLL_NANOS));
         } else if (!pace.rest(now, wait)) {
             follower.awaitMore(wait);
         }
@@ -465,7 +465,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
 
     /// Skips the part of the WAL that [BacklogSkipPolicy] names. Called when no batches wait for a force, or after a
     /// failure that discarded them.
-    private void leaveGap() throws IOException {
+    private void skipBacklog() throws IOException {
         ArchiveGap gap = leaving;
         if (gap == null) {
             long first = follower.durable().bytes();
@@ -473,7 +473,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             if (end <= first || end < advanced.bytes()) {
                 return;
             }
-            gap = ArchiveGap.leave(disk, config.dir(), first, end, clocks);
+            gap = ArchiveGap.create(disk, config.dir(), first, end, clocks);
             // From here on the gap is final. If the position cannot be forced at once, that is retried.
             leaving = gap;
             advanced = new WalPosition(end);
@@ -488,7 +488,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         telemetry.metrics().archiveGapBytes.inc(gap.bytes());
         // This comes last, because the WAL may recycle everything that the cursor has passed.
         follower.rewind(readTo);
-        gaps.say();
+        gaps.updateAlarm();
     }
 
     private void damaged(String what) {

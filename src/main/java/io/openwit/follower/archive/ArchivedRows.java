@@ -39,7 +39,7 @@ public record ArchivedRows(
         }
 
         /// Reads the rows that [#next] has given last, on any thread, and also after this source is closed.
-        Reader lastingReader(ArchivedRows last);
+        Reader detachedReader(ArchivedRows last);
     }
 
     /// Is told what a [Source] finds beside the selected rows.

@@ -90,7 +90,7 @@ final class WalCopyFormat {
     static void encode(Frame frame, String endpoint, WalCopyBuffer into) throws IOException {
         ByteBuffer rows = frame.lentRows();
         BatchHeader header = frame.header();
-        BitSet duplicates = frame.keep();
+        BitSet duplicates = frame.newRowBits();
         duplicates.flip(0, header.rows());
         byte[] mask = duplicates.toByteArray();
         into.add(section(out -> {

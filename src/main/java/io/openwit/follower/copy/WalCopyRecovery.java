@@ -334,7 +334,7 @@ public final class WalCopyRecovery implements Stepper {
             Resend resend = new Resend(target.answered(), this);
             try {
                 resend.run(new WalCopyReplay(reader, unerased, target.way(), number -> {
-                    tellRejected(resend.results());
+                    reportRejected(resend.results());
                     keepRejected();
                     onReached.accept(number);
                     if (isStopped || !isOwn(reader.start().place())) {
@@ -342,7 +342,7 @@ public final class WalCopyRecovery implements Stepper {
                     }
                 }));
             } finally {
-                tellRejected(resend.results());
+                reportRejected(resend.results());
             }
         }
 
@@ -388,7 +388,7 @@ public final class WalCopyRecovery implements Stepper {
             rejections.clear();
         }
 
-        private void tellRejected(RowResults results) {
+        private void reportRejected(RowResults results) {
             if (results.rejected() > toldRejectedRows) {
                 long sum = rejectedRows.merge(recipient, results.rejected() - toldRejectedRows, Long::sum);
                 toldRejectedRows = results.rejected();

@@ -50,7 +50,7 @@ public final class WalCopyService implements FollowerService {
     /// How long a stop waits for the last object, and for threads whose work the next start repeats.
     private static final Duration STOP_LIMIT = Duration.ofSeconds(2);
 
-    private static final long LOOK_NANOS = 5_000_000L;
+    private static final long POLL_NANOS = 5_000_000L;
 
     private final Wiring wiring;
     private final FollowerCursor follower;
@@ -267,7 +267,7 @@ public final class WalCopyService implements FollowerService {
         long end = wiring.clocks().monotonicNanos()
                 + Math.min(STOP_LIMIT.toNanos(), wiring.shutdownDeadline().timeToFlush().toNanos());
         while (follower.lagBytes() == 0 && !copy.flush() && wiring.clocks().monotonicNanos() - end < 0) {
-            wiring.clocks().pause(LOOK_NANOS);
+            wiring.clocks().pause(POLL_NANOS);
         }
         boolean hasEnded = copying.stop();
         upkeep.stop(STOP_LIMIT.dividedBy(2));

@@ -90,7 +90,7 @@ final class WalCopyUploader {
     }
 
     /// Acts on the attempts that have ended.
-    void hear(long now) {
+    void pollAttempts(long now) {
         for (Attempt attempt = ended.poll(); attempt != null; attempt = ended.poll()) {
             WalCopyUpload upload = attempt.upload;
             runningAttempts--;

@@ -176,7 +176,7 @@ public final class WalCopyWriter implements Stepper {
     public boolean step() {
         long now = clocks.monotonicNanos();
         boolean isAsked = isFlushing;
-        uploads.hear(now);
+        uploads.pollAttempts(now);
         passStored();
         boolean hasMore = now - readRetryNanos >= 0 && work(now);
         uploads.send(now);

@@ -70,7 +70,7 @@ final class PredictedOutput {
         traces = known.or(() -> configured.keptTraces().map(_ -> newTraces.apply(configured)));
         OutputRowSelection scaled = new OutputRowSelection(configured.signals(), configured.tenants(),
                 configured.conditions().stream().map(this::scaled).toList());
-        selection = traces.map(own -> scaled.knowing(own::isKept)).orElse(scaled);
+        selection = traces.map(own -> scaled.withKeptTraces(own::isKept)).orElse(scaled);
     }
 
     private RowCondition scaled(RowCondition condition) {

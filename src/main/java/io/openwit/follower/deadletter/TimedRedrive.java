@@ -44,7 +44,7 @@ public final class TimedRedrive implements OnDemandStepper {
     private static final long AWAY_PAUSE_NANOS = 10_000_000_000L;
 
     /// How often the sender looks for a first dead letter, which is due only after a minute.
-    private static final long LOOK_NANOS = 5_000_000_000L;
+    private static final long POLL_NANOS = 5_000_000_000L;
 
     private final BatchDeadLetterStore deadLetters;
     private final RedriveTarget.Flight route;
@@ -112,7 +112,7 @@ public final class TimedRedrive implements OnDemandStepper {
 
     @Override
     public Rest rest() {
-        return known.isEmpty() ? new Rest(LOOK_NANOS) : Rest.POLL;
+        return known.isEmpty() ? new Rest(POLL_NANOS) : Rest.POLL;
     }
 
     private void send(BatchDeadLetter deadLetter) throws IOException, InterruptedException {

@@ -257,7 +257,7 @@ final class DeriveFollower implements Stepper {
             LOG.warning("batch is not counted: id=" + frame.id() + " reason=" + e.getMessage());
             return;
         }
-        BitSet wanted = frame.keep();
+        BitSet wanted = frame.newRowBits();
         long rowNanos = frame.end().bytes() <= tightening.position() ? Series.EXPIRED : cursor.nowNanos();
         for (DerivedMetric metric : config.metrics()) {
             if (metric.signal() == rows.signal()

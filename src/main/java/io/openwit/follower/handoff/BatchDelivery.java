@@ -51,7 +51,7 @@ public abstract class BatchDelivery {
         end = frame.end();
         arrivalNanos = frame.arrivalNanos();
         frameRows = frame.header().rows();
-        unique = frame.hasDuplicates() ? frame.keep() : null;
+        unique = frame.hasDuplicates() ? frame.newRowBits() : null;
     }
 
     /// The rows that are no duplicates, as a new set.

@@ -59,7 +59,7 @@ public final class DeadLetterWriter {
         executor.execute(() -> {
             String whyNot = "as its dead letter could not be written";
             try {
-                whyNot = keep(deadLetter, stream);
+                whyNot = persist(deadLetter, stream);
             } finally {
                 String result = whyNot;
                 written.add(now -> listener.written(result, now));
@@ -69,7 +69,7 @@ public final class DeadLetterWriter {
     }
 
     /// @return why the dead letter cannot be kept; empty if it is durable
-    private String keep(BatchDeadLetter deadLetter, ByteBuffer stream) {
+    private String persist(BatchDeadLetter deadLetter, ByteBuffer stream) {
         try {
             if (!deadLetters.keep(deadLetter, stream)) {
                 return "as the dead letters are full: see deadletter.max_bytes";
@@ -94,7 +94,7 @@ public final class DeadLetterWriter {
         }
     }
 
-    /// Whether [#hear] has something to do.
+    /// Whether [#pollResults] has something to do.
     boolean hasNews() {
         return !written.isEmpty();
     }
@@ -102,13 +102,13 @@ public final class DeadLetterWriter {
     /// Tells the listeners of the dead letters that were written, or could not be.
     ///
     /// @return whether there were any
-    boolean hear(long now) {
-        boolean heard = false;
+    boolean pollResults(long now) {
+        boolean hasProgress = false;
         for (LongConsumer result = written.poll(); result != null; result = written.poll()) {
-            heard = true;
+            hasProgress = true;
             writing--;
             result.accept(now);
         }
-        return heard;
+        return hasProgress;
     }
 }

@@ -60,7 +60,7 @@ public final class DeliveryWindow<D extends BatchDelivery> {
     /// Passes over batches that need no answer.
     ///
     /// @param end of the last of them
-    void pass(WalPosition end) {
+    void skipUnsent(WalPosition end) {
         D last = deliveries.peekLast();
         if (last == null) {
             done++;

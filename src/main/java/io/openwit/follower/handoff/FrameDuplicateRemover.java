@@ -30,7 +30,7 @@ public final class FrameDuplicateRemover {
     public ByteBuffer of(Frame frame) throws IOException, MalformedBatchException {
         ByteBuffer rows = frame.lentRows();
         return frame.hasDuplicates()
-                ? SelectedRowsBatchBuilder.keep(openOnce(frame.header().signal(), rows), frame.keep(), sealer)
+                ? SelectedRowsBatchBuilder.keep(openOnce(frame.header().signal(), rows), frame.newRowBits(), sealer)
                 : rows;
     }
 
@@ -42,7 +42,7 @@ public final class FrameDuplicateRemover {
     /// @throws MalformedBatchException the rows are not what was sealed
     public SelectedRows of(Signal signal, ByteBuffer sealed, BitSet wanted, RowChooser selection)
             throws MalformedBatchException {
-        DecodedBatchRows opened = selection.looksAtRows(signal) ? decoder.open(signal, sealed) : null;
+        DecodedBatchRows opened = selection.inspectsRows(signal) ? decoder.open(signal, sealed) : null;
         RowChoice choice = opened == null ? RowChoice.of(wanted) : selection.choose(opened, wanted);
         int count = wanted.cardinality();
         if (count == 0) {

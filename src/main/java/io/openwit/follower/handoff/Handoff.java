@@ -38,7 +38,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     public static final int MAX_WINDOW = 65_536;
 
     /// The longest wait for news while there are more batches than may be sent.
-    public static final long LOOK_NANOS = 20_000_000L;
+    public static final long READ_AHEAD_NANOS = 20_000_000L;
 
     private static final int BATCHES_PER_COMMIT = 1_000;
     private static final long COMMIT_NANOS = 200_000_000L;
@@ -155,15 +155,15 @@ public final class Handoff implements Stepper, AutoCloseable {
     public CompletableFuture<DeadLetterMoveResult> setAside(BatchId batch, Predicate<TenantId> maySetAside) {
         CompletableFuture<DeadLetterMoveResult> result = new CompletableFuture<>();
         requests.add(new Request(batch, maySetAside, result));
-        context.news();
+        context.wakeHandoff();
         return result;
     }
 
     @Override
     public boolean step() {
         long now = context.clocks.monotonicNanos();
-        boolean worked = protocol.hear(now);
-        worked |= context.deadLetters.hear(now);
+        boolean worked = protocol.pollAnswers(now);
+        worked |= context.deadLetters.pollResults(now);
         dropErased();
         if (skipping.isPresent() && skipping.get().skipIfDue(protocol, now)) {
             worked = true;
@@ -206,7 +206,7 @@ public final class Handoff implements Stepper, AutoCloseable {
             telemetry.loopTimes().enter(State.BLOCKED);
         }
         // Answers are heard during a long rest too, so that the rest does not count as the recipient's latency.
-        if (isCaughtUp() && pace.rest(now, window.isEmpty() ? maxNanos : Math.min(maxNanos, LOOK_NANOS))) {
+        if (isCaughtUp() && pace.rest(now, window.isEmpty() ? maxNanos : Math.min(maxNanos, READ_AHEAD_NANOS))) {
             return;
         }
         if (protocol.hasNews() || !requests.isEmpty() || context.deadLetters.hasNews()) {
@@ -222,7 +222,7 @@ public final class Handoff implements Stepper, AutoCloseable {
             context.awaitNews(Math.min(Math.min(wait, POLL_NANOS), protocol.nanosUntilDue(now)));
         } else if (protocol.isCongested() || !reader.caughtUp()) {
             // There are more batches than may be sent now. The recipient will have news, or a pause will end.
-            context.awaitNews(Math.min(wait, LOOK_NANOS));
+            context.awaitNews(Math.min(wait, READ_AHEAD_NANOS));
         } else {
             follower.awaitMore(Math.min(wait, protocol.nanosUntilDue(now)));
         }
@@ -286,7 +286,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         }
         try {
             BatchDelivery delivery = window.find(request.batch);
-            Frame frame = delivery == null || delivery.isDone() ? null : reader.again(delivery);
+            Frame frame = delivery == null || delivery.isDone() ? null : reader.reread(delivery);
             if (frame == null || !request.maySetAside.test(frame.header().tenant())) {
                 request.result.complete(new DeadLetterMoveResult.NotWaiting());
             } else {

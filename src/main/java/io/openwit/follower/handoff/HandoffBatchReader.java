@@ -42,7 +42,7 @@ public final class HandoffBatchReader {
         follower.listen(this::noteDamage);
     }
 
-    /// Notes damage among the new batches. That among the earlier ones counts only where [#again] misses a batch.
+    /// Notes damage among the new batches. That among the earlier ones counts only where [#reread] misses a batch.
     private void noteDamage(long from, long to) {
         long first = Math.max(from, Math.max(readTo.bytes(), notedTo));
         if (to > first) {
@@ -87,7 +87,7 @@ public final class HandoffBatchReader {
     @Nullable
     Frame next(Predicate<Frame> wanted) throws IOException {
         caughtUp = false;
-        leaveLastRows();
+        retainLastRows();
         if (!cursor.equals(readTo)) {
             if (putBack == null) {
                 follower.rewind(readTo);
@@ -135,8 +135,8 @@ public final class HandoffBatchReader {
     ///
     /// @return null if the batch was damaged in the WAL meanwhile
     /// @throws IOException the WAL cannot be read; the call may be repeated
-    public @Nullable Frame again(BatchDelivery delivery) throws IOException {
-        leaveLastRows();
+    public @Nullable Frame reread(BatchDelivery delivery) throws IOException {
+        retainLastRows();
         if (!cursor.equals(delivery.position)) {
             follower.rewind(delivery.bookmark);
             cursor = delivery.position;
@@ -163,8 +163,8 @@ public final class HandoffBatchReader {
     /// @throws IOException the WAL cannot be read; the call may be repeated
     /// @throws MalformedBatchException the rows are not what was sealed
     public SelectedRows lend(Frame frame, RowChooser selection) throws IOException, MalformedBatchException {
-        SelectedRows rows = selection.looksAtRows(frame.header().signal())
-                ? duplicateRemover.of(frame.header().signal(), frame.lentRows(), frame.keep(), selection)
+        SelectedRows rows = selection.inspectsRows(frame.header().signal())
+                ? duplicateRemover.of(frame.header().signal(), frame.lentRows(), frame.newRowBits(), selection)
                 : new SelectedRows(duplicateRemover.of(frame), frame.header().rows() - frame.duplicates());
         isLent = true;
         return rows;
@@ -177,9 +177,9 @@ public final class HandoffBatchReader {
     }
 
     /// Keeps the last rows unchanged if they are still needed.
-    private void leaveLastRows() {
+    private void retainLastRows() {
         if (isLent) {
-            follower.leaveRows();
+            follower.retainRows();
             isLent = false;
         }
     }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// What a [Handoff] shares with its [HandoffProtocol]: the batches of the WAL that one recipient has not answered, the
 /// dead letters for those that it rejects, and the clocks, random numbers and telemetry of its thread.
 ///
-/// Owned by the handoff's thread, except for [#news].
+/// Owned by the handoff's thread, except for [#wakeHandoff].
 ///
 /// @param <D> what the protocol keeps of a batch
 public final class HandoffDeliveryContext<D extends BatchDelivery> {
@@ -77,7 +77,7 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
         sent = new OutputSentNotes(Optional.empty(), false, clocks);
         window = new DeliveryWindow<>(maxBatches, follower,
                 batch -> sent.passed(batch.id, batch.tenant, batch.signal, batch.arrivalNanos, batch.position));
-        this.deadLetters = new DeadLetterWriter(deadLetters, deadLetterThreads, this::news);
+        this.deadLetters = new DeadLetterWriter(deadLetters, deadLetterThreads, this::wakeHandoff);
     }
 
     /// Reads the next new batch. The caller passes it to [#enter].
@@ -101,7 +101,7 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
         WalPosition before = reader.readTo();
         Frame frame = reader.next(recipient::takes);
         if (frame == null) {
-            through.look(Math.min(oldestNanos, unreadNanos));
+            through.onIdle(Math.min(oldestNanos, unreadNanos));
         } else if (recipient.takes(frame) && through.holds(frame.header().signal())
                 && !through.admits(frame.arrivalNanos(), oldestNanos) || frame.position().bytes() >= endBytes) {
             heldNanos = frame.arrivalNanos();
@@ -131,13 +131,13 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
     public RowChooser selectionOf(BatchDelivery batch) {
         return new RowChooser() {
             @Override
-            public boolean looksAtRows(Signal signal) {
-                return recipient.selection().looksAtRows(signal);
+            public boolean inspectsRows(Signal signal) {
+                return recipient.selection().inspectsRows(signal);
             }
 
             @Override
             public RowChoice choose(DecodedBatchRows rows, BitSet wanted) {
-                if (!looksAtRows(batch.signal)) {
+                if (!inspectsRows(batch.signal)) {
                     return RowChoice.of(wanted);
                 }
                 if (batch.choice == null) {
@@ -159,7 +159,7 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
     /// @return null if it need not be sent
     public @Nullable D enter(Frame frame, Function<Frame, D> deliveryOf) {
         if (frame.headerOnly() || frame.isErased() || window.find(frame.id()) != null) {
-            window.pass(frame.end());
+            window.skipUnsent(frame.end());
             return null;
         }
         if (!recipient.takes(frame)) {
@@ -167,7 +167,7 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
             recipient.countLeftOut(header.signal(),
                     Map.of(recipient.selection().keyAgainst(header.signal()), header.rows() - frame.duplicates()));
             sent.passed(frame.id(), header.tenant(), header.signal(), frame.arrivalNanos(), frame.position());
-            window.pass(frame.end());
+            window.skipUnsent(frame.end());
             return null;
         }
         D delivery = deliveryOf.apply(frame);
@@ -195,12 +195,12 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
     }
 
     /// Wakes the handoff's thread. Thread-safe.
-    public void news() {
+    public void wakeHandoff() {
         wakeup.wake();
         follower.wake();
     }
 
-    /// Waits for [#news], whatever the WAL has.
+    /// Waits for [#wakeHandoff], whatever the WAL has.
     void awaitNews(long maxNanos) {
         wakeup.await(maxNanos);
     }

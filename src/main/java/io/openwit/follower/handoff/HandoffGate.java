@@ -16,7 +16,7 @@ public interface HandoffGate {
     /// Called while no batch waits at the gate.
     ///
     /// @param oldestUnansweredNanos no batch that has arrived earlier will be sent again
-    void look(long oldestUnansweredNanos);
+    void onIdle(long oldestUnansweredNanos);
 
     /// Whether a batch that was admitted is sent without sampling.
     boolean keepsAllTraces(BatchDelivery batch);

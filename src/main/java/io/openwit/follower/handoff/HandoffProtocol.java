@@ -8,12 +8,12 @@ import java.util.concurrent.CompletableFuture;
 /// The way of batches from a [HandoffDeliveryContext] to their recipient, in one protocol. It takes new batches into
 /// the backlog's window, and ends their delivery there. All times are those of the monotonic clock.
 ///
-/// Owned by the handoff's thread. Other threads report to it through [HandoffDeliveryContext#news].
+/// Owned by the handoff's thread. Other threads report to it through [HandoffDeliveryContext#wakeHandoff].
 public interface HandoffProtocol extends AutoCloseable {
     /// Acts on the answers that have come, and on those that are overdue.
     ///
     /// @return whether there were answers
-    boolean hear(long now);
+    boolean pollAnswers(long now);
 
     /// Sends a bounded number of batches.
     ///
@@ -21,7 +21,7 @@ public interface HandoffProtocol extends AutoCloseable {
     /// @throws IOException the WAL cannot be read; the call may be repeated
     boolean send(long now) throws IOException;
 
-    /// Whether [#hear] has something to do.
+    /// Whether [#pollAnswers] has something to do.
     boolean hasNews();
 
     /// Whether batches of the window could be sent soon, so that the loop must not rest.

@@ -87,7 +87,7 @@ public final class OutputLossWatch extends PagedLossWatch {
     }
 
     @Override
-    boolean look() {
+    boolean check() {
         try {
             alarms.clearDeleted();
             if (!isCounted && (currentLog != 0 || begin())) {

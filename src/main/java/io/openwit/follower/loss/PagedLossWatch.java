@@ -24,14 +24,14 @@ abstract class PagedLossWatch implements OnDemandStepper {
                 return false;
             }
             mayBegin = () -> true;
-            return look();
+            return check();
         });
     }
 
     /// Does what is due, and reads one page at most.
     ///
     /// @return whether further pages follow
-    abstract boolean look();
+    abstract boolean check();
 
     /// Holds the watch back until the condition has been true once.
     final Stepper beginningWhen(BooleanSupplier condition) {

@@ -84,7 +84,7 @@ public final class StorageLossWatch extends PagedLossWatch {
     }
 
     @Override
-    boolean look() {
+    boolean check() {
         try {
             work(clocks.monotonicNanos());
         } catch (IOException e) {
@@ -149,7 +149,7 @@ public final class StorageLossWatch extends PagedLossWatch {
         Map<String, StorageEndpointSnapshot> snapshots = new LinkedHashMap<>();
         boolean isSearch = searched.isEmpty();
         for (StorageRestartProbe probe : probes) {
-            StorageEndpointSnapshot snapshot = probe.look(now);
+            StorageEndpointSnapshot snapshot = probe.probe(now);
             String follower = snapshot.endpoint().follower();
             snapshots.put(follower, snapshot);
             StorageEndpointSnapshot before = searched.get(follower);

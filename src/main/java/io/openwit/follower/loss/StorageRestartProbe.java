@@ -29,7 +29,7 @@ final class StorageRestartProbe {
         walEndAtLastStart = walEnd.getAsLong();
     }
 
-    StorageEndpointSnapshot look(long nowNanos) {
+    StorageEndpointSnapshot probe(long nowNanos) {
         long acknowledged = endpoint.acknowledged().getAsLong();
         Optional<String> start = isForeign && nowNanos - askedNanos < FOREIGN_NANOS ? Optional.empty() : ask(nowNanos);
         if (start.isPresent() && !start.equals(lastStart)) {

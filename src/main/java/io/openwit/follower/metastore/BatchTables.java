@@ -186,19 +186,19 @@ public final class BatchTables implements MetastoreTables {
     }
 
     @Override
-    public Known writeFailed(Known before, @Nullable List<DeadLetteredBatch> told, List<DeadLetteredBatch> now)
+    public Known writeFailed(Known before, @Nullable List<DeadLetteredBatch> recorded, List<DeadLetteredBatch> now)
             throws IOException {
         Set<DeadLetteredBatch> fresh = new HashSet<>(now);
         Set<DeadLetteredBatch> gone = new HashSet<>();
-        if (told != null) {
-            gone.addAll(told);
+        if (recorded != null) {
+            gone.addAll(recorded);
             gone.removeAll(fresh);
-            told.forEach(fresh::remove);
+            recorded.forEach(fresh::remove);
         }
         NodeId node = before.node();
         return database.changeAndAsk(connection -> {
             Known after = next(connection, before, before.position());
-            if (told == null) {
+            if (recorded == null) {
                 SqlWithParameters.of(connection, "delete from openwit_batch_failures where node = ?", node.value())
                         .update();
             }

@@ -25,7 +25,7 @@ public final class MetastoreService implements FollowerService {
     private static final Logger LOG = Logger.getLogger(MetastoreService.class.getName());
 
     /// How long a start waits until Postgres has its epoch.
-    private static final Duration TELL_POSTGRES = Duration.ofSeconds(MetadataDatabase.CONNECT_SECONDS);
+    private static final Duration LAST_WRITE_LIMIT = Duration.ofSeconds(MetadataDatabase.CONNECT_SECONDS);
 
     private final MetastoreWriter metastore;
     private final PostgresEraser eraser;
@@ -60,14 +60,14 @@ public final class MetastoreService implements FollowerService {
 
     @Override
     public boolean flush() {
-        return !metastore.hasPositionsToTell();
+        return !metastore.hasUnwrittenPositions();
     }
 
     @Override
     public void takeOver() throws InterruptedException {
         threads.start(NAME, metastore);
         // A predecessor that resumes asks Postgres, so Postgres must know this start before the node says `ready`.
-        if (isExternal && !metastore.awaitFirstAttempt(TELL_POSTGRES)) {
+        if (isExternal && !metastore.awaitFirstAttempt(LAST_WRITE_LIMIT)) {
             LOG.warning("the node starts although Postgres has not confirmed the number of this start yet");
         }
     }

@@ -50,9 +50,9 @@ public interface MetastoreTables {
 
     /// Replaces the list of the node's FAILED batches. Throws the same exceptions as [#write].
     ///
-    /// @param told the list that was written last, so that only changes are written; null if it is unknown
+    /// @param recorded the list that was written last, so that only changes are written; null if it is unknown
     /// @param now the batches that are FAILED now
-    Known writeFailed(Known before, @Nullable List<DeadLetteredBatch> told, List<DeadLetteredBatch> now)
+    Known writeFailed(Known before, @Nullable List<DeadLetteredBatch> recorded, List<DeadLetteredBatch> now)
             throws IOException;
 
     /// Records batches that an output has skipped. Throws the same exceptions as [#write].

@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 /// `postgres-refuses-node`.
 ///
 /// Owned by the thread that steps it, except for [#replacedBy], [#askedNanos], [#awaitFirstAttempt],
-/// [#hasPositionsToTell] and [#tell].
+/// [#hasUnwrittenPositions] and [#recordOutputs].
 public final class MetastoreWriter implements Stepper {
     /// How many batches one transaction writes at most.
     public static final int BATCHES_PER_TRANSACTION = 2_000;
@@ -87,13 +87,13 @@ public final class MetastoreWriter implements Stepper {
     private final Map<String, Long> lastSampled = new HashMap<>();
 
     /// The positions that Postgres has, by follower; null while it does not take writes.
-    private volatile @Nullable Map<String, Long> toldPositions;
+    private volatile @Nullable Map<String, Long> recordedPositions;
 
     /// The failed batches that Postgres knows; null if they are unknown.
-    private @Nullable List<DeadLetteredBatch> toldFailed;
+    private @Nullable List<DeadLetteredBatch> recordedFailed;
 
     /// The names of the gaps that Postgres knows.
-    private final Set<String> toldGaps = new HashSet<>();
+    private final Set<String> recordedGaps = new HashSet<>();
 
     /// The latest change of the outputs that no step has taken yet.
     private final AtomicReference<ChangedOutputs> changed = new AtomicReference<>();
@@ -127,7 +127,7 @@ public final class MetastoreWriter implements Stepper {
     private WalPosition advanced;
 
     /// The highest position that was ever sent to Postgres. Postgres may have it even if the answer was lost.
-    private long told;
+    private long highestSent;
 
     /// The outputs after a change. The other parts are those of the constructor.
     ///
@@ -195,14 +195,14 @@ public final class MetastoreWriter implements Stepper {
 
     /// Whether Postgres takes writes, and has yet to hear that a follower has moved. If the node's disk were deleted
     /// now, the last batches would count as not stored.
-    public boolean hasPositionsToTell() {
-        Map<String, Long> inPostgres = toldPositions;
+    public boolean hasUnwrittenPositions() {
+        Map<String, Long> inPostgres = recordedPositions;
         return inPostgres != null && replaced == null && (changed.get() != null || watched.stream()
                 .anyMatch(each -> inPostgres.getOrDefault(each.follower(), 0L) < each.position().getAsLong()));
     }
 
     /// Has a change of the outputs recorded, as a start would record it.
-    public void tell(ChangedOutputs outputs) {
+    public void recordOutputs(ChangedOutputs outputs) {
         changed.set(outputs);
     }
 
@@ -245,7 +245,7 @@ public final class MetastoreWriter implements Stepper {
             boolean hasBacklog = pending.size() == BATCHES_PER_TRANSACTION;
             write(before, now);
             commitPosition(now);
-            careForDays(now);
+            maintainPartitions(now);
             return hasBacklog;
         } catch (SupersededNodeException e) {
             String why = "Postgres at " + tables.shown() + ": " + e.getMessage();
@@ -292,7 +292,7 @@ public final class MetastoreWriter implements Stepper {
         for (ReportedFollowerPosition position : watched) {
             sample(position.follower(), position.position().getAsLong(), at);
         }
-        failedToTell = !failed.get().equals(toldFailed);
+        failedToTell = !failed.get().equals(recordedFailed);
     }
 
     private void sample(String name, long position, long at) {
@@ -311,7 +311,7 @@ public final class MetastoreWriter implements Stepper {
         tables.prepare();
         List<String> followed = watched.stream().map(ReportedFollowerPosition::follower).toList();
         Known found = tables.recordStart(start, followed, clocks.wallNanos());
-        long ours = Math.max(told, Math.max(advanced.bytes(), follower.durable().bytes()));
+        long ours = Math.max(highestSent, Math.max(advanced.bytes(), follower.durable().bytes()));
         if (found.position() > Math.max(start.logEnd(), ours)) {
             telemetry
                     .alarms()
@@ -328,12 +328,12 @@ public final class MetastoreWriter implements Stepper {
         pending.clear();
         readTo = new WalPosition(Math.min(found.position(), advanced.bytes()));
         behind = readTo.compareTo(advanced) < 0;
-        passDropped();
+        skipDropped();
         follower.rewind(readTo);
         // A restored Postgres lacks positions too. So all are sent again, also of followers that have not moved.
         lastSampled.clear();
-        toldFailed = null;
-        toldGaps.clear();
+        recordedFailed = null;
+        recordedGaps.clear();
         failedToTell = true;
         known = found;
         return found;
@@ -343,7 +343,7 @@ public final class MetastoreWriter implements Stepper {
         while (pending.size() < BATCHES_PER_TRANSACTION) {
             Frame frame = follower.next();
             if (frame == null || frame.position().compareTo(follower.oldest()) >= 0) {
-                passDropped();
+                skipDropped();
             }
             if (frame == null) {
                 behind = false; // the end of the WAL is reached
@@ -359,7 +359,7 @@ public final class MetastoreWriter implements Stepper {
     /// Raises an alarm if the WAL has dropped batches that Postgres lacks, and continues behind them.
     ///
     /// This happens if Postgres was new, restored from an old snapshot, or unreachable for too long.
-    private void passDropped() {
+    private void skipDropped() {
         WalPosition oldest = follower.oldest();
         WalPosition done = new WalPosition(complete());
         if (oldest.compareTo(done) > 0) {
@@ -389,7 +389,7 @@ public final class MetastoreWriter implements Stepper {
         }
         if (hasBatches || !samples.isEmpty() || now - nextCheckNanos >= 0) {
             long position = complete();
-            told = Math.max(told, position);
+            highestSent = Math.max(highestSent, position);
             after = tables.write(after, position, pending, List.copyOf(samples));
             known = after;
             askedNanos = now;
@@ -397,8 +397,8 @@ public final class MetastoreWriter implements Stepper {
         }
         if (failedToTell) {
             List<DeadLetteredBatch> failures = failed.get();
-            known = tables.writeFailed(after, toldFailed, failures);
-            toldFailed = failures;
+            known = tables.writeFailed(after, recordedFailed, failures);
+            recordedFailed = failures;
             failedToTell = false;
         }
     }
@@ -409,11 +409,11 @@ public final class MetastoreWriter implements Stepper {
         Set<String> present = new HashSet<>();
         for (OutputGapSource.Gap gap : skipped.list()) {
             present.add(gap.name());
-            if (toldGaps.add(gap.name())) {
+            if (recordedGaps.add(gap.name())) {
                 after = tables.writeGap(after, gap);
             }
         }
-        toldGaps.retainAll(present);
+        recordedGaps.retainAll(present);
         return after;
     }
 
@@ -422,7 +422,7 @@ public final class MetastoreWriter implements Stepper {
         failures = 0;
         telemetry.alarms().clear(Alarm.POSTGRES_UNREACHABLE);
         samples.clear();
-        toldPositions = Map.copyOf(lastSampled);
+        recordedPositions = Map.copyOf(lastSampled);
         for (BatchTableRow batch : pending) {
             telemetry.followed(NAME, batch.id(), batch.arrivalNanos());
         }
@@ -442,7 +442,7 @@ public final class MetastoreWriter implements Stepper {
         }
     }
 
-    private void careForDays(long now) throws IOException {
+    private void maintainPartitions(long now) throws IOException {
         if (now - nextCareNanos >= 0) {
             nextCareNanos = now + CARE_NANOS;
             if (!follower.clockSuspect()) {
@@ -455,7 +455,7 @@ public final class MetastoreWriter implements Stepper {
 
     private void failed(String detail) {
         known = null;
-        toldPositions = null;
+        recordedPositions = null;
         retryAtNanos = clocks.monotonicNanos() + Backoff.USUAL.randomPauseNanos(failures++, random);
         telemetry.alarms().raise(Alarm.POSTGRES_UNREACHABLE,
                 detail + "; the node still accepts batches, and adds them to Postgres later");

@@ -45,7 +45,7 @@ public final class PostgresStartupQueries {
     public OptionalLong lastEpoch(BatchTables batches, NodeId node, boolean hasWal)
             throws MetastoreConfigException, InterruptedException {
         if (hasWal) {
-            return askOnce(() -> OptionalLong.of(batches.lastEpoch(node).orElse(0))).orElse(OptionalLong.empty());
+            return queryOnce(() -> OptionalLong.of(batches.lastEpoch(node).orElse(0))).orElse(OptionalLong.empty());
         }
         return retry("a new node", () -> {
             Optional<MetastoreConfigException> missing = database.missingRightsForDays();
@@ -64,7 +64,7 @@ public final class PostgresStartupQueries {
     }
 
     /// For a node that has run before, and so must take rows during an outage of Postgres.
-    private <T> Optional<T> askOnce(Query<T> query) throws MetastoreConfigException, InterruptedException {
+    private <T> Optional<T> queryOnce(Query<T> query) throws MetastoreConfigException, InterruptedException {
         try {
             return attempt(query);
         } catch (MetastoreConfigException e) {

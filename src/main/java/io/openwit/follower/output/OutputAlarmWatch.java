@@ -35,12 +35,12 @@ final class OutputAlarmWatch {
     /// A directory that is gone gets a last look, which clears its alarms.
     ///
     /// @param outputs the configured ones, and those that were removed
-    void look(List<OutputDirectory> outputs) {
-        Stream.concat(before.stream(), outputs.stream()).distinct().forEach(this::look);
+    void check(List<OutputDirectory> outputs) {
+        Stream.concat(before.stream(), outputs.stream()).distinct().forEach(this::check);
         before = outputs;
     }
 
-    private void look(OutputDirectory output) {
+    private void check(OutputDirectory output) {
         try {
             showGaps(output);
             if (!output.isInUse() && output.hasDeadLetters()) {

@@ -52,7 +52,7 @@ public final class OutputHeadersReader {
         String text = new String(content, UTF_8).replaceFirst("^\\uFEFF", "");
         YamlStructureReader form = new YamlStructureReader(file);
         Map<String, String> headers = YAML_LINE.matcher(text).find() ? ofYaml(text, form) : ofLines(text, form);
-        form.failIfMistaken();
+        form.failIfInvalid();
         if (headers.isEmpty()) {
             throw new InvalidConfigFileException(file + ": has no header");
         }

@@ -48,7 +48,7 @@ final class OutputList {
     /// A removed output has this long to send its backlog.
     private static final Duration CATCH_UP = Duration.ofSeconds(5);
 
-    private static final long LOOK_NANOS = 20_000_000L;
+    private static final long POLL_NANOS = 20_000_000L;
 
     private final RunningOutput.Context context;
     private final Wiring wiring;
@@ -237,7 +237,7 @@ final class OutputList {
             while (isRemoved && !output.keepsTraces() && !output.isClosing() && !output.isFailing()
                     && wiring.clocks().monotonicNanos() - deadline < 0
                     && cursors.hasUndelivered(output.follower.name(), at)) {
-                wiring.clocks().pause(LOOK_NANOS);
+                wiring.clocks().pause(POLL_NANOS);
             }
         }
     }

@@ -128,7 +128,7 @@ public final class OutputService extends RecipientDeliveryService {
             // Derived series with values that new rules hide must end before a new output opens.
             otherChanges.run();
             outputs.follow(configured.get());
-            files.look(outputs.directories());
+            files.check(outputs.directories());
         }));
     }
 

@@ -63,7 +63,7 @@ public final class WalReplay implements BatchSource {
                 resend.undelivered("the batches of the node's Flight server " + owner + " are not sent: add --endpoint "
                         + owner.name() + "=grpc://HOST:PORT");
             }
-            return named.map(endpoints::get).map(to -> new Way(to, batch.keep()));
+            return named.map(endpoints::get).map(to -> new Way(to, batch.newRowBits()));
         });
     }
 
@@ -76,7 +76,7 @@ public final class WalReplay implements BatchSource {
             if (!to.selection().takes(batch.header().tenant(), batch.header().signal())) {
                 return Optional.empty();
             }
-            BitSet rows = batch.keep();
+            BitSet rows = batch.newRowBits();
             progress.ifPresent(known -> known.removeDelivered(batch.position(), batch.id(), rows));
             return !rows.isEmpty() && resend.wants(batch.id()) ? Optional.of(new Way(to, rows)) : Optional.empty();
         });
@@ -172,7 +172,7 @@ public final class WalReplay implements BatchSource {
         }
 
         @Override
-        public boolean enough() {
+        public boolean shouldStop() {
             return isInterrupted || working.isEmpty();
         }
 

@@ -133,13 +133,13 @@ public final class Resend {
     public void send(ResendTarget to, BatchToResend batch, BitSet wanted, long size, RowListener onAnswer)
             throws IOException, MalformedBatchException, InterruptedException {
         state.flatMap(known -> known.undeliveredRows(batch.id())).ifPresent(wanted::and);
-        boolean isWhole = wanted.cardinality() == batch.rows() && !to.selection().looksAtRows(batch.signal());
+        boolean isWhole = wanted.cardinality() == batch.rows() && !to.selection().inspectsRows(batch.signal());
         BatchToResend chosen =
                 isWhole ? batch : batch.with(filter.of(batch.signal(), batch.sealed(), wanted, to.selection()));
         if (chosen.rows() == 0) {
-            hear(new Answer.Taken(chosen), wanted, onAnswer);
+            onAnswer(new Answer.Taken(chosen), wanted, onAnswer);
         } else {
-            connectionTo(to).send(chosen, answer -> hear(answer, wanted, onAnswer));
+            connectionTo(to).send(chosen, answer -> onAnswer(answer, wanted, onAnswer));
         }
         sent++;
         rows += batch.rows();
@@ -233,7 +233,7 @@ public final class Resend {
     }
 
     /// @param sentRows the rows of the source's batch that the answer's batch has
-    private void hear(Answer answer, BitSet sentRows, RowListener onAnswer) throws IOException {
+    private void onAnswer(Answer answer, BitSet sentRows, RowListener onAnswer) throws IOException {
         onAnswer.answered(answer, sentRows);
         BatchId id = answer.batch().id();
         switch (answer) {

@@ -168,7 +168,7 @@ public final class KeptTraceFinder implements Stepper {
         }
         report(false);
         loader.load();
-        gate.hear();
+        gate.onStoreAnswer();
         isFailing = false;
         if (now - forgetDueNanos >= 0) {
             forgetDueNanos = now + FORGET_NANOS;

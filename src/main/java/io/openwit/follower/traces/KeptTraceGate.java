@@ -123,7 +123,7 @@ final class KeptTraceGate {
     /// As [io.openwit.follower.handoff.HandoffGate#admits].
     boolean admits(long arrivalNanos, long oldestUnansweredNanos) {
         wantedNanos = arrivalNanos;
-        look(Math.min(arrivalNanos, oldestUnansweredNanos));
+        onIdle(Math.min(arrivalNanos, oldestUnansweredNanos));
         if (arrivalNanos - oldestNanos > MAX_SPAN_NANOS && kept.isHalfFull()) {
             return false;
         }
@@ -143,8 +143,8 @@ final class KeptTraceGate {
         return false;
     }
 
-    /// As [io.openwit.follower.handoff.HandoffGate#look].
-    void look(long oldestUnansweredNanos) {
+    /// As [io.openwit.follower.handoff.HandoffGate#onIdle].
+    void onIdle(long oldestUnansweredNanos) {
         oldestNanos = oldestUnansweredNanos;
         kept.forgetBefore(oldestUnansweredNanos);
         Page page = delivered.getAndSet(null);
@@ -204,7 +204,7 @@ final class KeptTraceGate {
     }
 
     /// Says that the store answers.
-    void hear() {
+    void onStoreAnswer() {
         heardNanos = clocks.monotonicNanos();
     }
 

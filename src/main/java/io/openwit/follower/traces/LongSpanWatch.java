@@ -61,7 +61,7 @@ final class LongSpanWatch {
         }
     }
 
-    void look() {
+    void check() {
         if (longestNanos > 0 && clocks.monotonicNanos() - lastNanos > ALARM_NANOS) {
             longestNanos = 0;
             telemetry.alarms().clear(Alarm.OUTPUT_WAIT_TOO_SHORT, output);

@@ -109,7 +109,7 @@ public final class OutputSampling implements HandoffGate {
 
     /// The output's selection, which knows the kept traces.
     public OutputRowSelection selection() {
-        return kept.map(selection::knowing).orElse(selection);
+        return kept.map(selection::withKeptTraces).orElse(selection);
     }
 
     /// Call this before the first step of the output's handoff.
@@ -137,8 +137,8 @@ public final class OutputSampling implements HandoffGate {
     }
 
     @Override
-    public void look(long oldestUnansweredNanos) {
-        kept.ifPresent(own -> own.finder.gate().look(oldestUnansweredNanos));
+    public void onIdle(long oldestUnansweredNanos) {
+        kept.ifPresent(own -> own.finder.gate().onIdle(oldestUnansweredNanos));
         updateAlarms();
     }
 
@@ -153,7 +153,7 @@ public final class OutputSampling implements HandoffGate {
     }
 
     private void updateAlarms() {
-        kept.ifPresent(own -> own.longSpans.look());
+        kept.ifPresent(own -> own.longSpans.check());
         Optional<String> before = cause;
         cause = hasUnsampledBacklog() ? Optional.of(CHANGED) : kept.flatMap(own -> own.finder.gate().whyInDoubt());
         if (!cause.equals(before)) {

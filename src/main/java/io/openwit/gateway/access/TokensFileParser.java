@@ -56,7 +56,7 @@ public final class TokensFileParser {
         Map<TenantId, Quota> quotasOfTenants = quotas == null ? Map.of() : quotas(form, quotas.value());
         Field tokens = sections.get("tokens");
         List<Token> found = tokens == null || tokens.value() instanceof Empty ? null : tokens(form, tokens.value());
-        form.failIfMistaken();
+        form.failIfInvalid();
         return new TokensAndQuotas(found, quotasOfTenants);
     }
 

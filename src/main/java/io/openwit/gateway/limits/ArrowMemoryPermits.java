@@ -31,7 +31,7 @@ public final class ArrowMemoryPermits implements ForeignArrowStreamReader.Memory
     }
 
     public void release() {
-        permits.giveBytes(takenBytes);
+        permits.releaseBytes(takenBytes);
         takenBytes = 0;
         refusedBytes = 0;
     }

@@ -55,7 +55,7 @@ public final class BufferPool {
         return bytes > maxCapacity ? new byte[bytes + RequestBody.SLACK_BYTES] : take(capacityFor(bytes));
     }
 
-    public void give(byte[] array) {
+    public void release(byte[] array) {
         if (array.length - RequestBody.SLACK_BYTES > maxCapacity) {
             return;
         }

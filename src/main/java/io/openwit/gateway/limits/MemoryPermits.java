@@ -72,7 +72,7 @@ public final class MemoryPermits {
         return true;
     }
 
-    synchronized void giveRequest(TenantId tenant) {
+    synchronized void releaseRequest(TenantId tenant) {
         sharesOfRequests.give(tenant, 1);
         usedRequests.decrementAndGet();
     }
@@ -99,12 +99,12 @@ public final class MemoryPermits {
         return true;
     }
 
-    synchronized void giveBytes(TenantId tenant, long bytes) {
+    synchronized void releaseBytes(TenantId tenant, long bytes) {
         sharesOfBytes.give(tenant, bytes);
-        giveBytes(bytes);
+        releaseBytes(bytes);
     }
 
-    void giveBytes(long bytes) {
+    void releaseBytes(long bytes) {
         if (bytes == 0) {
             return;
         }

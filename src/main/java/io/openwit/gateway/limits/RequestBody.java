@@ -178,10 +178,10 @@ public final class RequestBody implements AutoCloseable {
             rewriter.rewrite(former, formerLength);
         } finally {
             if (former != NONE) {
-                pool.give(former);
+                pool.release(former);
             }
             extraBytes -= formerPermits;
-            permits.giveBytes(tenant, formerPermits);
+            permits.releaseBytes(tenant, formerPermits);
         }
     }
 
@@ -225,16 +225,16 @@ public final class RequestBody implements AutoCloseable {
             return;
         }
         closed = true;
-        permits.giveBytes(tenant, keptBytes);
+        permits.releaseBytes(tenant, keptBytes);
         keptBytes = 0;
         releaseArray();
-        permits.giveBytes(tenant, takenBytes + extraBytes);
+        permits.releaseBytes(tenant, takenBytes + extraBytes);
         takenBytes = 0;
         if (isSubmitted) {
             metrics.requestSeconds.labelValues(source).observe((clocks.monotonicNanos() - beganNanos) / 1e9);
         }
         if (!isCopy) {
-            permits.giveRequest(tenant);
+            permits.releaseRequest(tenant);
         }
     }
 
@@ -262,9 +262,9 @@ public final class RequestBody implements AutoCloseable {
     /// they cover the rows in the columns.
     public void releaseArray() {
         if (array != NONE && keptBytes == 0) {
-            pool.give(array);
+            pool.release(array);
             array = NONE;
-            permits.giveBytes(tenant, takenBytes - length);
+            permits.releaseBytes(tenant, takenBytes - length);
             takenBytes = length;
         }
     }
@@ -310,7 +310,7 @@ public final class RequestBody implements AutoCloseable {
         byte[] larger = pool.take(capacity);
         System.arraycopy(array, 0, larger, 0, length);
         if (array != NONE) {
-            pool.give(array);
+            pool.release(array);
         }
         array = larger;
     }

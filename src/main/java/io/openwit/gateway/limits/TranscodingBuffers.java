@@ -31,7 +31,7 @@ public final class TranscodingBuffers implements ByteSink.Memory {
         byte[] larger = pool.take(capacity);
         System.arraycopy(array, 0, larger, 0, used);
         if (takenBytes > 0) {
-            pool.give(array);
+            pool.release(array);
         }
         takenBytes = capacity;
         return larger;
@@ -39,8 +39,8 @@ public final class TranscodingBuffers implements ByteSink.Memory {
 
     @Override
     public void release(byte[] array) {
-        pool.give(array);
-        permits.giveBytes(takenBytes);
+        pool.release(array);
+        permits.releaseBytes(takenBytes);
         takenBytes = 0;
     }
 }

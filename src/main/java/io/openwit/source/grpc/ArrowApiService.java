@@ -67,7 +67,7 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
             return switch (gateway.authenticate(peer, null, trace)) {
                 case AuthenticationResult.Known known -> {
                     Throttled overQuota =
-                            gateway.count(known.caller(), () -> GrpcConnectionSetup.of(call), SOURCE);
+                            gateway.enforceConnectionQuota(known.caller(), () -> GrpcConnectionSetup.of(call), SOURCE);
                     yield overQuota == null
                             ? open(call, peer, known.caller())
                             : refuse(call, OtlpResponseEncoder.status(overQuota));

@@ -190,7 +190,7 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
         Signal signal = request.signal().orElse(null);
         if (signal == null || request.isSealed() || !from.maySend(signal)) {
             body.close();
-            settle(turn, mistake(request, signal));
+            settle(turn, validate(request, signal));
             return;
         }
         long bytes = body.length();
@@ -213,7 +213,7 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
         });
     }
 
-    private Rejected mistake(ArrowClientRequest request, @Nullable Signal signal) {
+    private Rejected validate(ArrowClientRequest request, @Nullable Signal signal) {
         if (request.isSealed()) {
             return refused(Refusal.MALFORMED, "a gateway's batches go to the port of an ingest node, 50051 by default;"
                     + " send rows in the field arrow");
@@ -241,11 +241,11 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
     /// @param onSent called when the answer is sent, which is after the answers to all earlier requests
     private void settle(Turn turn, Outcome outcome, Runnable onSent) {
         // An Arrow client has only one thing to do in both cases: to send the request again later.
-        Outcome told = outcome instanceof Unavailable(String detail, _)
+        Outcome forClient = outcome instanceof Unavailable(String detail, _)
                 ? new Throttled(false, OtlpResponseEncoder.RETRY_DELAY, detail)
                 : outcome;
         turn.trace.end(outcome);
-        answer(turn.slot, ArrowClientRequest.response(told), () -> {
+        answer(turn.slot, ArrowClientRequest.response(forClient), () -> {
             requestsInFlight.decrementAndGet();
             onSent.run();
         });

@@ -70,7 +70,7 @@ final class GrpcCompressions {
             try (in) {
                 in.readNBytes(packed, 0, length);
             }
-            return new Limited(compression.decompress(packed, length), maxMessageBytes, () -> arrays.give(packed));
+            return new Limited(compression.decompress(packed, length), maxMessageBytes, () -> arrays.release(packed));
         }
     }
 

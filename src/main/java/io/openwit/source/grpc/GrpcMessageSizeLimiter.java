@@ -67,7 +67,7 @@ final class GrpcMessageSizeLimiter extends ServerStreamTracer {
 
     /// Watches every call of a server.
     static final class Factory extends ServerStreamTracer.Factory {
-        private static final long LOOK_NANOS = 1_000_000_000L;
+        private static final long POLL_NANOS = 1_000_000_000L;
 
         private final int maxMessageBytes;
         private final long maxTotalBytes;
@@ -84,7 +84,7 @@ final class GrpcMessageSizeLimiter extends ServerStreamTracer {
         /// The calls that hold a part of [#totalBytes].
         private final Set<GrpcMessageSizeLimiter> arriving = ConcurrentHashMap.newKeySet();
 
-        private final AtomicLong nextLookNanos;
+        private final AtomicLong nextPollNanos;
 
         /// @param maxMessageBytes of one message as it arrives, before decompression
         /// @param maxTotalBytes of all messages that are still arriving, or wait for the end of their call
@@ -98,7 +98,7 @@ final class GrpcMessageSizeLimiter extends ServerStreamTracer {
             pausedBytes = Math.min(OtlpGrpcServer.FLOW_CONTROL_BYTES, maxTotalBytes / 8);
             this.clock = clock;
             shares = new TenantCapacityLimiter(clock::nanoTime);
-            nextLookNanos = new AtomicLong(clock.nanoTime());
+            nextPollNanos = new AtomicLong(clock.nanoTime());
         }
 
         @Override
@@ -109,8 +109,8 @@ final class GrpcMessageSizeLimiter extends ServerStreamTracer {
         /// Ends the calls that have held memory for [#MAX_NANOS] or longer. Does this once a second at most.
         private void endSlow() {
             long now = clock.nanoTime();
-            long next = nextLookNanos.get();
-            if (now - next < 0 || !nextLookNanos.compareAndSet(next, now + LOOK_NANOS)) {
+            long next = nextPollNanos.get();
+            if (now - next < 0 || !nextPollNanos.compareAndSet(next, now + POLL_NANOS)) {
                 return;
             }
             for (GrpcMessageSizeLimiter each : arriving) {
@@ -190,7 +190,7 @@ final class GrpcMessageSizeLimiter extends ServerStreamTracer {
             server.shares.take(sender, bytes);
         }
         if (ended) {
-            giveBack();
+            releaseBytes();
         }
     }
 
@@ -203,7 +203,7 @@ final class GrpcMessageSizeLimiter extends ServerStreamTracer {
     }
 
     void resume() {
-        giveBack();
+        releaseBytes();
     }
 
     /// Resets the call, which frees all buffers of it. A client that reads gets the status of a closed call before
@@ -237,13 +237,13 @@ final class GrpcMessageSizeLimiter extends ServerStreamTracer {
     public void inboundMessageRead(int sequence, long wireBytes, long bytes) {
         messageBytes = 0;
         if (excess == null) {
-            giveBack();
+            releaseBytes();
         }
     }
 
     /// The handler has copied the message of the call.
     void taken() {
-        giveBack();
+        releaseBytes();
     }
 
     @Override
@@ -253,10 +253,10 @@ final class GrpcMessageSizeLimiter extends ServerStreamTracer {
 
     private void end() {
         ended = true;
-        giveBack();
+        releaseBytes();
     }
 
-    private void giveBack() {
+    private void releaseBytes() {
         server.arriving.remove(this);
         server.totalBytes.addAndGet(-heldBytes.getAndSet(0));
         TenantId sender = tenant;

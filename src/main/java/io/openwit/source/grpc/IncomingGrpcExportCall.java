@@ -115,7 +115,7 @@ final class IncomingGrpcExportCall {
 
     private void admit(Caller caller, QuotaCountedConnection connection) throws FramingException {
         tenant = caller.tenant();
-        Throttled overQuota = source.gateway.count(caller, () -> connection, SOURCE);
+        Throttled overQuota = source.gateway.enforceConnectionQuota(caller, () -> connection, SOURCE);
         if (overQuota != null) {
             answer(overQuota);
             return;
@@ -226,7 +226,7 @@ final class IncomingGrpcExportCall {
             finish(whole, null, e);
             return;
         }
-        pending.outcome().whenComplete((outcome, mistake) -> onLoop(whole, () -> finish(whole, outcome, mistake)));
+        pending.outcome().whenComplete((outcome, error) -> onLoop(whole, () -> finish(whole, outcome, error)));
     }
 
     /// Any thread may call this.

@@ -33,7 +33,7 @@ final class CharsetConverter {
     /// Replaces the content of `body`, within the limits of `bodies`. Blocks like [BodyReader#rewrite].
     static void toUtf8(Charset declared, RequestBody body, BodyReader bodies)
             throws IOException, BodyRejectedException {
-        Charset meant = meant(declared, body.array(), body.length());
+        Charset meant = effectiveCharset(declared, body.array(), body.length());
         if (meant.equals(UTF_8)) {
             return;
         }
@@ -56,7 +56,7 @@ final class CharsetConverter {
     }
 
     /// The charset of a body. UTF-8 leaves the body as it is, so the gateway can name the fault of one that is no text.
-    private static Charset meant(Charset declared, byte[] text, int length) throws CorruptBodyException {
+    private static Charset effectiveCharset(Charset declared, byte[] text, int length) throws CorruptBodyException {
         int start = length < 2 ? 0 : (text[0] & 0xFF) << 8 | (text[1] & 0xFF);
         boolean hasWideMark = start == 0xFEFF || start == 0xFFFE;
         if (length == 0

@@ -160,11 +160,11 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Acce
 
     private void end(Exchange ended) {
         ended.end();
-        goOn(ended);
+        advanceToNextRequest(ended);
     }
 
     /// Turns to the next request if this one has arrived completely and its answer has been written.
-    private void goOn(Exchange done) {
+    private void advanceToNextRequest(Exchange done) {
         if (exchange != done || !done.isWritten) {
             return;
         }
@@ -190,7 +190,7 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Acce
         } else {
             current.isLast = true;
             current.clientGone();
-            goOn(current);
+            advanceToNextRequest(current);
         }
         isClosing = true;
     }
@@ -334,7 +334,7 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Acce
             if (isSuccess) {
                 isWritten = true;
                 sent();
-                goOn(this);
+                advanceToNextRequest(this);
             } else {
                 writeFailed();
             }

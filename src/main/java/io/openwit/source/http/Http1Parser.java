@@ -98,10 +98,10 @@ final class Http1Parser extends HttpRequestDecoder {
         HttpRequest request = (HttpRequest) decoded.getFirst();
         endsAtHead = decoded.size() > 1;
         decoded.clear();
-        Throwable mistake = request.decoderResult().cause();
-        if (mistake != null) {
+        Throwable error = request.decoderResult().cause();
+        if (error != null) {
             ReferenceCountUtil.release(request);
-            throw mistake instanceof TooLongFrameException ? tooLong(in, start) : new NotHttpException(BAD_REQUEST);
+            throw error instanceof TooLongFrameException ? tooLong(in, start) : new NotHttpException(BAD_REQUEST);
         }
         if (in.readerIndex() - start > RequestHead.MAX_BYTES) {
             throw tooLong(in, start);

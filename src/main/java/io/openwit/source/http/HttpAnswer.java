@@ -69,8 +69,8 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
         return switch (outcome) {
             case Accepted accepted -> accepted(accepted, signal, json);
             case Rejected(Refusal refusal, String detail) -> {
-                Rejected told = new Rejected(refusal, refusal == Refusal.TOO_LARGE ? detail + USE_IMPORT : detail);
-                yield refusal(status(refusal), OtlpResponseEncoder.status(told), json);
+                Rejected forClient = new Rejected(refusal, refusal == Refusal.TOO_LARGE ? detail + USE_IMPORT : detail);
+                yield refusal(status(refusal), OtlpResponseEncoder.status(forClient), json);
             }
             case Throttled throttled ->
                 refusal(

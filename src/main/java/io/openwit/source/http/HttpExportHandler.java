@@ -89,7 +89,7 @@ final class HttpExportHandler {
                 rejections,
                 new RepeatedBodies(),
                 virtualThreads,
-                this::leave);
+                this::releaseRequest);
     }
 
     /// Admits no further requests. Those in flight go on.
@@ -203,7 +203,7 @@ final class HttpExportHandler {
     private @Nullable HttpAnswer takeShare(
             HttpExchange exchange, RequestHead head, Target target, Caller caller, boolean json)
             throws BodyRejectedException {
-        Throttled overQuota = gateway.count(caller, exchange.client()::counted, SOURCE);
+        Throttled overQuota = gateway.enforceConnectionQuota(caller, exchange.client()::counted, SOURCE);
         if (overQuota != null) {
             return HttpAnswer.of(overQuota, target.protocol.signal(), json).closing();
         }
@@ -257,7 +257,7 @@ final class HttpExportHandler {
     }
 
     /// Takes back what an admitted request holds.
-    private void leave(ExportRequest request) {
+    private void releaseRequest(ExportRequest request) {
         request.body().close();
         shares.give(request.caller().tenant(), 1);
         slots.release();

@@ -34,8 +34,8 @@ record HttpRejections(SourceRejectionCounter counts) {
         return refusal("too_large", HttpAnswer.TOO_LARGE, new RpcStatus(Code.RESOURCE_EXHAUSTED, what), json);
     }
 
-    HttpAnswer internal(Signal signal, Throwable mistake, boolean json) {
-        return HttpAnswer.refusal(SERVICE_UNAVAILABLE, counts.internal("signal=" + signal.label(), mistake), json);
+    HttpAnswer internal(Signal signal, Throwable error, boolean json) {
+        return HttpAnswer.refusal(SERVICE_UNAVAILABLE, counts.internal("signal=" + signal.label(), error), json);
     }
 
     HttpAnswer unavailable(String reason, String what, boolean json) {

@@ -164,14 +164,14 @@ final class IncomingHttpExportCall {
             return;
         }
         pending = submitted;
-        submitted.outcome().whenComplete((outcome, mistake) -> backToLoop(() -> {
+        submitted.outcome().whenComplete((outcome, error) -> backToLoop(() -> {
             if (canWait && outcome instanceof Throttled throttled) {
                 waitForRoom(throttled);
-            } else if (mistake == null && submitted.needsLostAnswer()) {
+            } else if (error == null && submitted.needsLostAnswer()) {
                 // A write to a connection that the client has closed succeeds, and would count as a delivery.
                 exchange.checkClient(() -> finish(answer(outcome)));
             } else {
-                finish(mistake == null ? answer(outcome) : refusal(mistake));
+                finish(error == null ? answer(outcome) : refusal(error));
             }
         }));
     }

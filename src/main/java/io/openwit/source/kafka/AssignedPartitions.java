@@ -183,7 +183,7 @@ final class AssignedPartitions {
     // --- status
 
     /// @param end empty if it is not known, which removes the lag
-    void showLag(PartitionReadState reader, OptionalLong end) {
+    void updateLagMetric(PartitionReadState reader, OptionalLong end) {
         String[] labels = {reader.partition().topic(), Integer.toString(reader.partition().number())};
         end.ifPresentOrElse(
                 its -> telemetry.metrics().kafkaLag.labelValues(labels).set(Math.max(0, its - reader.next())),

@@ -49,7 +49,7 @@ record CommittedPartitionProgress(long next, String behind) {
     }
 
     /// The same offset without the text, for brokers that refuse the text.
-    CommittedPartitionProgress alone() {
+    CommittedPartitionProgress offsetOnly() {
         return new CommittedPartitionProgress(next, "");
     }
 

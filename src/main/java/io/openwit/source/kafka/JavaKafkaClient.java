@@ -102,7 +102,7 @@ final class JavaKafkaClient implements KafkaClient {
     /// Opens a consumer, which joins the group with its first poll.
     private KafkaConsumer<ByteBuffer, ByteBuffer> open() throws KafkaFailure {
         KafkaConsumer<ByteBuffer, ByteBuffer> opened =
-                ask(() -> new KafkaConsumer<>(properties, new ByteBufferDeserializer(), new ByteBufferDeserializer()));
+                callClient(() -> new KafkaConsumer<>(properties, new ByteBufferDeserializer(), new ByteBufferDeserializer()));
         opened.subscribe(topics, new Rebalances());
         return opened;
     }
@@ -124,7 +124,7 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public List<String> topics(Duration limit) throws KafkaFailure {
-        return ask(() -> consumer.listTopics(limit)).keySet().stream().filter(topics.asMatchPredicate()).toList();
+        return callClient(() -> consumer.listTopics(limit)).keySet().stream().filter(topics.asMatchPredicate()).toList();
     }
 
     @Override
@@ -163,7 +163,7 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public int partitionCount(String topic) throws KafkaFailure {
-        return ask(() -> consumer.partitionsFor(topic, ANSWER_LIMIT)).size();
+        return callClient(() -> consumer.partitionsFor(topic, ANSWER_LIMIT)).size();
     }
 
     @Override
@@ -358,15 +358,15 @@ final class JavaKafkaClient implements KafkaClient {
     @Override
     public void pause(KafkaPartition partition) {
         polled.remove(partition);
-        consumer.pause(Set.of(theirs(partition)));
+        consumer.pause(Set.of(toKafka(partition)));
     }
 
     @Override
     public void resume(KafkaPartition partition, long offset) throws KafkaFailure {
         try {
             polled.remove(partition);
-            consumer.seek(theirs(partition), offset);
-            consumer.resume(Set.of(theirs(partition)));
+            consumer.seek(toKafka(partition), offset);
+            consumer.resume(Set.of(toKafka(partition)));
         } catch (IllegalStateException e) {
             throw new KafkaFailure(partition + " is not assigned to this node", e);
         }
@@ -376,7 +376,7 @@ final class JavaKafkaClient implements KafkaClient {
     public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         progress.forEach(
-                (partition, its) -> offsets.put(theirs(partition), new OffsetAndMetadata(its.next(), its.behind())));
+                (partition, its) -> offsets.put(toKafka(partition), new OffsetAndMetadata(its.next(), its.behind())));
         try {
             if (wait) {
                 consumer.commitSync(offsets, ANSWER_LIMIT);
@@ -405,7 +405,7 @@ final class JavaKafkaClient implements KafkaClient {
     public Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions)
             throws KafkaFailure {
         Map<KafkaPartition, CommittedPartitionProgress> committed = new HashMap<>();
-        ask(() -> consumer.committed(theirs(partitions), ANSWER_LIMIT)).forEach((partition, next) -> {
+        callClient(() -> consumer.committed(toKafka(partitions), ANSWER_LIMIT)).forEach((partition, next) -> {
             if (next != null) {
                 committed.put(own(partition), progress(next));
             }
@@ -415,10 +415,10 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> partitions) throws KafkaFailure {
-        Set<TopicPartition> theirs = theirs(partitions);
+        Set<TopicPartition> theirs = toKafka(partitions);
         Map<KafkaPartition, Range> ranges = new HashMap<>();
-        Map<TopicPartition, Long> firsts = ask(() -> consumer.beginningOffsets(theirs, ANSWER_LIMIT));
-        Map<TopicPartition, Long> ends = ask(() -> consumer.endOffsets(theirs, ANSWER_LIMIT));
+        Map<TopicPartition, Long> firsts = callClient(() -> consumer.beginningOffsets(theirs, ANSWER_LIMIT));
+        Map<TopicPartition, Long> ends = callClient(() -> consumer.endOffsets(theirs, ANSWER_LIMIT));
         for (TopicPartition partition : theirs) {
             ranges.put(own(partition), new Range(value(firsts, partition), value(ends, partition)));
         }
@@ -444,7 +444,7 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public OptionalLong end(KafkaPartition partition) {
-        TopicPartition its = theirs(partition);
+        TopicPartition its = toKafka(partition);
         try {
             OptionalLong lag = consumer.currentLag(its);
             return lag.isEmpty() ? lag : OptionalLong.of(consumer.position(its, Duration.ZERO) + lag.getAsLong());
@@ -481,11 +481,11 @@ final class JavaKafkaClient implements KafkaClient {
         return new KafkaPartition(partition.topic(), partition.partition());
     }
 
-    private static Set<TopicPartition> theirs(Collection<KafkaPartition> partitions) {
-        return partitions.stream().map(JavaKafkaClient::theirs).collect(Collectors.toSet());
+    private static Set<TopicPartition> toKafka(Collection<KafkaPartition> partitions) {
+        return partitions.stream().map(JavaKafkaClient::toKafka).collect(Collectors.toSet());
     }
 
-    static TopicPartition theirs(KafkaPartition partition) {
+    static TopicPartition toKafka(KafkaPartition partition) {
         return new TopicPartition(partition.topic(), partition.number());
     }
 
@@ -497,7 +497,7 @@ final class JavaKafkaClient implements KafkaClient {
         });
     }
 
-    private static <T> T ask(Supplier<T> query) throws KafkaFailure {
+    private static <T> T callClient(Supplier<T> query) throws KafkaFailure {
         try {
             return query.get();
         } catch (KafkaException e) {

@@ -120,9 +120,9 @@ final class KafkaAdminQueries implements AutoCloseable {
             return CompletableFuture.completedFuture(Map.of());
         }
         ListOffsetsResult answer = admin.listOffsets(
-                partitions.stream().collect(toMap(JavaKafkaClient::theirs, _ -> OffsetSpec.latest())),
+                partitions.stream().collect(toMap(JavaKafkaClient::toKafka, _ -> OffsetSpec.latest())),
                 new ListOffsetsOptions(IsolationLevel.READ_UNCOMMITTED).timeoutMs(OFFSETS_LIMIT_MILLIS));
-        return gather(partitions, each -> answer.partitionResult(JavaKafkaClient.theirs(each)),
+        return gather(partitions, each -> answer.partitionResult(JavaKafkaClient.toKafka(each)),
                 (end, _) -> end.map(its -> its.offset()));
     }
 
@@ -163,7 +163,7 @@ final class KafkaAdminQueries implements AutoCloseable {
                             .flatMap(its -> its.members().stream())
                             .flatMap(member -> member.assignment().topicPartitions().stream())
                             .collect(toSet());
-                    return partition -> !assigned.contains(JavaKafkaClient.theirs(partition));
+                    return partition -> !assigned.contains(JavaKafkaClient.toKafka(partition));
                 })
                 .exceptionally(_ -> _ -> false);
     }

@@ -142,10 +142,10 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         try {
             // Polls first, and even if everything else fails: the group removes a member that does not poll.
             pollAndSubmit(now);
-            rejectedRecords.keep();
+            rejectedRecords.step();
             damagedBatches.step();
             startOffsets.initPositions(partitions::begin);
-            commits.check(now);
+            commits.checkTimeout(now);
             if (commits.isDue(now)) {
                 commits.commit(partitions.all(), false);
                 partitions.clearReadableAlarms();
@@ -157,7 +157,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             needsReplacement = e.needsNewClient();
             return false;
         } finally {
-            showStatus(now);
+            publishStatus(now);
         }
         return true;
     }
@@ -227,7 +227,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         return partitions.all().stream().anyMatch(PartitionReadState::paused);
     }
 
-    private void showStatus(long now) {
+    private void publishStatus(long now) {
         if (now - nextStatusNanos >= 0) {
             nextStatusNanos = now + STATUS_NANOS;
             watch.check(now);
@@ -305,12 +305,12 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         // The next owner may have another WAL, so it must not read a record that this node is still storing.
         runs.awaitAnswers(gone.stream().map(partitions::find).filter(Objects::nonNull).toList(),
                 lost ? Duration.ZERO : END_LIMIT);
-        rejectedRecords.keepAll(DEAD_LETTERS_LIMIT);
+        rejectedRecords.flush(DEAD_LETTERS_LIMIT);
         gone.forEach(startOffsets::remove);
         recreatedTopics.forget(gone);
         watch.revoked(gone);
         List<PartitionReadState> readers = gone.stream().map(partitions::remove).filter(Objects::nonNull).toList();
-        readers.forEach(startOffsets::left);
+        readers.forEach(startOffsets::onRemoved);
         LOG.log(Level.INFO, "partitions revoked: {0}", gone);
         if (lost) {
             LOG.log(Level.WARNING, "partitions lost, so their uncommitted records are read again: {0}", gone);
@@ -333,13 +333,13 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     public void onCommit(KafkaPartition partition, CommittedPartitionProgress progress) {
         PartitionReadState reader = partitions.find(partition);
         if (reader != null) {
-            commits.confirmed(reader, progress);
+            commits.onConfirmed(reader, progress);
         }
     }
 
     @Override
     public void onCommitFailed(KafkaFailure why) {
-        commits.failed(why);
+        commits.onFailure(why);
     }
 
     @Override
@@ -363,7 +363,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         PartitionReadState reader = partitions.findReading(partition);
         if (reader != null) {
             partitions.remove(partition);
-            startOffsets.left(reader);
+            startOffsets.onRemoved(reader);
             startOffsets.add(partition, reader.progress());
         }
     }
@@ -381,7 +381,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         partitions.pauseAll(END_LIMIT, "the node is stopping");
         try {
             runs.awaitAnswers(partitions.all(), END_LIMIT);
-            rejectedRecords.keepAll(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
+            rejectedRecords.flush(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
             throwIfBroken();
             commitLast(end);
         } catch (KafkaFailure e) {

@@ -63,7 +63,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
         try {
             next = (long) POLL.invokeExact(client.address(), limitMillis);
         } catch (Throwable e) {
-            throw CFunction.mistake(e);
+            throw CFunction.asUnchecked(e);
         }
         // The message before keeps its topic alive, so an equal pointer is the same topic.
         long topicBefore = message == 0 ? 0 : word(Librdkafka.MESSAGE_TOPIC);
@@ -94,7 +94,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
                 message = 0;
             }
         } catch (Throwable e) {
-            throw CFunction.mistake(e);
+            throw CFunction.asUnchecked(e);
         }
     }
 
@@ -123,7 +123,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
         try {
             return (long) TIMESTAMP.invokeExact(message, 0L);
         } catch (Throwable e) {
-            throw CFunction.mistake(e);
+            throw CFunction.asUnchecked(e);
         }
     }
 
@@ -154,7 +154,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
             boolean hasAny = (int) HEADERS.invokeExact(message, results) == Librdkafka.NO_ERROR;
             return hasAny ? copy(MEMORY.get(POINTER, results)) : List.of();
         } catch (Throwable e) {
-            throw CFunction.mistake(e);
+            throw CFunction.asUnchecked(e);
         }
     }
 

@@ -35,7 +35,7 @@ final class OffsetCommitter {
 
     /// Set when the brokers refuse texts as long as those of [CommittedPartitionProgress]. Later commits have only the
     /// offsets.
-    private boolean brief;
+    private boolean isOffsetOnly;
 
     /// Why the last failed commit failed.
     private String failure = "the broker does not answer";
@@ -68,27 +68,27 @@ final class OffsetCommitter {
     /// @param wait whether to return only when the broker has confirmed it
     /// @throws Invariant.Broken a partition's progress fails [PartitionReadState#checkCommit], and is not sent
     void commit(Collection<PartitionReadState> readers, boolean wait) throws KafkaFailure {
-        Map<PartitionReadState, CommittedPartitionProgress> together = new HashMap<>();
+        Map<PartitionReadState, CommittedPartitionProgress> chunk = new HashMap<>();
         int chars = 0;
         for (PartitionReadState reader : readers) {
-            CommittedPartitionProgress progress = brief ? reader.progress().alone() : reader.progress();
+            CommittedPartitionProgress progress = isOffsetOnly ? reader.progress().offsetOnly() : reader.progress();
             if (progress.equals(reader.committed())) {
                 continue;
             }
             reader.checkCommit(progress);
-            int its = PARTITION_CHARS + progress.behind().length();
-            if (chars + its > MAX_CHARS) {
-                send(together, wait);
-                together.clear();
+            int partitionChars = PARTITION_CHARS + progress.behind().length();
+            if (chars + partitionChars > MAX_CHARS) {
+                send(chunk, wait);
+                chunk.clear();
                 chars = 0;
             }
-            together.put(reader, progress);
-            chars += its;
+            chunk.put(reader, progress);
+            chars += partitionChars;
         }
-        if (!together.isEmpty()) {
-            send(together, wait);
+        if (!chunk.isEmpty()) {
+            send(chunk, wait);
         } else if (!wait) {
-            answered(); // the partitions of the awaited commit have been revoked
+            clearAwaited(); // the partitions of the awaited commit have been revoked
         }
     }
 
@@ -97,45 +97,45 @@ final class OffsetCommitter {
             awaited = true;
             sentNanos = clocks.monotonicNanos();
         }
-        Map<KafkaPartition, CommittedPartitionProgress> news = new HashMap<>();
-        readers.forEach((reader, progress) -> news.put(reader.partition(), progress));
+        Map<KafkaPartition, CommittedPartitionProgress> offsets = new HashMap<>();
+        readers.forEach((reader, progress) -> offsets.put(reader.partition(), progress));
         try {
-            client.commit(news, wait);
+            client.commit(offsets, wait);
         } catch (KafkaFailure e) {
-            if (brief || !e.isTooLong()) {
+            if (isOffsetOnly || !e.isTooLong()) {
                 throw e;
             }
-            brief = true;
-            readers.replaceAll((_, progress) -> progress.alone());
+            isOffsetOnly = true;
+            readers.replaceAll((_, progress) -> progress.offsetOnly());
             send(readers, wait);
             return;
         }
         if (wait) {
-            readers.forEach(this::confirmed);
+            readers.forEach(this::onConfirmed);
         }
     }
 
     /// Notes that the broker has confirmed the progress of a partition.
-    void confirmed(PartitionReadState reader, CommittedPartitionProgress progress) {
+    void onConfirmed(PartitionReadState reader, CommittedPartitionProgress progress) {
         reader.committed(progress);
         if (awaited) {
             telemetry.metrics().kafkaCommitSeconds.observe((clocks.monotonicNanos() - sentNanos) / 1e9);
-            answered();
+            clearAwaited();
         }
     }
 
-    private void answered() {
+    private void clearAwaited() {
         awaited = false;
         telemetry.alarms().clear(Alarm.KAFKA_COMMITS_FAIL);
     }
 
-    void failed(KafkaFailure why) {
+    void onFailure(KafkaFailure why) {
         failure = String.valueOf(why.getMessage());
-        brief |= why.isTooLong();
+        isOffsetOnly |= why.isTooLong();
     }
 
     /// Raises the alarm when nothing has been confirmed for too long.
-    void check(long now) {
+    void checkTimeout(long now) {
         if (awaited && now - sentNanos >= CONFIRM_LIMIT_NANOS) {
             telemetry.alarms().raise(Alarm.KAFKA_COMMITS_FAIL,
                     "Kafka has confirmed no offset for a minute or longer: " + failure

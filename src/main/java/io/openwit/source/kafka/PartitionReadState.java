@@ -152,7 +152,7 @@ final class PartitionReadState {
     void reached(long offset) {
         hasFetched = true;
         if (offset > position) {
-            pass(offset);
+            skipTo(offset);
         }
     }
 
@@ -164,8 +164,8 @@ final class PartitionReadState {
     }
 
     /// Continues at `to`, because no record before it can be read again.
-    private void pass(long to) {
-        offsets.pass(position, to);
+    private void skipTo(long to) {
+        offsets.skipRange(position, to);
         errors.keySet().removeIf(each -> each >= position && each < to);
         position = to;
     }
@@ -233,7 +233,7 @@ final class PartitionReadState {
         damaged = null;
         damages = 0;
         position = offsets.next();
-        pass(batch.end());
+        skipTo(batch.end());
     }
 
     /// Notes that our own code has failed on a record, or on another record in the same batch.
@@ -320,7 +320,7 @@ final class PartitionReadState {
         return offsets.next();
     }
 
-    void sawEnd(long seen) {
+    void setEndOffset(long seen) {
         end = seen;
     }
 

@@ -75,7 +75,7 @@ final class RecreatedTopicWatch {
     /// @throws KafkaFailure the new offset cannot be committed; it is committed when the partition is read again
     void check(long now) throws KafkaFailure {
         if (answer == null && now - nextNanos >= 0) {
-            ask(now);
+            requestTopicIds(now);
         } else if (answer != null && answer.isDone()) {
             Map<String, TopicId> theirs = answer.join();
             answer = null;
@@ -89,7 +89,7 @@ final class RecreatedTopicWatch {
         return all;
     }
 
-    private void ask(long now) {
+    private void requestTopicIds(long now) {
         Set<String> topics = assigned().stream().map(KafkaPartition::topic).collect(Collectors.toSet());
         if (topics.isEmpty()) {
             return;
@@ -167,13 +167,13 @@ final class RecreatedTopicWatch {
     /// committed. Null if the brokers contradict that id for the first time, because a broker may lag behind.
     private @Nullable Known lastKnown(KafkaPartition partition, @Nullable PartitionReadState reader, TopicId id) {
         Known its = ids.get(partition);
-        TopicId said = reader == null ? null : reader.topic();
-        if (said == null || its != null && (said.equals(its.now) || said.equals(its.before))) {
+        TopicId committedId = reader == null ? null : reader.topic();
+        if (committedId == null || its != null && (committedId.equals(its.now) || committedId.equals(its.before))) {
             return its == null ? new Known(id, null) : its;
         }
-        if (id.equals(said)) {
-            return new Known(said, doubtful.get(partition));
+        if (id.equals(committedId)) {
+            return new Known(committedId, doubtful.get(partition));
         }
-        return id.equals(doubtful.put(partition, id)) ? new Known(said, null) : null;
+        return id.equals(doubtful.put(partition, id)) ? new Known(committedId, null) : null;
     }
 }

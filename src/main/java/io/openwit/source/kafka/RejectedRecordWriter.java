@@ -105,10 +105,10 @@ final class RejectedRecordWriter {
         return write != null;
     }
 
-    /// Calls [#keep] until all records are settled, or the time is up.
-    void keepAll(Duration limit) {
+    /// Calls [#step] until all records are settled, or the time is up.
+    void flush(Duration limit) {
         long end = clocks.monotonicNanos() + limit.toNanos();
-        keep();
+        step();
         for (Write open = write; open != null; open = write) {
             try {
                 open.kept.get(end - clocks.monotonicNanos(), TimeUnit.NANOSECONDS);
@@ -118,15 +118,15 @@ final class RejectedRecordWriter {
                 Thread.currentThread().interrupt();
                 return;
             } catch (ExecutionException e) {
-                // [#keep] reports the failure.
+                // [#step] reports the failure.
             }
-            keep();
+            step();
         }
     }
 
     /// Settles the records whose dead letters are forced, and starts the next write. If there is no room for a dead
     /// letter, its partition pauses.
-    void keep() {
+    void step() {
         Write done = write;
         if (done != null && done.kept.isDone()) {
             write = null;

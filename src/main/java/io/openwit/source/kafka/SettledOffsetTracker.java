@@ -119,7 +119,7 @@ final class SettledOffsetTracker {
 
     /// Skips the offsets between `from` and `to`, because they have no records. A record there that had to be read
     /// again counts as settled.
-    void pass(long from, long to) {
+    void skipRange(long from, long to) {
         for (int i = toReadAgain.nextSetBit(index(from)); i >= 0 && i < index(to); i = toReadAgain.nextSetBit(i + 1)) {
             mark(i, State.SETTLED);
         }

@@ -137,7 +137,7 @@ final class StalledPartitionWatch {
             }
             if (reader != null) {
                 gather(reader, evidence, now);
-                partitions.showLag(reader, end(partition));
+                partitions.updateLagMetric(reader, end(partition));
             }
             if (now - evidence.readNanos >= LIMIT_NANOS && !hasOtherAlarm(partition)) {
                 stalled.computeIfAbsent(cause(partition, reader), _ -> new ArrayList<>()).add(partition);
@@ -195,7 +195,7 @@ final class StalledPartitionWatch {
         }
         evidence.reader = reader;
         OptionalLong fetched = client.end(partition);
-        fetched.ifPresent(reader::sawEnd);
+        fetched.ifPresent(reader::setEndOffset);
         boolean hasFetchedEnd = reader.takeFetched() && fetched.isPresent();
         if (hasFetchedEnd) {
             evidence.fetchedEnd = fetched.getAsLong();

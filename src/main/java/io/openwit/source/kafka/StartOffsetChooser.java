@@ -102,7 +102,7 @@ final class StartOffsetChooser {
     }
 
     /// Remembers what was not read of a partition that the node reads no more.
-    void left(PartitionReadState reader) {
+    void onRemoved(PartitionReadState reader) {
         skipped.remove(reader.partition());
         if (reader.committed() != null) {
             reader.unread().ifPresent(range -> unread.put(reader.partition(), range));

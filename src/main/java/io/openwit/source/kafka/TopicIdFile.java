@@ -42,7 +42,7 @@ public final class TopicIdFile {
         try {
             ChecksummedTextFormat.read(disk, file, KIND, TopicIdFile::parse).ifPresent(ids::putAll);
         } catch (IOException e) {
-            complain(e);
+            warnOnce(e);
         }
         unconfirmed.addAll(ids.keySet());
     }
@@ -81,11 +81,11 @@ public final class TopicIdFile {
             disk.replace(file, ChecksummedTextFormat.encode(KIND, lines));
             isSaved = true;
         } catch (IOException e) {
-            complain(e);
+            warnOnce(e);
         }
     }
 
-    private void complain(IOException e) {
+    private void warnOnce(IOException e) {
         if (!hasComplained) {
             hasComplained = true;
             LOG.warning("a topic that is recreated while the node is down may raise no alarm: " + FailureText.of(e));

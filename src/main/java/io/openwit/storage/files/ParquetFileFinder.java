@@ -309,7 +309,7 @@ public final class ParquetFileFinder {
     }
 
     /// Clears the alarm of an unreadable file if it can be read again, or is gone.
-    public void look() {
+    public void recheckUnreadable() {
         Path path = unreadable.get();
         try {
             if (path != null && layout.disk().exists(path)) {

@@ -125,7 +125,7 @@ public final class RetentionDecider {
         return isBefore(day, deletedBefore) && day.isBefore(dropped.firstKeptOfAny());
     }
 
-    /// How often [#TRUST_NANOS] have passed without a jump of the clock, until the last [#look]. The clock is trusted
+    /// How often [#TRUST_NANOS] have passed without a jump of the clock, until the last [#refresh]. The clock is trusted
     /// from 1 on.
     public long steadyPeriods() {
         return (monotonicNanos - steadySinceNanos) / TRUST_NANOS;
@@ -134,7 +134,7 @@ public final class RetentionDecider {
     /// Reads the clocks, and drops the days that have expired.
     ///
     /// @throws IOException the change cannot be saved, and has no effect
-    public void look() throws IOException {
+    public void refresh() throws IOException {
         long wall = clocks.wallNanos();
         long monotonic = clocks.monotonicNanos();
         if (Math.abs((wall - wallNanos) - (monotonic - monotonicNanos)) > MAX_JUMP_NANOS) {

@@ -37,7 +37,7 @@ final class StagingFileRecovery {
 
     private void run() throws IOException {
         store.catalogue.noteNumber(store.quarantine.highestNumber());
-        store.quarantine.look();
+        store.quarantine.refresh();
         List<Path> staged = new ArrayList<>();
         for (String name : layout.expectedNames(layout.staging())) {
             Path file = layout.staging().resolve(name);

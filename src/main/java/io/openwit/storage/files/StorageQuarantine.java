@@ -103,7 +103,7 @@ public final class StorageQuarantine {
     }
 
     /// Finds out which batches are here. The alarm stands as long as there are any.
-    public synchronized void look() throws IOException {
+    public synchronized void refresh() throws IOException {
         List<String> names = layout.names(layout.quarantine());
         SortedSet<String> present =
                 new TreeSet<>(names.stream().filter(name -> name.endsWith(BATCH_SUFFIX)).toList());
@@ -144,7 +144,7 @@ public final class StorageQuarantine {
 
     /// Deletes the batches and the damaged Parquet files of a tenant. They are off the disk when this returns.
     synchronized void erase(TenantId tenant) throws IOException {
-        look();
+        refresh();
         Pattern parquet = Pattern.compile(tenant + "\\.[a-z]+\\..+\\.parquet\\.damaged(\\.[0-9]+)?");
         for (String name : layout.names(layout.quarantine())) {
             Optional<TenantId> owner = batches.getOrDefault(name, Optional.empty()).map(DayPartition::tenant);
@@ -156,7 +156,7 @@ public final class StorageQuarantine {
             // The rows go before their notes, which tell whose they are.
             disk.syncDirectory(layout.quarantine());
         }
-        look();
+        refresh();
     }
 
     /// The files that may have rows of any tenant: damaged staging files, and batches without their note.

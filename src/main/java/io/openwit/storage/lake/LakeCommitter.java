@@ -93,7 +93,7 @@ public final class LakeCommitter implements Stepper {
         boolean isHeld = lake.ledger().lease(candidate, LEASE);
         leaseEndNanos = isHeld ? now + LEASE.toNanos() : now;
         if (isHeld) {
-            installationCheck.look();
+            installationCheck.check();
         } else {
             handOver();
         }

@@ -47,7 +47,7 @@ public final class OtherInstallationCheck {
     }
 
     /// Reads the object, and repairs it. Call this at each renewal of the lease.
-    void look() throws IOException {
+    void check() throws IOException {
         String found = read(lake);
         boolean isOwn = found.startsWith(holder + " ");
         quietLooks = isOwn ? Math.min(quietLooks + 1, QUIET_LOOKS) : 0;

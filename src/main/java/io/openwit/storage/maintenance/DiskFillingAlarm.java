@@ -60,7 +60,7 @@ final class DiskFillingAlarm {
     }
 
     /// @param growth is asked once an hour; see [TenantDiskUsage#takeGrowth]
-    void look(Reading reading, Supplier<Map<TenantId, Long>> growth, long now) {
+    void update(Reading reading, Supplier<Map<TenantId, Long>> growth, long now) {
         long stored = reading.storedBytes();
         noteHistory(stored, growth, now);
         long free = Math.max(0, reading.freeBytes - config.reserveBytes());

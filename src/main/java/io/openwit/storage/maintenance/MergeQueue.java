@@ -42,7 +42,7 @@ final class MergeQueue {
     }
 
     /// Makes the partitions due whose time has come.
-    void look(long now) {
+    void markDue(long now) {
         waiting.forEach((partition, nanos) -> {
             if (now - nanos >= 0) {
                 due.add(partition);

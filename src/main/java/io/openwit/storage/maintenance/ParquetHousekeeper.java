@@ -102,7 +102,7 @@ public final class ParquetHousekeeper implements Stepper {
         boolean hasWorked = deleteUnread();
         if (looks.isDue()) {
             looks.step();
-            look(now);
+            runChecks(now);
             sizeWatch.watch(now);
         }
         hasWorked |= retain();
@@ -134,16 +134,16 @@ public final class ParquetHousekeeper implements Stepper {
     }
 
     private void dropDays() throws IOException {
-        store.retention.look();
+        store.retention.refresh();
         isLimitDue = true;
     }
 
-    private void look(long now) {
+    private void runChecks(long now) {
         visibility.takeChanged().forEach(merges::changed);
-        merges.look(now);
-        store.parquet.look();
+        merges.markDue(now);
+        store.parquet.recheckUnreadable();
         try {
-            store.quarantine.look();
+            store.quarantine.refresh();
             store.closeSettledGaps(partition -> true);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "cannot check whether missing rows are back: {0}", FailureText.of(e));

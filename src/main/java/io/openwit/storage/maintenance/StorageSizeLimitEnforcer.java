@@ -56,7 +56,7 @@ final class StorageSizeLimitEnforcer {
 
     /// @param held current numbers, without the files of dropped days
     /// @throws IOException the files cannot be listed, or the cuts cannot be saved
-    void look(Map<TenantId, TenantDiskUsage.Held> held) throws IOException {
+    void enforce(Map<TenantId, TenantDiskUsage.Held> held) throws IOException {
         SizeLimitPlan plan = new SizeLimitPlan(store, held, store.retention.dropped().today());
         Map<TenantId, Long> atStart = bytesAtStart != null ? bytesAtStart : plan.bytesLeft();
         bytesAtStart = atStart;

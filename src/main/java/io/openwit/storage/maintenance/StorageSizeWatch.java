@@ -49,7 +49,7 @@ final class StorageSizeWatch {
         publish();
         DiskFillingAlarm.Reading reading =
                 new DiskFillingAlarm.Reading(usage.bytesOfTenants(), staging, free, limits.isStuck());
-        alarm.look(reading, usage::takeGrowth, now);
+        alarm.update(reading, usage::takeGrowth, now);
     }
 
     /// Applies the size limits. The numbers in [TenantDiskUsage] must be current, or too much would be dropped.
@@ -59,7 +59,7 @@ final class StorageSizeWatch {
             announceExpiry();
         }
         if (store.config.retention().limitsSize()) {
-            limits.look(usage.ofTenants());
+            limits.enforce(usage.ofTenants());
         }
     }
 

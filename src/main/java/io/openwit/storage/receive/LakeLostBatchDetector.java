@@ -41,7 +41,7 @@ final class LakeLostBatchDetector {
         this.alarms = alarms;
     }
 
-    /// Does not wait. The parameters are those of [LostBatchDetector#look].
+    /// Does not wait. The parameters are those of [LostBatchDetector#check].
     void note(BatchId settled, Optional<BatchId> origin) {
         if (!batchIndex.isStaged(settled) && unchecked.size() < MAX_REMEMBERED) {
             unchecked.putIfAbsent(Run.of(settled), Stream.concat(Stream.of(settled), origin.stream()).toList());

@@ -51,7 +51,7 @@ final class LostBatchDetector {
     /// Checks that a batch is stored, which a sender names as acknowledged.
     ///
     /// @param origin the origin of the batch, under which storage knows it if the rows came from another ingest node
-    void look(BatchId settled, Optional<BatchId> origin) {
+    void check(BatchId settled, Optional<BatchId> origin) {
         if (!batchIndex.remembersAll() || settled.equals(said.put(Run.of(settled), settled))) {
             return;
         }

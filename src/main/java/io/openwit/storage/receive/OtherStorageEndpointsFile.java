@@ -64,7 +64,7 @@ public final class OtherStorageEndpointsFile {
     /// Replaces what the sender has said before.
     ///
     /// @param others the sender's other endpoints; empty if it sends only to this storage
-    synchronized void hear(NodeId sender, List<String> others) {
+    synchronized void update(NodeId sender, List<String> others) {
         long now = clocks.wallNanos();
         Notice last = notices.get(sender);
         if (last == null ? others.isEmpty() : last.others.equals(others) && last.isWithin(RENEW_AFTER, now)) {

@@ -216,7 +216,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     }
 
     /// Call this before the first batch is offered.
-    public void obey(ErasedTenants erasures) {
+    public void setErasures(ErasedTenants erasures) {
         erased = erasures;
     }
 
@@ -344,7 +344,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         }
         metadata.settled().ifPresent(settled -> lostInLake.ifPresentOrElse(
                 lake -> lake.note(settled, metadata.settledOrigin()),
-                () -> lost.look(settled, metadata.settledOrigin())));
+                () -> lost.check(settled, metadata.settledOrigin())));
         try {
             return new Stored(copyOf(arrival, inGroup));
         } catch (IOException e) {

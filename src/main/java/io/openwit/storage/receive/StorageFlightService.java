@@ -128,7 +128,7 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
                 case StagingWriter.Highest(long epoch) -> {
                     // A node that only asks, or that has been replaced, does not speak for the present endpoints.
                     if (told.epoch() > 0 && told.epoch() == epoch) {
-                        shared.hear(told.sender(), otherEndpoints);
+                        shared.update(told.sender(), otherEndpoints);
                     }
                     reply(call, Long.toString(epoch).getBytes(StandardCharsets.US_ASCII));
                 }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// again with [#withdraw] if their batch does not get into the WAL.
 ///
 /// A row that another node or the [KafkaRecordWindow] has recognised is a duplicate too. Its part enters the window of
-/// parts, but the row does not enter the window of rows: [#learn] cannot tell it from other duplicates, and must fill
+/// parts, but the row does not enter the window of rows: [#restore] cannot tell it from other duplicates, and must fill
 /// the windows alike.
 final class Deduplicator implements AutoCloseable {
     private static final String ROWS = "rows";
@@ -79,7 +79,7 @@ final class Deduplicator implements AutoCloseable {
                     metrics.dedupEvictedEarly.labelValues(window));
         }
 
-        void show(DedupWindow window) {
+        void update(DedupWindow window) {
             entries.set(window.entries());
             seconds.set(window.oldestNanos() / 1e9);
         }
@@ -96,7 +96,7 @@ final class Deduplicator implements AutoCloseable {
     }
 
     /// Fills the windows from the WAL. This uses the stored verdicts and checks no row again.
-    void learn(Wal wal) throws IOException {
+    void restore(Wal wal) throws IOException {
         if (!config.dedupsAny()) {
             return;
         }
@@ -109,7 +109,7 @@ final class Deduplicator implements AutoCloseable {
         replay.replay(config.wal().headsAge().toNanos(), enough, new WalStartupReplay.Listener() {
             @Override
             public void frame(Frame frame) {
-                learn(frame, frame.position().bytes() >= rowsFrom);
+                restore(frame, frame.position().bytes() >= rowsFrom);
             }
 
             @Override
@@ -124,7 +124,7 @@ final class Deduplicator implements AutoCloseable {
         reportedParts = parts.evictedEarly();
     }
 
-    private void learn(Frame frame, boolean withRows) {
+    private void restore(Frame frame, boolean withRows) {
         BatchHeader header = frame.header();
         if (!config.dedups(header.tenant())) {
             return;
@@ -140,12 +140,12 @@ final class Deduplicator implements AutoCloseable {
         }
         if (withRows) {
             for (int run = 0; run < header.rows(); run += RUN) {
-                learnRows(frame, run, Math.min(run + RUN, header.rows()));
+                restoreRows(frame, run, Math.min(run + RUN, header.rows()));
             }
         }
     }
 
-    private void learnRows(Frame frame, int from, int to) {
+    private void restoreRows(Frame frame, int from, int to) {
         BatchHeader header = frame.header();
         touchRows(header, from, to);
         for (int row = from; row < to; row++) {
@@ -332,8 +332,8 @@ final class Deduplicator implements AutoCloseable {
 
     /// Updates the metrics of the windows and the alarm `dedup-window-full`.
     void report() {
-        rowsGauges.show(rows);
-        partsGauges.show(parts);
+        rowsGauges.update(rows);
+        partsGauges.update(parts);
         long rowsEarly = rows.evictedEarly() - reportedRows;
         long partsEarly = parts.evictedEarly() - reportedParts;
         reportedRows += rowsEarly;

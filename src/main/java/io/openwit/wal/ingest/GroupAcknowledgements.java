@@ -25,7 +25,7 @@ final class GroupAcknowledgements {
     }
 
     /// Goes from the last batch to the first, because each batch wakes the threads of two later ones.
-    void give(Telemetry telemetry, long now) {
+    void send(Telemetry telemetry, long now) {
         for (int i = batches.size() - 1; i >= 0; i--) {
             PendingWalAppend pending = batches.get(i);
             telemetry.record(Stage.APPEND, now - pending.offeredNanos());
@@ -42,13 +42,13 @@ final class GroupAcknowledgements {
     /// Gives the answers when the copy of the WAL has the group.
     ///
     /// @param end the position behind its last frame
-    void giveAfterCopy(WalCopyBarrier copy, long end, Telemetry telemetry, Clocks clocks) {
+    void sendAfterCopy(WalCopyBarrier copy, long end, Telemetry telemetry, Clocks clocks) {
         Telemetry.Timing timing = telemetry.begin(Stage.COPY);
         copy.hold(end, batches.size(), whyNot -> {
             trace(timing, telemetry, whyNot);
             timing.close();
             if (whyNot == null) {
-                give(telemetry, clocks.monotonicNanos());
+                send(telemetry, clocks.monotonicNanos());
             } else {
                 batches.forEach(pending -> pending.answer(new Outcome.Unavailable(whyNot)));
             }

@@ -103,7 +103,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         Deduplicator deduplicator = new Deduplicator(config, wal, telemetry);
         try {
             FingerprintKey key = FingerprintKeyFile.load(disk, config.walDirectory(), random, telemetry.alarms());
-            deduplicator.learn(wal);
+            deduplicator.restore(wal);
             deduplicator.report();
             return new IngestNode(config, wal, deduplicator, key, clocks, telemetry, onPoison);
         } catch (IOException | RuntimeException e) {
@@ -150,7 +150,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     ///
     /// @return must be told how far the copy has come
     public WalCopyBarrier awaitCopy() {
-        writeLoop.await(copy);
+        writeLoop.setCopyBarrier(copy);
         isCopied = true;
         return copy;
     }
@@ -293,7 +293,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     @Override
     public Future<Optional<RowMask>> recognise(BatchHeader header) {
         if (config.wal().syncOnWrite() || header.rows() == 0) {
-            return writeLoop.ask(header);
+            return writeLoop.submitLookup(header);
         }
         // Kafka's records would wait for an answer to their claim.
         return header.isExclusive() ? CompletableFuture.completedFuture(Optional.of(RowMask.NONE)) : NO_ANSWER;
@@ -370,7 +370,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
                     throttles.writerIsSlow();
                 }
                 copy.expire();
-                throttles.look();
+                throttles.update();
                 return false;
             }
 

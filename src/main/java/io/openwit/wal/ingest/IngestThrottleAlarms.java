@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// Raises the alarms that say why the ingest node throttles batches: the WAL has no room, or its writer is too slow
 /// or stands still.
 ///
-/// Any thread may report a throttled batch. The thread `wal-watch` calls [#look].
+/// Any thread may report a throttled batch. The thread `wal-watch` calls [#update].
 final class IngestThrottleAlarms {
     /// A throttled batch is expected again for this long, which is twice the longest delay that its client is told.
     private static final long RETRY_NANOS = 60_000_000_000L;
@@ -74,13 +74,13 @@ final class IngestThrottleAlarms {
         progress.incrementAndGet();
     }
 
-    void look() {
+    void update() {
         checkStall();
         String why = whyFull();
-        full.look(why == null
+        full.update(why == null
                 ? null
                 : why + wal.room().holders().map(names -> "; the WAL waits for " + names).orElse(""));
-        slow.look(wasSlow.getAndSet(false) ? "the disk of the WAL takes batches more slowly than they arrive" : null);
+        slow.update(wasSlow.getAndSet(false) ? "the disk of the WAL takes batches more slowly than they arrive" : null);
     }
 
     private void checkStall() {

@@ -46,7 +46,7 @@ public final class WalOpener {
             Disk walDisk = new BadSectorTolerantDisk(disk, config.walDirectory(), wiring.clocks());
             Wal wal = retry(wiring.clocks(), () -> Wal.open(
                     config.wal(), walDisk, wiring.clocks(), wiring.random(), wiring.telemetry(), () -> epochFloor));
-            wal.obey(erased);
+            wal.setErasures(erased);
             try {
                 return retry(wiring.clocks(), () -> IngestNode.over(
                         wal, config, walDisk, wiring.clocks(), wiring.random(), wiring.telemetry(), onPoison));
@@ -68,7 +68,7 @@ public final class WalOpener {
     public static <T> T retry(Clocks clocks, Opening<T> opening) throws IOException, InterruptedException {
         long began = clocks.monotonicNanos();
         String unreadable = "";
-        String said = "";
+        String reported = "";
         while (true) {
             String why;
             try {
@@ -84,9 +84,9 @@ public final class WalOpener {
                 }
                 why = "the node waits for its disk: " + e.getMessage();
             }
-            if (!why.equals(said)) {
+            if (!why.equals(reported)) {
                 LOG.warning(why);
-                said = why;
+                reported = why;
             }
             TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
         }

@@ -87,7 +87,7 @@ final class WriteLoop implements Stepper {
     }
 
     /// Makes all answers wait for the copy. Call this before the first step.
-    void await(WalCopyBarrier newCopy) {
+    void setCopyBarrier(WalCopyBarrier newCopy) {
         copy = newCopy;
     }
 
@@ -97,7 +97,7 @@ final class WriteLoop implements Stepper {
     }
 
     /// Passes the duplicate lookup of a gateway to the writer. Thread-safe.
-    Future<Optional<RowMask>> ask(BatchHeader header) {
+    Future<Optional<RowMask>> submitLookup(BatchHeader header) {
         Future<Optional<RowMask>> answer = lookups.add(header);
         wakeup.wake();
         return answer;
@@ -125,7 +125,7 @@ final class WriteLoop implements Stepper {
         }
         throttles.writerProgresses();
         try {
-            wal.room().lookAtVolume();
+            wal.room().refreshFreeBytes();
             if (!lookups.isEmpty()) {
                 lookups.answer(this::answer);
             }
@@ -199,7 +199,7 @@ final class WriteLoop implements Stepper {
         }
         long began = clocks.monotonicNanos();
         if (wal.clock().suspect()) {
-            group.batches().forEach(pending -> wal.clock().witness(pending.batch().header().maxTime()));
+            group.batches().forEach(pending -> wal.clock().observeRowTime(pending.batch().header().maxTime()));
         }
         WalClock.Stamp stamp = wal.stamp();
         Deduplicator.Mark before = deduplicator.mark();
@@ -270,9 +270,9 @@ final class WriteLoop implements Stepper {
         }
         GroupAcknowledgements acknowledgements = new GroupAcknowledgements(group, wal.lastId());
         if (copy == null) {
-            acknowledgements.give(telemetry, now);
+            acknowledgements.send(telemetry, now);
         } else {
-            acknowledgements.giveAfterCopy(copy, writtenEnd, telemetry, clocks);
+            acknowledgements.sendAfterCopy(copy, writtenEnd, telemetry, clocks);
         }
     }
 
@@ -317,8 +317,8 @@ final class WriteLoop implements Stepper {
                 cause instanceof IOException ? null : cause);
         telemetry.alarms().raise(Alarm.WAL_POISONED, "the WAL could not be written: " + FailureText.of(cause));
         failAll();
-        if (cause instanceof Invariant.Broken mistake) {
-            throw mistake; // ends the process too, but does not blame the disk
+        if (cause instanceof Invariant.Broken error) {
+            throw error; // ends the process too, but does not blame the disk
         }
         onPoison.run();
     }

@@ -87,7 +87,7 @@ final class WriteQueue {
     ///
     /// @param erased batches of a tenant that is paused are throttled instead
     synchronized void take(CommitGroup group, ErasedTenants erased) {
-        sortArrived();
+        enqueueArrived();
         for (PendingWalAppend batch = waiting.peek();
                 batch != null && group.hasRoomFor(batch);
                 batch = waiting.peek()) {
@@ -106,13 +106,13 @@ final class WriteQueue {
 
     /// Whether a waiting batch may have rows of the same Kafka records.
     synchronized boolean sharesOffsetsWith(BatchHeader header) {
-        sortArrived();
+        enqueueArrived();
         List<PendingWalAppend> all = new ArrayList<>();
         waiting.forEach(all::add);
         return all.stream().anyMatch(pending -> pending.batch().header().sharesOffsetsWith(header));
     }
 
-    private void sortArrived() {
+    private void enqueueArrived() {
         while (waiting.size() < MAX_QUEUED) {
             PendingWalAppend batch = arrived.poll();
             if (batch == null) {
@@ -137,7 +137,7 @@ final class WriteQueue {
     ///
     /// @return whether there were any
     synchronized boolean expire() {
-        sortArrived();
+        enqueueArrived();
         long now = clocks.monotonicNanos();
         int before = waiting.size();
         waiting.removeIf(batch -> {

@@ -349,16 +349,16 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         IngestClientStream fresh = newStream();
         try {
             Metadata headers = headers();
-            Hello said = fresh.open(IngestGrpcMethods.copy(headers), config.connectTimeout());
-            if (config.node().isPresent() && !config.node().get().equals(said.node())) {
-                String why = config.address() + " is ingest node " + said.node() + " and not " + config.node().get()
+            Hello received = fresh.open(IngestGrpcMethods.copy(headers), config.connectTimeout());
+            if (config.node().isPresent() && !config.node().get().equals(received.node())) {
+                String why = config.address() + " is ingest node " + received.node() + " and not " + config.node().get()
                         + ": set networking.advertise_address and ingest_node.bind of " + config.node().get()
                         + " to an address that this machine can reach";
                 fresh.giveUp(why);
                 throw new IOException(why);
             }
             restartLookups(headers);
-            connected(fresh, said);
+            connected(fresh, received);
             return fresh;
         } catch (IOException | UncheckedIOException e) {
             failed(String.valueOf(e.getMessage()));
@@ -366,11 +366,11 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         }
     }
 
-    private void connected(IngestClientStream fresh, Hello said) {
+    private void connected(IngestClientStream fresh, Hello received) {
         Hello before = hello;
         if (before == null) {
-            hello = said;
-        } else if (!before.key().equals(said.key())) {
+            hello = received;
+        } else if (!before.key().equals(received.key())) {
             telemetry
                     .alarms()
                     .raise(
@@ -388,7 +388,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
             telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
         LOG.log(Level.INFO, "ingest node connected: address={0} node={1}", new Object[] {
-            config.address(), said.node()
+            config.address(), received.node()
         });
     }
 

@@ -264,7 +264,7 @@ public final class IngestServer implements AutoCloseable {
 
         private void settle(Slot<AppendResponse> slot, AppendResponse response, long bytes) {
             answer(slot, response, () -> {});
-            budget.give(bytes);
+            budget.releaseBytes(bytes);
         }
 
         @Override
@@ -322,7 +322,7 @@ public final class IngestServer implements AutoCloseable {
         }
 
         /// Gives bytes back. The caller holds no stream's lock, because this may take the lock of another stream.
-        void give(long bytes) {
+        void releaseBytes(long bytes) {
             usedBytes.addAndGet(-bytes);
             metrics.bulkQueuedBytes.dec(bytes);
             for (Runnable readOn : waiting) {

@@ -104,7 +104,7 @@ public final class IsalDeflater implements AutoCloseable {
         try {
             functions.init.invokeExact(stream);
         } catch (Throwable e) {
-            throw CFunction.mistake(e);
+            throw CFunction.asUnchecked(e);
         }
         stream.set(JAVA_INT, LEVEL, 1);
         stream.set(JAVA_INT, LEVEL_BUF_SIZE, LEVEL_BYTES);
@@ -140,7 +140,7 @@ public final class IsalDeflater implements AutoCloseable {
         try {
             code = (int) functions.deflate.invokeExact(stream);
         } catch (Throwable e) {
-            throw CFunction.mistake(e);
+            throw CFunction.asUnchecked(e);
         }
         if (code != 0) {
             throw new IllegalStateException(LIBRARY + " has rejected its settings: code " + code);

@@ -227,7 +227,7 @@ class InputDeadLetterStoreTest {
         assertThat(damage()).contains(file.toString());
 
         Files.move(file, root.resolve("elsewhere"));
-        letters.look();
+        letters.refresh();
         assertThat(damage()).isEmpty();
     }
 

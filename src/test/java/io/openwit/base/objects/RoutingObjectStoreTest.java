@@ -180,7 +180,7 @@ class RoutingObjectStoreTest {
             assertThatThrownBy(() -> right.probe(home, "n1")).isExactlyInstanceOf(IOException.class);
             assertThatThrownBy(() -> wrong.probe(home, "n1")).isExactlyInstanceOf(IOException.class);
 
-            way.correct();
+            way.heal();
 
             right.put(home.resolve("a"), ObjectUploadBody.of(new byte[1]));
             assertThat(sizes(right, home)).containsOnlyKeys(home.resolve("a"));

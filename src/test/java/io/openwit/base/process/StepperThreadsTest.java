@@ -26,12 +26,12 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
 class StepperThreadsTest {
-    private static final Duration SECOND = Duration.ofSeconds(5);
+    private static final Duration FIVE_SECONDS = Duration.ofSeconds(5);
 
     private final Telemetry telemetry = new Telemetry(new SystemClocks(), OpenTelemetry.noop());
     private final List<String> fatal = new CopyOnWriteArrayList<>();
     private final StepperThreads.Group loops =
-            new StepperThreads(telemetry, Duration.ofMillis(1), fatal::add).group(() -> SECOND);
+            new StepperThreads(telemetry, Duration.ofMillis(1), fatal::add).group(() -> FIVE_SECONDS);
 
     /// Counts its steps, and throws on request.
     private static class Counting implements Stepper {

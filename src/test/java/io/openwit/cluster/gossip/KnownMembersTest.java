@@ -111,10 +111,10 @@ class KnownMembersTest {
     void eachPacketOfAMemberMovesTheMomentAtWhichItWasHeard() {
         members.alive(member("n1", 5), "n1.5", "a:1");
         clocks.passSeconds(3);
-        members.heard("b:1");
+        members.onPacket("b:1");
         assertThat(n1().heardNanos()).isEqualTo(clocks.wallNanos() - 3_000_000_000L);
 
-        members.heard("a:1");
+        members.onPacket("a:1");
         assertThat(n1().heardNanos()).isEqualTo(clocks.wallNanos());
     }
 

@@ -76,7 +76,7 @@ class MemberDiscoveryTest {
         for (int second = 0; second < seconds; second++) {
             clocks.passSeconds(1);
             search.step();
-            watch.look();
+            watch.check();
         }
         return List.copyOf(asked);
     }
@@ -106,7 +106,7 @@ class MemberDiscoveryTest {
     @Test
     void onlyTheLastFormerMembersAreAskedAndAFewAtATime() {
         alive.put("n2", "n2:7946");
-        IntStream.range(0, 1000).forEach(pod -> search.lookFor("pod-" + pod + ":7946"));
+        IntStream.range(0, 1000).forEach(pod -> search.addAddress("pod-" + pod + ":7946"));
 
         assertThat(askedWithin(1)).hasSize(MemberDiscovery.ASKED);
         assertThat(askedWithin(20).stream().distinct()).hasSize(FormerMembers.MAX_ADDRESSES).contains("pod-999:7946");
@@ -115,7 +115,7 @@ class MemberDiscoveryTest {
 
     @Test
     void aFormerMemberIsAskedForADayOrWhileThisNodeIsAlone() {
-        search.lookFor("n3:7946");
+        search.addAddress("n3:7946");
         clocks.pass(FormerMembers.FORGET_AFTER.toNanos());
         assertThat(askedWithin(1)).containsExactly("n3:7946");
 

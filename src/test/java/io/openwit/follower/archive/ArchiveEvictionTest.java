@@ -192,7 +192,7 @@ class ArchiveEvictionTest {
         fill(4, 2);
         ArchiveCatalogueTailReader overtaken = new ArchiveCatalogueTailReader(reader, DAY, Mark.START);
         overtaken.refresh();
-        overtaken.pass(overtaken.next(1));
+        overtaken.advancePast(overtaken.next(1));
         ArchiveCatalogueTailReader following = new ArchiveCatalogueTailReader(reader, DAY, Mark.START);
         List<Located> followed = new ArrayList<>();
         for (int i = 0; i < 15; i++) {
@@ -329,7 +329,7 @@ class ArchiveEvictionTest {
             Slice slice = tail.next(10_000);
             assertThat(slice.missingRows()).isZero();
             batches.addAll(slice.batches());
-            tail.pass(slice);
+            tail.advancePast(slice);
         }
         assertThat(tail.isDamaged()).isFalse();
         return batches;

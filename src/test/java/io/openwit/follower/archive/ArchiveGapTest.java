@@ -410,7 +410,7 @@ class ArchiveGapTest {
     private void start(OnLag onLag, long maxLag) throws IOException {
         wal = wal();
         observer = wal.follower("observer", false);
-        ArchiveWriter.leaveMissed(dir, wal.followers(), disk, clocks);
+        ArchiveWriter.recordMissedAsGap(dir, wal.followers(), disk, clocks);
         follower = wal.follower("archive", true);
         archive = new ArchiveWriter(
                 SmallArchives.lagging(dir, 1 << 30, maxLag, onLag), follower, disk, clocks, random, telemetry);

@@ -80,7 +80,7 @@ class ArchiveReadAheadTest {
         }
 
         @Override
-        public ArchivedRows.Reader lastingReader(ArchivedRows last) {
+        public ArchivedRows.Reader detachedReader(ArchivedRows last) {
             return () -> read((int) last.offset());
         }
 

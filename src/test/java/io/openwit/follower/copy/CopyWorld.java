@@ -323,7 +323,7 @@ final class CopyWorld implements AutoCloseable {
             if (!frame.headerOnly()) {
                 List<String> all = TestRecipient.texts(frame.rows());
                 to.taken.add(new TestRecipient.Taken(
-                        frame.id(), frame.origin(), frame.keep().stream().mapToObj(all::get).toList()));
+                        frame.id(), frame.origin(), frame.newRowBits().stream().mapToObj(all::get).toList()));
             }
             follower.advance(frame.end());
         }

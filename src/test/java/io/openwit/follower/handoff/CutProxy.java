@@ -14,7 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// A TCP proxy on loopback that a test can cut: all its connections end at once, and new ones are refused until
-/// [#correct]. It can also drop what one side sends. So a test decides what has arrived when a connection ends: the
+/// [#heal]. It can also drop what one side sends. So a test decides what has arrived when a connection ends: the
 /// data without its answer, or a part of the data.
 public final class CutProxy implements AutoCloseable {
     /// Which side sends: the one that connects, or the one that is connected to.
@@ -103,7 +103,7 @@ public final class CutProxy implements AutoCloseable {
         return bytesLost.get();
     }
 
-    public void correct() throws IOException {
+    public void heal() throws IOException {
         listener = new ServerSocket(port, 50, address);
         accept(listener);
     }

@@ -203,7 +203,7 @@ class HandoffTest {
 
             proxy.cut();
             await().atMost(60, SECONDS).until(() -> telemetry.alarms().standing().containsKey("storage-unreachable"));
-            proxy.correct();
+            proxy.heal();
 
             awaitStored();
             assertThat(storage.timesReceived())

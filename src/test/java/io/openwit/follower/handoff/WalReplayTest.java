@@ -359,7 +359,7 @@ class WalReplayTest {
             }
 
             @Override
-            public boolean enough() {
+            public boolean shouldStop() {
                 return false;
             }
 

@@ -262,7 +262,7 @@ final class SamplingNode implements AutoCloseable {
 
         private void take(Delivery delivery) throws IOException {
             try {
-                SelectedRows rows = context.reader.lend(context.reader.again(delivery), context.selectionOf(delivery));
+                SelectedRows rows = context.reader.lend(context.reader.reread(delivery), context.selectionOf(delivery));
                 if (rows.count() > 0) {
                     OpenedRows.of(Signal.TRACES, rows.sealed()).forEach(row -> sent.add(row.get("name")
                             + (String.valueOf(row.get("attributes")).contains("openwit.capped=true") ? " (capped)"
@@ -282,7 +282,7 @@ final class SamplingNode implements AutoCloseable {
         }
 
         @Override
-        public boolean hear(long now) {
+        public boolean pollAnswers(long now) {
             return false;
         }
 

@@ -13,7 +13,7 @@ class BufferPoolTest {
     void aNewArrayDisplacesAsManyUnusedBytesOnlyWhileMemoryIsShort(boolean isMemoryShort, int kept) {
         BufferPool pool = new BufferPool(1 << 20, 1 << 20, () -> isMemoryShort);
         List<byte[]> unused = Stream.generate(() -> pool.room(8192)).limit(3).toList();
-        unused.forEach(pool::give);
+        unused.forEach(pool::release);
 
         pool.room(16_384);
 

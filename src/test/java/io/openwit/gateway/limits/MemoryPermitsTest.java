@@ -257,7 +257,7 @@ class MemoryPermitsTest {
         // At a constant 100,000 bytes/s, half of the million bytes drains in five seconds.
         for (int i = 0; i < 100; i++) {
             clocks.advance(Duration.ofSeconds(1));
-            permits.giveBytes(100_000);
+            permits.releaseBytes(100_000);
             permits.takeBytes(100_000);
         }
         assertThat(permits.throttled("full").retryAfter())

@@ -230,7 +230,7 @@ class RowShapingTest extends ShapingFixture {
                 """);
         Metrics metrics = source.telemetry.metrics();
 
-        source.gateway.ruleWatch().look();
+        source.gateway.ruleWatch().check();
         assertThat(metrics.ruleMatches.collect().getDataPoints()).hasSize(7);
         send(request("shop", log("{\"msg\":\"a\"}"), log("b"), log("c")));
 
@@ -250,7 +250,7 @@ class RowShapingTest extends ShapingFixture {
 
         use(Signal.LOGS, "parse: [{}]\nset: [{signal: traces, attributes: {c: d}}, {attributes: {a: b}}]");
         send(request("shop", log("INFO c")));
-        source.gateway.ruleWatch().look();
+        source.gateway.ruleWatch().check();
 
         assertThat(source.gateway.ruleWatch().matches()).extracting(each -> each.rule() + ": " + each.rows())
                 .containsExactly("parse entry 1: 3", "set entry 1: 0", "set entry 2: 1");

@@ -128,7 +128,7 @@ final class Machine {
                 ? Optional.of(new RunningGateway(this, () -> around.gossip().view(name, gossipLag), around))
                 : Optional.empty();
         gateway.map(RunningGateway::updater).ifPresent(state::announceRoutes);
-        state.becomeReady();
+        state.markReady();
     }
 
     /// Runs the work that the threads of a process do at intervals.

@@ -43,7 +43,7 @@ class OffsetCommitterTest {
     @Test
     void aCommitThatFailsErasesNothingOfWhatIsSettled() throws KafkaFailure {
         PartitionReadState reader = heldUp(0, 5);
-        commits.failed(new KafkaFailure("the group is changing"));
+        commits.onFailure(new KafkaFailure("the group is changing"));
         commits.commit(List.of(reader), true);
 
         assertThat(client.committed.get(reader.partition()).settled().cardinality()).isEqualTo(5);

@@ -85,7 +85,7 @@ class RecreatedTopicWatchTest {
     void aTopicWithAnotherIdIsReadFromItsBeginningWhateverTheGroupKnows() throws Exception {
         begin();
         initPositions();
-        partitions.all().forEach(reader -> reader.sawEnd(120));
+        partitions.all().forEach(reader -> reader.setEndOffset(120));
         say("one");
         say("one");
         assertThat(toRead()).isEqualTo(100);

@@ -40,7 +40,7 @@ class SettledOffsetTrackerTest {
     void aGapMayBeLargerThanAnInt() {
         long far = 1L << 40;
         offsets.set(0, State.IN_FLIGHT);
-        offsets.pass(1, far);
+        offsets.skipRange(1, far);
         assertThat(offsets.isTooFar(far)).isTrue();
 
         offsets.set(0, State.SETTLED);
@@ -60,7 +60,7 @@ class SettledOffsetTrackerTest {
             long offset = isNew ? end + random.nextInt(100) : model.floorKey(random.nextLong(model.firstKey(), end));
             if (random.nextInt(5) == 0) {
                 long to = offset + random.nextInt(100);
-                offsets.pass(offset, to);
+                offsets.skipRange(offset, to);
                 model.subMap(offset, to).replaceAll((_, state) -> isReadAgain(state) ? State.SETTLED : state);
                 end = Math.max(end, to);
             } else {

@@ -76,7 +76,7 @@ public final class ThreeBrokers implements AutoCloseable {
 
     public void reconnect(int broker) throws IOException {
         proxy(broker).moveTo(outsidePorts.get(broker - 1));
-        proxy(broker).correct();
+        proxy(broker).heal();
     }
 
     private CutProxy proxy(int broker) {

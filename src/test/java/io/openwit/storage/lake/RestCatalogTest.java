@@ -143,7 +143,7 @@ class RestCatalogTest {
             await().atMost(LIMIT).untilAsserted(() -> assertThat(node.errors())
                     .contains("lake-publish-failed", "lake-commit-failed", "the catalog at " + address()));
 
-            proxy.correct();
+            proxy.heal();
 
             Lake lake = node("s2");
             await().atMost(LIMIT).until(() -> rows(lake, Expressions.alwaysTrue()) == ROWS);

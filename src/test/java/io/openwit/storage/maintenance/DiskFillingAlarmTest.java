@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Weeks of a volume, looked at every ten minutes.
 class DiskFillingAlarmTest {
     private static final long GB = 1_000_000_000L;
-    private static final long LOOK_NANOS = Duration.ofMinutes(10).toNanos();
+    private static final long POLL_NANOS = Duration.ofMinutes(10).toNanos();
     private static final int LOOKS_AN_HOUR = 6;
     private static final TenantId BIG = new TenantId("big");
     private static final TenantId SMALL = new TenantId("small");
@@ -44,7 +44,7 @@ class DiskFillingAlarmTest {
     private void run(int hours, long bytesAnHour) {
         for (int look = 0; look < hours * LOOKS_AN_HOUR; look++) {
             grow(BIG, bytesAnHour / LOOKS_AN_HOUR);
-            look(LOOK_NANOS);
+            look(POLL_NANOS);
         }
     }
 
@@ -56,7 +56,7 @@ class DiskFillingAlarmTest {
     private void look(long afterNanos) {
         now += afterNanos;
         boolean before = isRaised();
-        alarm.look(new DiskFillingAlarm.Reading(stored, 0, volume - ofOthers - TenantSizeFormatter.sum(stored), false),
+        alarm.update(new DiskFillingAlarm.Reading(stored, 0, volume - ofOthers - TenantSizeFormatter.sum(stored), false),
                 () -> {
                     Map<TenantId, Long> taken = growth;
                     growth = new HashMap<>();
@@ -126,7 +126,7 @@ class DiskFillingAlarmTest {
         stored.put(BIG, 50 * GB);
 
         ofOthers = 49 * GB;
-        look(LOOK_NANOS);
+        look(POLL_NANOS);
         look(Duration.ofSeconds(30).toNanos());
         ofOthers = 0;
         run(1, 0);

@@ -159,7 +159,7 @@ class TenantRetentionTest {
         store(ACME, 0, 7);
         restart(days(30, Map.of(ACME, 3)));
         clocks.advanceMillis(Duration.ofMinutes(10).toMillis());
-        process.store.retention.look();
+        process.store.retention.refresh();
 
         restart(days(30, Map.of(ACME, 300)));
         keepFor(15);

@@ -42,26 +42,26 @@ class OtherStorageEndpointsFileTest {
     @Test
     void anEndpointIsNamedUntilItsLastSenderHasDroppedIt() throws IOException {
         OtherStorageEndpointsFile senders = start();
-        senders.hear(N1, List.of("s2:1", "s3:1"));
-        senders.hear(N2, List.of("s2:1"));
+        senders.update(N1, List.of("s2:1", "s3:1"));
+        senders.update(N2, List.of("s2:1"));
         assertThat(start().otherEndpoints()).containsExactly("s2:1", "s3:1");
 
-        senders.hear(N1, List.of());
+        senders.update(N1, List.of());
         assertThat(senders.otherEndpoints()).containsExactly("s2:1");
 
-        senders.hear(N2, List.of());
+        senders.update(N2, List.of());
         assertThat(start().otherEndpoints()).isEmpty();
     }
 
     @Test
     void aSilentSenderIsForgottenAlsoAcrossStarts() throws IOException {
         OtherStorageEndpointsFile senders = start();
-        senders.hear(N1, List.of("s2:1"));
-        senders.hear(N2, List.of("s3:1"));
+        senders.update(N1, List.of("s2:1"));
+        senders.update(N2, List.of("s3:1"));
         Duration half = OtherStorageEndpointsFile.FORGET_AFTER.dividedBy(2);
 
         clocks.advanceMillis(half.toMillis());
-        senders.hear(N2, List.of("s3:1"));
+        senders.update(N2, List.of("s3:1"));
         clocks.advanceMillis(half.toMillis());
 
         assertThat(senders.otherEndpoints()).containsExactly("s3:1");

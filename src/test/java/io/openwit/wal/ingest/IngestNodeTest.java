@@ -275,7 +275,7 @@ class IngestNodeTest {
                 .filteredOn(point -> "append".equals(point.getLabels().get("stage")))
                 .singleElement()
                 .satisfies(point -> assertThat(point.getCount()).isEqualTo(2_000));
-        assertThat(frames("all").stream().mapToInt(frame -> frame.keep().cardinality()).sum()).isEqualTo(3_000);
+        assertThat(frames("all").stream().mapToInt(frame -> frame.newRowBits().cardinality()).sum()).isEqualTo(3_000);
     }
 
     @Test

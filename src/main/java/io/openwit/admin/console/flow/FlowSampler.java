@@ -86,7 +86,7 @@ public final class FlowSampler {
     private void sample() {
         long now = clocks.monotonicNanos();
         FlowFigures figures = reader.read(now, state.get());
-        alarms.look(figures);
+        alarms.updateAlarms(figures);
         remember(now, figures);
         Map<String, FlowVerdict> verdicts = new HashMap<>();
         figures.tenants().forEach((name, tenant) -> verdicts.put(
@@ -151,15 +151,15 @@ public final class FlowSampler {
             fullGateway = new ThrottleAlarm(alarms, Alarm.CLIENTS_THROTTLED, "gateway", ThrottleAlarm.LASTING, clocks);
         }
 
-        void look(FlowFigures flow) {
+        void updateAlarms(FlowFigures flow) {
             boolean isFull = flow.gateway().filter(own -> own.refusals().getOrDefault("overload", 0.0) > 0).isPresent();
-            fullGateway.look(isFull ? "the gateway's buffer is full of requests that wait for their answers" : null);
+            fullGateway.update(isFull ? "the gateway's buffer is full of requests that wait for their answers" : null);
             if (flow.wal().isEmpty()) {
-                lookAtClock(); // a WAL watches the clock by itself
+                checkClock(); // a WAL watches the clock by itself
             }
         }
 
-        private void lookAtClock() {
+        private void checkClock() {
             long seconds = TimeUnit.NANOSECONDS.toSeconds(clocks.jumpNanos());
             if (seconds == 0) {
                 alarms.clear(Alarm.CLOCK_JUMPED);

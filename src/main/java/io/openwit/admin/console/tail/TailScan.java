@@ -128,7 +128,7 @@ final class TailScan implements WalTailReader.Visitor {
     }
 
     @Override
-    public boolean enough() {
+    public boolean shouldStop() {
         return budget.isWalkSpent();
     }
 
@@ -137,7 +137,7 @@ final class TailScan implements WalTailReader.Visitor {
     /// Shows the newest rows, and skips the others.
     private void showNewest() throws IOException {
         isNewestFirst = true;
-        for (boolean isFirst = true; !waiting.isEmpty() && mayGoOn(isFirst); isFirst = false) {
+        for (boolean isFirst = true; !waiting.isEmpty() && mayContinue(isFirst); isFirst = false) {
             Seen batch = waiting.removeLast();
             int unread = unseenRows(batch);
             skippedRows += unread - show(batch, batch.rows() - 1, -1);
@@ -150,7 +150,7 @@ final class TailScan implements WalTailReader.Visitor {
         boolean isFirst = true;
         for (Seen batch : waiting) {
             int row = firstUnseenRow(batch);
-            if (mayGoOn(isFirst)) {
+            if (mayContinue(isFirst)) {
                 row += show(batch, row, 1);
             }
             if (row < batch.rows()) {
@@ -162,7 +162,7 @@ final class TailScan implements WalTailReader.Visitor {
     }
 
     /// The first batch is opened whatever the walk has cost, so that each call makes progress.
-    private boolean mayGoOn(boolean isFirst) {
+    private boolean mayContinue(boolean isFirst) {
         return !isAnswerFull() && (isFirst || !budget.isTurnSpent());
     }
 

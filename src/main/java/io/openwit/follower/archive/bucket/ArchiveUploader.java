@@ -219,7 +219,7 @@ public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
 
     /// Thread-safe.
     @Override
-    public void hurry() {
+    public void requestEarlyUpload() {
         flush();
     }
 
@@ -299,7 +299,7 @@ public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
             failures.incrementAndGet();
             throw e;
         } finally {
-            showLag();
+            updateLagMetric();
         }
     }
 
@@ -308,7 +308,7 @@ public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
         isInLastRound = isLastRoundDue;
         roundBeganNanos = now;
         roundTarget = wal.archivedBytes().getAsLong();
-        notUploaded.review();
+        notUploaded.updateAlarm();
         List<LocalDate> days = archive.exists() ? archive.days() : List.of();
         tails.keySet().retainAll(days);
         settled.keySet().retainAll(days);
@@ -346,7 +346,7 @@ public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
             notUploaded.add(day, "files of " + day + " are missing or too short on the node, so " + slice.missingRows()
                     + " or more rows never reached " + config.folder());
         }
-        tail.pass(slice);
+        tail.advancePast(slice);
         marks.set(day, tail.mark());
         putDueSummary();
         try {
@@ -415,7 +415,7 @@ public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
         isInRound = false;
     }
 
-    private void showLag() {
+    private void updateLagMetric() {
         long now = wal.nowNanos().getAsLong();
         long bytes = tails.values().stream().mapToLong(ArchiveCatalogueTailReader::bytesLeft).sum();
         Duration lag = Duration.ofNanos(tails.values().stream()

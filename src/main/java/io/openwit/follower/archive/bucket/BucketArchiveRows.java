@@ -73,7 +73,7 @@ public final class BucketArchiveRows implements ArchivedRows.Source {
     }
 
     @Override
-    public ArchivedRows.Reader lastingReader(ArchivedRows last) {
+    public ArchivedRows.Reader detachedReader(ArchivedRows last) {
         Listed object = requireNonNull(opened);
         Archived first = last.batches().getFirst();
         return () -> {

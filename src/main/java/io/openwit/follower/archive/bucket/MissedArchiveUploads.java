@@ -28,7 +28,7 @@ final class MissedArchiveUploads {
     private final Alarms alarms;
 
     /// The names of the files for which the alarm stands.
-    private final Set<String> told = new HashSet<>();
+    private final Set<String> reported = new HashSet<>();
 
     /// Texts by file name that the disk has not taken yet.
     private final Map<String, String> unwritten = new HashMap<>();
@@ -44,12 +44,12 @@ final class MissedArchiveUploads {
         String name = PREFIX + day + SUFFIX;
         LOG.warning("rows of the archive were never shipped: day=" + day + " reason=" + what);
         unwritten.put(name, what);
-        tell(name, what);
+        raiseAlarm(name, what);
         write();
     }
 
-    private void tell(String name, String what) {
-        told.add(name);
+    private void raiseAlarm(String name, String what) {
+        reported.add(name);
         alarms.raise(Alarm.ARCHIVE_NOT_SHIPPED, name, what + "; delete " + archive.resolve(name) + " to end the alarm");
     }
 
@@ -66,18 +66,18 @@ final class MissedArchiveUploads {
     }
 
     /// Makes the alarm agree with the files.
-    synchronized void review() throws IOException {
+    synchronized void updateAlarm() throws IOException {
         write();
         List<String> names = disk.listIfExists(archive);
         for (String name : names) {
-            if (name.startsWith(PREFIX) && name.endsWith(SUFFIX) && !told.contains(name)) {
+            if (name.startsWith(PREFIX) && name.endsWith(SUFFIX) && !reported.contains(name)) {
                 String text = new String(disk.readUpTo(archive.resolve(name), 1_000), UTF_8);
-                tell(name, text.lines().findFirst().orElse(name));
+                raiseAlarm(name, text.lines().findFirst().orElse(name));
             }
         }
-        for (String name : List.copyOf(told)) {
+        for (String name : List.copyOf(reported)) {
             if (!names.contains(name) && !unwritten.containsKey(name)) {
-                told.remove(name);
+                reported.remove(name);
                 alarms.clear(Alarm.ARCHIVE_NOT_SHIPPED, name);
             }
         }

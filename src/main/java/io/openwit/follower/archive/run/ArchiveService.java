@@ -38,7 +38,7 @@ import java.util.logging.Logger;
 public final class ArchiveService implements FollowerService {
     private static final Logger LOG = Logger.getLogger(ArchiveService.class.getName());
 
-    private static final long LOOK_NANOS = 5_000_000L;
+    private static final long POLL_NANOS = 5_000_000L;
 
     private final Wiring wiring;
     private final Disk disk;
@@ -102,7 +102,7 @@ public final class ArchiveService implements FollowerService {
         upkeep = wiring.threads();
         directory = directory(wiring);
         try {
-            ArchiveWriter.leaveMissed(directory, wal.followers(), disk, wiring.clocks());
+            ArchiveWriter.recordMissedAsGap(directory, wal.followers(), disk, wiring.clocks());
         } catch (IOException e) {
             LOG.warning("the batches that the archive missed while it was off cannot be recorded as skipped: "
                     + FailureText.of(e));
@@ -210,7 +210,7 @@ public final class ArchiveService implements FollowerService {
         long tooMany = own.failures() + 2;
         while (!own.flush() && own.failures() < tooMany && !bucket.isGivenUp()
                 && wiring.shutdownDeadline().timeToFlush().isPositive()) {
-            wiring.clocks().pause(LOOK_NANOS);
+            wiring.clocks().pause(POLL_NANOS);
         }
         bucket.forget();
         if (!own.isUploaded()) {

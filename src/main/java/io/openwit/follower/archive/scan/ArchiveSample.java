@@ -52,7 +52,7 @@ public final class ArchiveSample {
                 long first = allRows;
                 allRows += joined.rows().cardinality();
                 if (nextChosen(first) < allRows) {
-                    picks.add(new Pick(joined.lasting(), first, allRows, joined.firstArrivalNanos()));
+                    picks.add(new Pick(joined.detached(), first, allRows, joined.firstArrivalNanos()));
                     batches += picks.getLast().rows.batches().size();
                 }
                 while (allRows > maxRows << level || batches > MAX_BATCHES) {
@@ -160,7 +160,7 @@ public final class ArchiveSample {
         }
 
         @Override
-        public ArchivedRows.Reader lastingReader(ArchivedRows last) {
+        public ArchivedRows.Reader detachedReader(ArchivedRows last) {
             return last.reader();
         }
 

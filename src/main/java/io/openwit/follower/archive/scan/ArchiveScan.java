@@ -107,8 +107,8 @@ public final class ArchiveScan implements Closeable {
         }
 
         /// These rows for a later scan. Call this before the next [#next].
-        ArchivedRows lasting() {
-            return archived.readBy(source.lastingReader(archived));
+        ArchivedRows detached() {
+            return archived.readBy(source.detachedReader(archived));
         }
 
         /// @return valid until the next call; null if the rows are damaged, which is reported

@@ -49,8 +49,8 @@ final class DiskArchiveRows implements ArchivedRows.Source {
     }
 
     @Override
-    public ArchivedRows.Reader lastingReader(ArchivedRows last) {
-        return requireNonNull(day).lastingReader(last);
+    public ArchivedRows.Reader detachedReader(ArchivedRows last) {
+        return requireNonNull(day).detachedReader(last);
     }
 
     @Override

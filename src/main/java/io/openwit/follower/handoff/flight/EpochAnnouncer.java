@@ -53,7 +53,7 @@ public final class EpochAnnouncer implements Runnable {
     @Override
     public void run() {
         try {
-            while (tellUntilAnswered().isOk() && !others.isEmpty()) {
+            while (announceUntilAnswered().isOk() && !others.isEmpty()) {
                 TimeUnit.MILLISECONDS.sleep(REPEAT_MILLIS);
             }
         } catch (InterruptedException e) {
@@ -62,11 +62,11 @@ public final class EpochAnnouncer implements Runnable {
     }
 
     /// Returns OK, or the status of an endpoint that does not know the action.
-    private Status tellUntilAnswered() throws InterruptedException {
+    private Status announceUntilAnswered() throws InterruptedException {
         try (FlightConnection connection = new FlightConnection(config)) {
             while (true) {
                 Status status =
-                        tell(connection, new SenderEpochAnnouncement(sender, epoch), others, ANSWER_TIMEOUT).status();
+                        sendEpoch(connection, new SenderEpochAnnouncement(sender, epoch), others, ANSWER_TIMEOUT).status();
                 if (!isTransient(status)) {
                     return status;
                 }
@@ -78,9 +78,9 @@ public final class EpochAnnouncer implements Runnable {
     /// Asks for the highest epoch that the endpoint knows of a node.
     ///
     /// @return empty if the endpoint does not answer in time, or does not know the action
-    public static OptionalLong ask(HandoffConfig config, NodeId sender, Duration limit) throws InterruptedException {
+    public static OptionalLong fetchHighestEpoch(HandoffConfig config, NodeId sender, Duration limit) throws InterruptedException {
         try (FlightConnection connection = new FlightConnection(config)) {
-            Response answer = tell(connection, new SenderEpochAnnouncement(sender, 0), List.of(), limit);
+            Response answer = sendEpoch(connection, new SenderEpochAnnouncement(sender, 0), List.of(), limit);
             return answer.status().isOk()
                     ? OptionalLong.of(Long.parseLong(new String(answer.body(), US_ASCII)))
                     : OptionalLong.empty();
@@ -90,7 +90,7 @@ public final class EpochAnnouncer implements Runnable {
         }
     }
 
-    private static Response tell(FlightConnection connection, SenderEpochAnnouncement notice, List<String> others,
+    private static Response sendEpoch(FlightConnection connection, SenderEpochAnnouncement notice, List<String> others,
             Duration limit)
             throws InterruptedException {
         try {

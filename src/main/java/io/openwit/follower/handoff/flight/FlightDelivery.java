@@ -143,7 +143,7 @@ public final class FlightDelivery extends BatchDelivery {
         }
 
         /// Notes that a stream broke with the batch in flight, and that the batch may be the reason.
-        void broke(long now) {
+        void onStreamBroken(long now) {
             firstBreakNanos = Objects.requireNonNullElse(firstBreakNanos, now);
         }
 

@@ -105,10 +105,10 @@ public final class FlightHandoff implements HandoffProtocol {
     }
 
     @Override
-    public boolean hear(long now) {
-        boolean heard = sendQueues.hear(now);
+    public boolean pollAnswers(long now) {
+        boolean hasProgress = sendQueues.pollAnswers(now);
         sendQueues.checkSilence(now);
-        return heard;
+        return hasProgress;
     }
 
     @Override
@@ -146,22 +146,22 @@ public final class FlightHandoff implements HandoffProtocol {
                 undeliveredAhead = Math.min(MAX_AHEAD, undeliveredAhead + AHEAD_PER_BATCH);
                 if (undeliveredAhead >= MAX_AHEAD && isFlooded()) {
                     undeliveredAhead = 0;
-                    chooser.lookAhead(MAX_AHEAD, now);
+                    chooser.readAhead(MAX_AHEAD, now);
                 }
             } else if (sendQueue.backingOff(now) || now - next.sinceNanos() > MAX_HELD_NANOS) {
                 chooser.putBack();
             } else {
-                sendQueues.askForAnswers(sendQueue, now);
+                sendQueues.requestAnswers(sendQueue, now);
                 // A stream is often not ready for a moment, while gRPC writes its buffer to the socket.
-                if (!hasRoom || isFlooded() || now - next.sinceNanos() >= Handoff.LOOK_NANOS) {
-                    chooser.lookAhead(MAX_AHEAD, now);
+                if (!hasRoom || isFlooded() || now - next.sinceNanos() >= Handoff.READ_AHEAD_NANOS) {
+                    chooser.readAhead(MAX_AHEAD, now);
                 }
                 return worked;
             }
             worked = true;
         }
         if (chooser.prepared() == null) {
-            sendQueues.forEach(sendQueue -> sendQueues.askForAnswers(sendQueue, now));
+            sendQueues.forEach(sendQueue -> sendQueues.requestAnswers(sendQueue, now));
         }
         boolean passedOver = chooser.takePassedOver();
         return worked || passedOver;
@@ -217,7 +217,7 @@ public final class FlightHandoff implements HandoffProtocol {
 
     @Override
     public void setAside(Frame frame, CompletableFuture<DeadLetterMoveResult> result) throws IOException {
-        FlightDelivery delivery = recall(frame.id());
+        FlightDelivery delivery = requeue(frame.id());
         if (!(delivery.state() instanceof FlightDelivery.Waiting waiting)) {
             result.complete(DeadLetterMoveResult.LEAVING);
             return;
@@ -228,17 +228,17 @@ public final class FlightHandoff implements HandoffProtocol {
 
     @Override
     public void drop(BatchId batch) {
-        FlightDelivery delivery = recall(batch);
+        FlightDelivery delivery = requeue(batch);
         rejections.settle(delivery);
         ((FlightDelivery.Waiting) delivery.state()).sendQueue().take(delivery, new FlightDelivery.Skipped());
     }
 
     /// Lets a batch wait in its send queue again, unless it is being written to the dead letters.
-    private FlightDelivery recall(BatchId batch) {
+    private FlightDelivery requeue(BatchId batch) {
         FlightDelivery delivery = requireNonNull(context.window.find(batch));
         chooser.putBack();
         if (delivery.state() instanceof FlightDelivery.InFlight) {
-            sendQueues.recall(delivery);
+            sendQueues.cancelInFlight(delivery);
         }
         return delivery;
     }

@@ -29,7 +29,7 @@ import java.util.function.BooleanSupplier;
 ///
 /// Owned by one thread, which waits in here, except for [#abort].
 public final class FlightResender implements Resender {
-    private static final long LOOK_NANOS = 50_000_000L;
+    private static final long POLL_NANOS = 50_000_000L;
 
     private final HandoffConfig config;
     private final FlightMessageEncoder encoder;
@@ -46,7 +46,7 @@ public final class FlightResender implements Resender {
     private long takenRows;
     private long refusedRows;
     private long inFlightBytes;
-    private long heardAtNanos;
+    private long lastEventNanos;
 
     private record Sent(BatchToResend kept, Listener listener, OutgoingFlightBatch messages, int bytes) {}
 
@@ -58,7 +58,7 @@ public final class FlightResender implements Resender {
         endpoint = config.endpoint().toString();
         connection = new FlightConnection(config);
         headers = connection.headers();
-        heardAtNanos = clocks.monotonicNanos();
+        lastEventNanos = clocks.monotonicNanos();
     }
 
     @Override
@@ -116,7 +116,7 @@ public final class FlightResender implements Resender {
     private FlightPutStream<Sent> put(Sent batch) throws IOException, InterruptedException {
         FlightPutStream<Sent> stream = readyStream(batch.kept.signal());
         if (inFlightBytes == 0) {
-            heardAtNanos = clocks.monotonicNanos();
+            lastEventNanos = clocks.monotonicNanos();
         }
         inFlightBytes += batch.bytes;
         stream.send(batch.kept.id().toString(), batch, batch.messages);
@@ -141,19 +141,19 @@ public final class FlightResender implements Resender {
 
     private void await(BooleanSupplier condition) throws IOException, InterruptedException {
         long since = clocks.monotonicNanos();
-        hear();
+        pollAnswers();
         while (!condition.getAsBoolean()) {
             if (Thread.interrupted()) {
                 throw new InterruptedException("interrupted while " + endpoint + " was to answer");
             }
-            long quietSince = since - heardAtNanos > 0 ? since : heardAtNanos;
-            long silent = clocks.monotonicNanos() - (inFlightBytes == 0 ? quietSince : heardAtNanos);
+            long quietSince = since - lastEventNanos > 0 ? since : lastEventNanos;
+            long silent = clocks.monotonicNanos() - (inFlightBytes == 0 ? quietSince : lastEventNanos);
             if (silent > config.answerTimeout().toNanos() && !isCommitting()) {
                 throw new IOException(endpoint + " has not responded for " + silent / 1_000_000 + " ms, with "
                         + inFlight() + " batches unanswered");
             }
-            wakeup.await(LOOK_NANOS);
-            hear();
+            wakeup.await(POLL_NANOS);
+            pollAnswers();
         }
     }
 
@@ -167,9 +167,9 @@ public final class FlightResender implements Resender {
         return streams.values().stream().mapToInt(stream -> stream.inFlight().size()).sum();
     }
 
-    private void hear() throws IOException, InterruptedException {
+    private void pollAnswers() throws IOException, InterruptedException {
         for (FlightPutStream.Event<Sent> event = events.poll(); event != null; event = events.poll()) {
-            heardAtNanos = clocks.monotonicNanos();
+            lastEventNanos = clocks.monotonicNanos();
             FlightPutStream<Sent> stream = event.stream();
             for (Sent taken : taken(event)) {
                 inFlightBytes -= taken.bytes;
@@ -178,7 +178,7 @@ public final class FlightResender implements Resender {
             }
             if (event instanceof FlightPutStream.Event.Ended<Sent> ended) {
                 streams.values().remove(stream);
-                hearEnd(List.copyOf(stream.inFlight()), ended.status());
+                onStreamEnd(List.copyOf(stream.inFlight()), ended.status());
             }
         }
     }
@@ -195,7 +195,7 @@ public final class FlightResender implements Resender {
     }
 
     /// @param unanswered the batches that were in flight on the stream
-    private void hearEnd(List<Sent> unanswered, Status status) throws IOException, InterruptedException {
+    private void onStreamEnd(List<Sent> unanswered, Status status) throws IOException, InterruptedException {
         if (status.isOk() && unanswered.isEmpty()) {
             return;
         }

@@ -213,7 +213,7 @@ final class FlightSendQueue {
     }
 
     /// Why the endpoint does not serve this send queue at present; empty while it does.
-    String trouble() {
+    String failureReason() {
         return trouble;
     }
 

@@ -103,7 +103,7 @@ final class FlightStreamFailurePolicy {
     void broken(FlightSendQueue sendQueue, List<FlightDelivery> unanswered, String why, long now) {
         if (sendQueue.isAlone) {
             for (FlightDelivery delivery : unanswered) {
-                if (rejections.broke(sendQueue.signal, delivery, now)) {
+                if (rejections.onStreamBroken(sendQueue.signal, delivery, now)) {
                     rejections.postponeBroken(sendQueue, delivery, why, now);
                     sendQueue.recovered();
                     clearUnreachable();
@@ -115,7 +115,7 @@ final class FlightStreamFailurePolicy {
             boolean mayBeAtFault = mayBeAtFault(sendQueue, unanswered.getFirst());
             for (FlightDelivery delivery : unanswered) {
                 if (mayBeAtFault) {
-                    delivery.history.broke(now);
+                    delivery.history.onStreamBroken(now);
                     sendQueues.alone(sendQueue.signal).await(delivery);
                 } else {
                     sendQueue.await(delivery);
@@ -134,7 +134,7 @@ final class FlightStreamFailurePolicy {
     /// The endpoint cannot be used at present. The send queue pauses.
     void unreachable(FlightSendQueue sendQueue, long now, String why) {
         sendQueue.failed(now, why);
-        rejections.trouble();
+        rejections.onUnrelatedFailure();
         telemetry.alarms().raise(
                 recipient.failing(), recipient.subject(),
                 recipient + ": " + why + "; batches are kept and sent when it is back");
@@ -148,7 +148,7 @@ final class FlightStreamFailurePolicy {
 
     private void clearUnreachable() {
         for (FlightSendQueue sendQueue : sendQueues) {
-            if (!sendQueue.trouble().isEmpty() && !sendQueue.isIdle()) {
+            if (!sendQueue.failureReason().isEmpty() && !sendQueue.isIdle()) {
                 return;
             }
         }

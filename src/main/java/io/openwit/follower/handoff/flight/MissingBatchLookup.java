@@ -26,7 +26,7 @@ public final class MissingBatchLookup implements AutoCloseable {
     /// @param batches at most [FindMissingBatchesRpc#MAX_BATCHES]
     /// @return empty if the endpoint does not support the lookup
     /// @throws IOException the endpoint does not answer at the moment
-    public Optional<Answer> ask(List<Wanted> batches) throws IOException {
+    public Optional<Answer> findMissing(List<Wanted> batches) throws IOException {
         FlightConnection.Response response = connection
                 .ask(FindMissingBatchesRpc.METHOD, connection.headers(), FindMissingBatchesRpc.encode(batches),
                         ANSWER_TIMEOUT)

@@ -31,7 +31,7 @@ final class NextFlightBatchChooser {
     private static final Logger LOG = Logger.getLogger(NextFlightBatchChooser.class.getName());
 
     /// New batches that are looked at for one that can be sent. The others wait in their send queues, or go elsewhere.
-    private static final int MAX_LOOKED_AT = 256;
+    private static final int MAX_EXAMINED = 256;
 
     /// If more batches than this wait to be sent alone, a suspect tenant's batches are sent with the others.
     private static final int MAX_ALONE_WAITING = 64;
@@ -127,7 +127,7 @@ final class NextFlightBatchChooser {
                     : context.deadLetters.hasRoom())) {
                 continue;
             }
-            Frame frame = reader.again(due);
+            Frame frame = reader.reread(due);
             if (frame == null) {
                 lose(sendQueue, due);
                 continue;
@@ -169,7 +169,7 @@ final class NextFlightBatchChooser {
     }
 
     private @Nullable Prepared prepareNew(long now) throws IOException {
-        for (int i = 0; i < MAX_LOOKED_AT; i++) {
+        for (int i = 0; i < MAX_EXAMINED; i++) {
             Frame frame = context.next();
             if (frame == null) {
                 return null;
@@ -192,7 +192,7 @@ final class NextFlightBatchChooser {
 
     /// Reads on in the WAL, whatever waits already. The next batch may then be that of a tenant whose batches stand
     /// behind the flood of another tenant.
-    void lookAhead(int batches, long now) throws IOException {
+    void readAhead(int batches, long now) throws IOException {
         for (int i = 0; i < batches; i++) {
             // The rows are checked here, because a copy can replace damaged ones only when a batch is read first.
             Frame frame = context.next();
@@ -252,7 +252,7 @@ final class NextFlightBatchChooser {
                 context.window.slide();
                 return null;
             }
-            if (recipient.selection().looksAtRows(sendQueue.signal) && !delivery.wasSent()) {
+            if (recipient.selection().inspectsRows(sendQueue.signal) && !delivery.wasSent()) {
                 context.sent().note(SentNote.Kind.OFFERED, delivery);
                 context.sent().write();
             }
@@ -285,7 +285,7 @@ final class NextFlightBatchChooser {
             String why,
             CompletableFuture<DeadLetterMoveResult> result)
             throws IOException {
-        SelectedRows rows = reader.forDeadLetter(frame, frame.keep(), context.selectionOf(delivery));
+        SelectedRows rows = reader.forDeadLetter(frame, frame.newRowBits(), context.selectionOf(delivery));
         sendQueue.take(delivery, new FlightDelivery.Leaving());
         if (rows.count() == 0) {
             leave(delivery, result);

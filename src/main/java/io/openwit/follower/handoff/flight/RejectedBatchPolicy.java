@@ -124,7 +124,7 @@ final class RejectedBatchPolicy {
     }
 
     /// Notes that a stream has failed for a reason that has nothing to do with its batches.
-    void trouble() {
+    void onUnrelatedFailure() {
         rejectingSinceNanos = null;
     }
 
@@ -177,8 +177,8 @@ final class RejectedBatchPolicy {
     /// Counts a stream that broke, or was silent, with this batch alone on it.
     ///
     /// @return whether the batch is the reason: the endpoint has taken others of its signal meanwhile
-    boolean broke(Signal signal, FlightDelivery delivery, long now) {
-        delivery.history.broke(now);
+    boolean onStreamBroken(Signal signal, FlightDelivery delivery, long now) {
+        delivery.history.onStreamBroken(now);
         delivery.history.breaks++;
         Long takenAt = takenAtNanos.get(signal);
         return takenAt != null && now - takenAt < delivery.history.nanosSinceBreak(now);

@@ -151,20 +151,20 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
     /// Hears what the endpoint has said.
     ///
     /// @return whether it has said anything
-    boolean hear(long now) {
-        boolean heard = false;
+    boolean pollAnswers(long now) {
+        boolean hasProgress = false;
         for (FlightPutStream.Event<FlightDelivery> event = events.poll(); event != null; event = events.poll()) {
-            heard = true;
+            hasProgress = true;
             TimedFlightPutStream stream = (TimedFlightPutStream) event.stream();
             if (stream.sendQueue.streams().contains(stream)) { // else this stream was given up before
                 usedAtNanos = now;
-                hear(stream, event, now);
+                onEvent(stream, event, now);
             }
         }
-        return heard;
+        return hasProgress;
     }
 
-    private void hear(TimedFlightPutStream stream, FlightPutStream.Event<FlightDelivery> event, long now) {
+    private void onEvent(TimedFlightPutStream stream, FlightPutStream.Event<FlightDelivery> event, long now) {
         List<FlightDelivery> taken;
         try {
             taken = stream.taken(event);
@@ -175,7 +175,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
         }
         taken.forEach(delivery -> answered(stream, delivery, now));
         if (event instanceof FlightPutStream.Event.Ended<FlightDelivery> ended) {
-            hearEnd(stream, ended.status(), now);
+            onStreamEnd(stream, ended.status(), now);
         } else if (!taken.isEmpty() && stream.sendQueue.isAlone && stream.inFlight().isEmpty()) {
             stream.finish(now);
         }
@@ -198,7 +198,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
         context.window.slide();
     }
 
-    private void hearEnd(TimedFlightPutStream stream, Status status, long now) {
+    private void onStreamEnd(TimedFlightPutStream stream, Status status, long now) {
         FlightSendQueue sendQueue = stream.sendQueue;
         sendQueue.closed(stream);
         List<FlightDelivery> unanswered = List.copyOf(stream.inFlight());
@@ -224,7 +224,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
             telemetry.alarms().clear(Alarm.STORAGE_SLOW, endpoint);
         }
         slow = isSlow;
-        rest(now);
+        disconnectIfIdle(now);
         renew(now);
     }
 
@@ -278,7 +278,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
         FlightSendQueue sendQueue = stream.sendQueue;
         stream.cancel(why);
         boolean connected = stream.sent() > 0;
-        if (!connected && sendQueue.trouble().isEmpty()) {
+        if (!connected && sendQueue.failureReason().isEmpty()) {
             connectingSinceNanos = now;
         }
         if (connected || now - connectingSinceNanos >= CONNECTING_TIMEOUTS * config.answerTimeout().toNanos()) {
@@ -292,7 +292,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
     }
 
     /// Ends all streams, and leaves the connection, after [#IDLE_NANOS] without use.
-    private void rest(long now) {
+    private void disconnectIfIdle(long now) {
         while (!retired.isEmpty() && now - retired.getFirst().sinceNanos > config.answerTimeout().toNanos()) {
             retired.removeFirst().stream.cancel("the stream was ended and its end was not answered");
         }
@@ -320,7 +320,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
     }
 
     /// Takes a batch back that is in flight. The others on its stream are sent again.
-    void recall(FlightDelivery delivery) {
+    void cancelInFlight(FlightDelivery delivery) {
         for (FlightSendQueue sendQueue : sendQueues) {
             for (TimedFlightPutStream stream : List.copyOf(sendQueue.streams())) {
                 if (stream.inFlight().contains(delivery)) {
@@ -353,7 +353,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
         }
         rested = false;
         usedAtNanos = now;
-        sendQueue.opened(new TimedFlightPutStream(connection, headers, sendQueue, events, context::news, now));
+        sendQueue.opened(new TimedFlightPutStream(connection, headers, sendQueue, events, context::wakeHandoff, now));
     }
 
     /// Whether nothing is in flight, and nothing may be sent at once.
@@ -395,7 +395,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
         usedAtNanos = now;
         telemetry.metrics().handoffBytesSent.labelValues(endpoint).inc(bytes);
         if (sendQueue.isAlone || stream.sent() >= config.streamBatches()) {
-            askForAnswers(stream, now);
+            requestAnswers(stream, now);
         }
     }
 
@@ -409,11 +409,11 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
     }
 
     /// Ends the streams of a send queue, if their end is the answer.
-    void askForAnswers(FlightSendQueue sendQueue, long now) {
-        sendQueue.streams().forEach(stream -> askForAnswers(stream, now));
+    void requestAnswers(FlightSendQueue sendQueue, long now) {
+        sendQueue.streams().forEach(stream -> requestAnswers(stream, now));
     }
 
-    private void askForAnswers(TimedFlightPutStream stream, long now) {
+    private void requestAnswers(TimedFlightPutStream stream, long now) {
         if (config.acknowledge() == Acknowledge.PER_STREAM && !stream.inFlight().isEmpty()) {
             stream.finish(now);
         }

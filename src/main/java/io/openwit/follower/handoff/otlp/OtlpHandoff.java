@@ -86,7 +86,7 @@ public final class OtlpHandoff implements HandoffProtocol {
             return outputTelemetry.began(signal, rows, bytes).andThen(reply -> lastNote = noteOn(reply, rows.rows()));
         };
         sender = new OtlpSender(
-                endpoint, client, pool, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, context.random, context::news, now);
+                endpoint, client, pool, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, context.random, context::wakeHandoff, now);
         progress.forgetBefore(context.follower.durable());
     }
 
@@ -97,11 +97,11 @@ public final class OtlpHandoff implements HandoffProtocol {
     }
 
     @Override
-    public boolean hear(long now) {
-        boolean heard = sender.hear(now);
+    public boolean pollAnswers(long now) {
+        boolean hasProgress = sender.pollReplies(now);
         writeProgress(now);
         outputTelemetry.update(sender, context.window.full(), now);
-        return heard;
+        return hasProgress;
     }
 
     /// The sent record comes first, because rows that the progress shows as taken are not noted again after a kill.
@@ -119,7 +119,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         }
         // While rows wait, reading on only finds work for other queues, and moves the cursor away from these rows.
         if (!sender.isBusy() || now - nextAheadNanos >= 0) {
-            nextAheadNanos = now + Handoff.LOOK_NANOS;
+            nextAheadNanos = now + Handoff.READ_AHEAD_NANOS;
             worked |= readAhead(now);
         }
         worked |= sender.send(now);
@@ -170,7 +170,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     ///
     /// @return null if it was damaged in the WAL meanwhile, which ends its delivery. The WAL has raised an alarm
     private @Nullable Frame read(OtlpDelivery delivery) throws IOException {
-        Frame frame = context.reader.again(delivery);
+        Frame frame = context.reader.reread(delivery);
         if (frame == null) {
             LOG.warning("batch was damaged in the WAL before it was sent: batch=" + delivery.id + " position="
                     + delivery.position + " output=" + recipient.subject());
@@ -199,7 +199,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     private void writeDeadLetter(Rejection rejection, Frame frame, CompletableFuture<DeadLetterMoveResult> result)
             throws IOException {
         OtlpDelivery delivery = rejection.delivery;
-        BitSet undelivered = frame.keep();
+        BitSet undelivered = frame.newRowBits();
         progress.removeTaken(delivery, undelivered);
         SelectedRows rows = context.reader.forDeadLetter(frame, undelivered, context.selectionOf(delivery));
         if (rows.count() == 0) {
@@ -339,7 +339,7 @@ public final class OtlpHandoff implements HandoffProtocol {
             if (frame == null) {
                 return null;
             }
-            unique = choice == null ? frame.keep() : null;
+            unique = choice == null ? frame.newRowBits() : null;
             return frame.lentRows();
         }
 
@@ -350,7 +350,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
         @Override
         Optional<BitSet> wantedUnopened() {
-            return recipient.selection().looksAtRows(signal)
+            return recipient.selection().inspectsRows(signal)
                     ? Optional.empty()
                     : Optional.of(wanted(RowChoice.of(requireNonNull(unique))));
         }

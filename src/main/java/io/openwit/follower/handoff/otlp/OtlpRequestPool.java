@@ -52,7 +52,7 @@ public final class OtlpRequestPool implements AutoCloseable {
         return idleBuffers.isEmpty() ? null : idleBuffers.removeLast();
     }
 
-    synchronized void giveBack(Buffers buffers) {
+    synchronized void recycle(Buffers buffers) {
         buffers.sealed.truncate(0);
         buffers.bodies.truncate(0);
         idleBuffers.add(buffers);
@@ -64,7 +64,7 @@ public final class OtlpRequestPool implements AutoCloseable {
                 : idleTools.pop();
     }
 
-    synchronized void giveBack(Tools tools) {
+    synchronized void recycle(Tools tools) {
         idleTools.push(tools);
         if (isClosed) {
             release();

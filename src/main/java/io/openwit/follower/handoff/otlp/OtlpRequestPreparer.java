@@ -76,7 +76,7 @@ final class OtlpRequestPreparer {
             }
         } finally {
             if (next == null) {
-                pool.giveBack(buffers);
+                pool.recycle(buffers);
             } else {
                 held++;
                 queue.prepared.add(next);

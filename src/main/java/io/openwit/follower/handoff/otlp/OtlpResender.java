@@ -32,7 +32,7 @@ public final class OtlpResender implements Resender {
     /// The sealed batches that are held in memory; a larger one is held alone.
     private static final long MAX_HELD_BYTES = 4 << 20;
 
-    private static final long LOOK_NANOS = 50_000_000L;
+    private static final long POLL_NANOS = 50_000_000L;
 
     /// A backend that throttles gets this many times the patience.
     private static final int THROTTLED_PATIENCES = 6;
@@ -182,14 +182,14 @@ public final class OtlpResender implements Resender {
                 throw new IOException("the node is stopping");
             }
             long now = clocks.monotonicNanos();
-            boolean worked = sender.hear(now);
+            boolean worked = sender.pollReplies(now);
             if (hasWaitedEnough(now)) {
                 throw new IOException(endpoint + " takes nothing: " + failure);
             }
             worked |= sender.send(now);
             report();
             if (!worked) {
-                wakeup.await(Math.min(LOOK_NANOS, sender.nanosUntilDue(now)));
+                wakeup.await(Math.min(POLL_NANOS, sender.nanosUntilDue(now)));
             }
         }
     }

@@ -61,10 +61,10 @@ final class OtlpSender implements AutoCloseable {
     /// Queues without rows that are remembered, for their pauses and their rejections.
     private static final int MAX_IDLE_QUEUES = 1024;
 
-    /// [#close] waits so many times [#CLOSE_LOOK_MILLIS] for answers, which spares the backend duplicates.
-    private static final int CLOSE_LOOKS = 50;
+    /// [#close] waits so many times [#CLOSE_POLL_MILLIS] for answers, which spares the backend duplicates.
+    private static final int CLOSE_POLLS = 50;
 
-    private static final long CLOSE_LOOK_MILLIS = 100;
+    private static final long CLOSE_POLL_MILLIS = 100;
 
     private final OtlpBackendConfig endpoint;
     private final OtlpClient client;
@@ -232,12 +232,12 @@ final class OtlpSender implements AutoCloseable {
         Optional<BackendRequestOutcome> known =
                 rows.pieces().size() == 1 ? rows.first().knownReply(bytes) : Optional.empty();
         if (known.isPresent()) {
-            act(new Request(queue, rows, bytes, isProbe, now, _ -> {}), known.get(), now);
+            applyReply(new Request(queue, rows, bytes, isProbe, now, _ -> {}), known.get(), now);
             return;
         }
         rows.pieces().forEach(piece -> piece.inFlightBatch().sending(piece.rows()));
-        Consumer<BackendRequestOutcome> told = observer.began(queue.key.signal(), rows, bytes);
-        Request request = new Request(queue, rows, bytes, isProbe, now, told);
+        Consumer<BackendRequestOutcome> onOutcome = observer.began(queue.key.signal(), rows, bytes);
+        Request request = new Request(queue, rows, bytes, isProbe, now, onOutcome);
         queue.requestBegan(rows, bytes);
         inFlight.add(request);
         inFlightBytes += bytes;
@@ -275,15 +275,15 @@ final class OtlpSender implements AutoCloseable {
     /// Acts on the replies that have come.
     ///
     /// @return whether there were any
-    boolean hear(long now) {
+    boolean pollReplies(long now) {
         lastNanos = now;
-        boolean heard = false;
+        boolean hasProgress = false;
         for (Ended next = ended.poll(); next != null; next = ended.poll()) {
-            heard = true;
-            hear(next, now);
+            hasProgress = true;
+            onRequestEnd(next, now);
         }
         noteOverdue(now);
-        return heard;
+        return hasProgress;
     }
 
     /// A backend that hangs stands still long before the first timeout.
@@ -302,7 +302,7 @@ final class OtlpSender implements AutoCloseable {
     }
 
     /// A request whose only row is rejected stays in flight during the check of the set-up.
-    private void hear(Ended end, long now) {
+    private void onRequestEnd(Ended end, long now) {
         OutputRowQueue queue = end.request.queue;
         if (!(end.reply instanceof BackendRequestOutcome.Invalid rejection) || end.request.rows.rows() > 1) {
             finish(end.request, end.reply, now);
@@ -330,10 +330,10 @@ final class OtlpSender implements AutoCloseable {
             boolean isTaken = reply instanceof BackendRequestOutcome.Taken;
             request.rows.livePieces().forEach(piece -> piece.inFlightBatch().answered(piece.rows(), isTaken));
         }
-        act(request, reply, now);
+        applyReply(request, reply, now);
     }
 
-    private void act(Request request, BackendRequestOutcome reply, long now) {
+    private void applyReply(Request request, BackendRequestOutcome reply, long now) {
         boolean isOneRow = request.rows.rows() == 1;
         switch (reply) {
             case BackendRequestOutcome.Taken _ -> taken(request, now);
@@ -419,7 +419,7 @@ final class OtlpSender implements AutoCloseable {
 
     // --- state
 
-    /// Whether [#hear] has something to do.
+    /// Whether [#pollReplies] has something to do.
     boolean hasNews() {
         return !ended.isEmpty();
     }
@@ -454,7 +454,7 @@ final class OtlpSender implements AutoCloseable {
     }
 
     /// The queues that stand still, the latest failure last.
-    SequencedCollection<Trouble> troubles() {
+    SequencedCollection<Trouble> stalledQueues() {
         return troubles.sequencedValues();
     }
 
@@ -471,12 +471,12 @@ final class OtlpSender implements AutoCloseable {
     @Override
     public void close() {
         try {
-            for (int looks = 0; !inFlight.isEmpty() && looks < CLOSE_LOOKS;) {
-                Ended next = ended.poll(CLOSE_LOOK_MILLIS, TimeUnit.MILLISECONDS);
+            for (int polls = 0; !inFlight.isEmpty() && polls < CLOSE_POLLS;) {
+                Ended next = ended.poll(CLOSE_POLL_MILLIS, TimeUnit.MILLISECONDS);
                 if (next == null) {
-                    looks++;
+                    polls++;
                 } else {
-                    hear(next, lastNanos);
+                    onRequestEnd(next, lastNanos);
                 }
             }
         } catch (InterruptedException _) {

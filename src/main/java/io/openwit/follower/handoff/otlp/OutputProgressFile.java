@@ -88,7 +88,7 @@ public final class OutputProgressFile implements AutoCloseable {
         this.path = path;
         if (disk.exists(path)) {
             try {
-                new String(disk.readUpTo(path, MAX_BYTES), US_ASCII).lines().forEach(this::learn);
+                new String(disk.readUpTo(path, MAX_BYTES), US_ASCII).lines().forEach(this::loadLine);
             } catch (IOException e) {
                 LOG.warning(
                         "rows that the backend has taken may be sent again: file=" + path + ": " + FailureText.of(e));
@@ -96,7 +96,7 @@ public final class OutputProgressFile implements AutoCloseable {
         }
     }
 
-    private void learn(String line) {
+    private void loadLine(String line) {
         int end = line.lastIndexOf(' ');
         if (end > 0 && line.substring(end + 1).equals(checksum(line.substring(0, end)))) {
             String[] words = line.split(" ", -1);

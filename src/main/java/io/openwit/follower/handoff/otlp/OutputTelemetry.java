@@ -125,7 +125,7 @@ final class OutputTelemetry implements OtlpSender.Observer {
             rejectedRows = 0;
             telemetry.alarms().clear(Alarm.OUTPUT_PARTIAL_SUCCESS, name);
         }
-        SequencedCollection<OtlpSender.Trouble> troubles = sender.troubles();
+        SequencedCollection<OtlpSender.Trouble> troubles = sender.stalledQueues();
         OtlpSender.Trouble last = troubles.isEmpty() ? null : troubles.getLast();
         if (Objects.equals(last, shown) && isWindowFull == wasWindowFull) {
             return;

@@ -68,7 +68,7 @@ final class PreparedRequests {
             } catch (MalformedBatchException | RuntimeException e) {
                 LOG.log(Level.WARNING, "a thread of the backlog pool leaves rows to their output", e);
             } finally {
-                pool.giveBack(tools);
+                pool.recycle(tools);
                 isFinished = true;
                 leave();
                 onFinished.run();
@@ -92,7 +92,7 @@ final class PreparedRequests {
 
     private void leave() {
         if (users.decrementAndGet() == 0) {
-            pool.giveBack(buffers);
+            pool.recycle(buffers);
         }
     }
 

@@ -30,7 +30,7 @@ public record DroppedTraceFilter(Map<Signal, Condition> dropping, LongPredicate 
     }
 
     @Override
-    public RowCondition knowing(KeptTraceSampler.KeptTraces found) {
+    public RowCondition withKeptTraces(KeptTraceSampler.KeptTraces found) {
         return new DroppedTraceFilter(dropping, found);
     }
 

@@ -70,7 +70,7 @@ public record KeptTraceSampler(
     }
 
     @Override
-    public RowCondition knowing(KeptTraces found) {
+    public RowCondition withKeptTraces(KeptTraces found) {
         return new KeptTraceSampler(keeping, waitTime, others, perMinute, found);
     }
 

@@ -76,9 +76,9 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants,
     }
 
     /// The selection of a running output that knows which traces are kept.
-    public OutputRowSelection knowing(KeptTraceSampler.KeptTraces isKept) {
+    public OutputRowSelection withKeptTraces(KeptTraceSampler.KeptTraces isKept) {
         return new OutputRowSelection(signals, tenants, conditions.stream()
-                .map(each -> each.knowing(isKept))
+                .map(each -> each.withKeptTraces(isKept))
                 .toList());
     }
 
@@ -106,7 +106,7 @@ public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants,
     }
 
     @Override
-    public boolean looksAtRows(Signal signal) {
+    public boolean inspectsRows(Signal signal) {
         return conditions.stream().anyMatch(condition -> condition.appliesTo(signal));
     }
 

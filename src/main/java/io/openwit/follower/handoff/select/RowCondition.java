@@ -25,7 +25,7 @@ public sealed interface RowCondition
     IntPredicate isMetIn(DecodedBatchRows rows);
 
     /// The condition for a running output, which knows the kept and dropped traces.
-    default RowCondition knowing(KeptTraceSampler.KeptTraces found) {
+    default RowCondition withKeptTraces(KeptTraceSampler.KeptTraces found) {
         return this;
     }
 

@@ -148,7 +148,7 @@ final class SmallFileMerger {
                 unsettled.add(partition.day());
             }
             List<DataFile> chosen = MergeFileSelector.choose(left, findings::weightOf, isQuiet);
-            while (advice == Advice.RUN && !chosen.isEmpty() && mayGoOn()) {
+            while (advice == Advice.RUN && !chosen.isEmpty() && mayContinue()) {
                 List<DataFile> sources = chosen;
                 try (LakeFileMerge merge = new LakeFileMerge(context, table, partition, findings)) {
                     crashGuard.run(work, () -> merge.run(sources)).ifPresent(done -> {
@@ -164,7 +164,7 @@ final class SmallFileMerger {
             }
         }
 
-        private boolean mayGoOn() {
+        private boolean mayContinue() {
             isCut |= failures.size() >= MAX_FAILURES || context.store().clocks.monotonicNanos() - endNanos >= 0
                     || context.mustEnd().getAsBoolean();
             return !isCut;

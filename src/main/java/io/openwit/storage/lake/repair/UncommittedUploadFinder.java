@@ -81,7 +81,7 @@ final class UncommittedUploadFinder {
             long hash = hashOf(object.url().name());
             if (hash >= first && hash <= last && !known.contains(hash)
                     && object.url().name().endsWith(ParquetFileSummary.SUFFIX) && object.modified().isBefore(before)) {
-                look(object);
+                inspect(object);
             }
         });
         return last;
@@ -113,7 +113,7 @@ final class UncommittedUploadFinder {
         return digest.getMostSignificantBits() ^ digest.getLeastSignificantBits();
     }
 
-    private void look(ObjectStore.Listed object) throws IOException {
+    private void inspect(ObjectStore.Listed object) throws IOException {
         try {
             Optional<FooterBatches> batches = FooterBatches.read(lake.objects(), object.url(), object.bytes());
             if (batches.isPresent() && !isClaimed(batches.get().names())) {

@@ -72,7 +72,7 @@ public final class LakeImport implements Stepper {
         notBeforeNanos = store.clocks.monotonicNanos();
     }
 
-    public void obey(ErasedTenants erasures) {
+    public void setErasures(ErasedTenants erasures) {
         erased = erasures;
     }
 

@@ -258,7 +258,7 @@ class TailPageTest {
         look();
         accept(ACME, "secret");
         accept(QUIET, "stays");
-        wal.obey((ErasedTenants) Proxy.newProxyInstance(ErasedTenants.class.getClassLoader(),
+        wal.setErasures((ErasedTenants) Proxy.newProxyInstance(ErasedTenants.class.getClassLoader(),
                 new Class<?>[] {ErasedTenants.class},
                 (_, _, arguments) -> arguments[0].equals(ACME) && arguments[1] instanceof BatchId));
 

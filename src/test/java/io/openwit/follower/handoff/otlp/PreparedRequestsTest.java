@@ -204,10 +204,10 @@ class PreparedRequestsTest {
     void thePoolFreesItsBuffersOnlyAfterAPeriodWithoutUse() {
         OtlpRequestPool pool = new OtlpRequestPool(new BacklogPool(1, Runnable::run), 1);
         OtlpRequestPool.Buffers used = pool.takeBuffers();
-        pool.giveBack(used);
+        pool.recycle(used);
         pool.releaseIfUnused();
         assertThat(pool.takeBuffers()).isSameAs(used);
-        pool.giveBack(used);
+        pool.recycle(used);
 
         pool.releaseIfUnused();
         pool.releaseIfUnused();

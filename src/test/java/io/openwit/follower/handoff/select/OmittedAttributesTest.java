@@ -117,7 +117,7 @@ class OmittedAttributesTest {
         DecodedBatchRows rows = open(Signal.METRICS, new Reading(Signal.METRICS).read(request).seal().rows());
         OutputRowSelection selection = select("omit: [\"*\"]");
 
-        assertThat(selection.looksAtRows(Signal.METRICS)).isFalse();
+        assertThat(selection.inspectsRows(Signal.METRICS)).isFalse();
         assertThat(selection.choose(rows, all(rows)).outgoing(rows)).isSameAs(rows);
     }
 

@@ -183,7 +183,7 @@ class OutputRowSelectionTest {
         assertThat(kept(points, WARN, shop, excluded("path", "/ready"), new TraceSampler(0))).containsExactly(0);
         assertThat(kept(spans, WARN, shop, excluded("path", "/ready"))).containsExactly(0);
         assertThat(kept(points, new ServiceNameCondition(List.of("other")))).isEmpty();
-        assertThat(Stream.of(Signal.values()).filter(selection(WARN, new TraceSampler(0))::looksAtRows))
+        assertThat(Stream.of(Signal.values()).filter(selection(WARN, new TraceSampler(0))::inspectsRows))
                 .containsExactly(Signal.LOGS, Signal.TRACES);
     }
 
@@ -193,7 +193,7 @@ class OutputRowSelectionTest {
 
         OutputRowSelection all = new OutputRowSelection(Set.of(Signal.LOGS), Set.of(shop), List.of(WARN)).withAllRows();
 
-        assertThat(all.looksAtRows(Signal.LOGS)).isFalse();
+        assertThat(all.inspectsRows(Signal.LOGS)).isFalse();
         assertThat(all.takes(shop, Signal.LOGS)).isTrue();
         assertThat(all.takes(shop, Signal.TRACES) || all.takes(TenantId.DEFAULT, Signal.LOGS)).isFalse();
     }

@@ -115,9 +115,9 @@ class RowCapperTest {
                         new TraceSampler(1)),
                 cap("body != ''", 1)));
 
-        assertThat(choose(new RowCapper(selection.knowing(_ -> true), clocks), rows, ACME, 0).rows())
+        assertThat(choose(new RowCapper(selection.withKeptTraces(_ -> true), clocks), rows, ACME, 0).rows())
                 .hasToString("{0, 1, 2}");
-        RowCapper keepingNone = new RowCapper(selection.knowing(_ -> false), clocks);
+        RowCapper keepingNone = new RowCapper(selection.withKeptTraces(_ -> false), clocks);
         assertThat(choose(keepingNone, rows, ACME, 0).rows()).hasToString("{0}");
         assertThat(keepingNone.choose(rows, all(rows), ACME, 0, true).rows()).hasToString("{0, 1, 2}");
     }

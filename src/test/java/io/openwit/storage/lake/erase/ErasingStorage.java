@@ -93,7 +93,7 @@ final class ErasingStorage implements AutoCloseable {
                 store, new SecureRandom());
         erasures = new ErasureRunner(
                 new FileSystemDisk(), dir.resolve(name + "-erasures"), RunningStorage.CLOCKS, storage.telemetry);
-        storage.node.obey(erasures);
+        storage.node.setErasures(erasures);
         parts = new LakeErasure.Parts(rewriter, storage.node.store(), copiers, MAX_QUEUED);
         eraser = new LakeEraser(storage.node, parts, erasures);
     }

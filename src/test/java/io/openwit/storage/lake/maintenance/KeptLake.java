@@ -284,7 +284,7 @@ final class KeptLake implements AutoCloseable {
         }
 
         void dropDays() throws IOException {
-            store.retention.look();
+            store.retention.refresh();
             LakeDayExpiry old = new LakeDayExpiry(upkeep);
             for (int runs = 0; LakeTables.checked(old::drop); runs++) {
                 assertThat(runs).as("runs without an end").isLessThan(10);

@@ -152,7 +152,7 @@ class LakeMaintenanceTest {
 
     private void run(LakeMaintenance maintenance, Duration after) throws IOException {
         lake.pass(after);
-        node.store.retention.look();
+        node.store.retention.refresh();
         SteppedStore.drain(maintenance);
     }
 
@@ -190,7 +190,7 @@ class LakeMaintenanceTest {
         node = lake.maintainer(new RetentionDays(0, Map.of(new TenantId("acme"), 2)));
         assertThat(noticesOfAStart()).singleElement().asString().contains("retention.tenants.acme.days is 2");
 
-        node.store.retention.look();
+        node.store.retention.refresh();
         node = node.restarted();
         assertThat(noticesOfAStart()).as("the day stays in the tables for other tenants").isEmpty();
     }

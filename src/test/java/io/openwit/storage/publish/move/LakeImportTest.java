@@ -245,7 +245,7 @@ class LakeImportTest {
         storeLocally(new Rows(1, "erased", SealedLogs.MIDNIGHT, 3));
         stored.clear();
         storeLocally(new Rows(2, "acme", SealedLogs.MIDNIGHT, 3));
-        importer.obey((ErasedTenants) Proxy.newProxyInstance(
+        importer.setErasures((ErasedTenants) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {ErasedTenants.class},
                 (_, _, arguments) -> arguments[0].equals(new TenantId("erased"))));
 

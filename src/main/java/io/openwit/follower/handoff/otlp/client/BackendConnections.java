@@ -102,7 +102,7 @@ final class BackendConnections implements AutoCloseable {
     }
 
     /// Keeps a connection whose request and answer are complete.
-    void giveBack(Channel channel) {
+    void release(Channel channel) {
         idle.addLast(new Idle(channel, clocks.monotonicNanos()));
     }
 

@@ -64,7 +64,7 @@ final class BackendReplyClassifier {
         if (status == 403 && body.isPage()) {
             return ofForbiddingPage(words, retryAfter);
         }
-        String what = said("HTTP " + status, words);
+        String what = describeReply("HTTP " + status, words);
         Optional<Duration> delay = retryAfter.or(body::retryDelay);
         BackendErrorKind errorKind = BackendErrorKind.in(words);
         if (status == 400 || status == 422 || (status == 500 && errorKind == BackendErrorKind.POINT)) {
@@ -84,13 +84,13 @@ final class BackendReplyClassifier {
     /// For an HTTP status without a body that could blame the rows: the body is cut, or a proxy has answered a gRPC
     /// call.
     BackendRequestOutcome ofBareStatus(int status, String words, Optional<Duration> delay) {
-        return ofStatus(status, said("HTTP " + status, words), delay);
+        return ofStatus(status, describeReply("HTTP " + status, words), delay);
     }
 
     /// For a 403 that comes from a proxy or a web server. Smaller requests bring the rows in front of a blocked one
     /// through, so that the alarm names the right batch.
     BackendRequestOutcome ofForbiddingPage(String words, Optional<Duration> delay) {
-        return throttled(said("HTTP 403 with a web page", words), FIREWALL, delay);
+        return throttled(describeReply("HTTP 403 with a web page", words), FIREWALL, delay);
     }
 
     /// For a status that a gRPC backend has sent.
@@ -101,7 +101,7 @@ final class BackendReplyClassifier {
             return taken("OK", body);
         }
         String words = Objects.requireNonNullElseGet(status.getDescription(), body::words);
-        String what = said(status.getCode().name(), words);
+        String what = describeReply(status.getCode().name(), words);
         Optional<Duration> delay = body.retryDelay();
         BackendErrorKind errorKind = BackendErrorKind.in(words);
         if (errorKind == BackendErrorKind.MESSAGE_SIZE && delay.isEmpty()) {
@@ -140,23 +140,23 @@ final class BackendReplyClassifier {
         if (certificate.isPresent()) {
             // With TLS 1.3 a client writes its request before it learns that the server refuses its certificate.
             return failed(
-                    said("TLS", certificate.get()), "check the scheme of endpoint, ca_path, cert_path and key_path",
+                    describeReply("TLS", certificate.get()), "check the scheme of endpoint, ca_path, cert_path and key_path",
                     false);
         }
         String detail = words;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof UnknownHostException) {
-                return failed(said("unknown host", Objects.requireNonNullElse(cause.getMessage(), detail)),
+                return failed(describeReply("unknown host", Objects.requireNonNullElse(cause.getMessage(), detail)),
                         "check endpoint and DNS", false);
             }
             detail = cause.getMessage() == null ? detail : FailureText.of(cause);
             if (cause instanceof ConnectException || cause instanceof NoRouteToHostException) {
-                return failed(said("cannot connect", detail), "check endpoint, and that the backend runs", false);
+                return failed(describeReply("cannot connect", detail), "check endpoint, and that the backend runs", false);
             }
         }
         // A server of TLS may close without a word if a client has no certificate, or speaks plain text.
         String tls = "https".equalsIgnoreCase(endpoint.url().getScheme()) ? "cert_path" : "the scheme of endpoint";
-        return failed(said("no answer", detail), "check the backend, protocol and " + tls, hasLeft);
+        return failed(describeReply("no answer", detail), "check the backend, protocol and " + tls, hasLeft);
     }
 
     /// For a status of success. If its body confirms nothing, the backend may still have stored the rows.
@@ -167,11 +167,11 @@ final class BackendReplyClassifier {
                     masker.line(response.get().message()));
         }
         if (BackendErrorKind.in(body.words()) == BackendErrorKind.REPLICA) {
-            return failed(said(status, body.words()), HA_TRACKER, true);
+            return failed(describeReply(status, body.words()), HA_TRACKER, true);
         }
         return body.isPage()
-                ? failed(said(status + " with a web page", body.words()), PATH, false)
-                : failed(said(status + " without an OTLP answer", body.quote()), ADDRESSEE, true);
+                ? failed(describeReply(status + " with a web page", body.words()), PATH, false)
+                : failed(describeReply(status + " without an OTLP answer", body.quote()), ADDRESSEE, true);
     }
 
     /// For a status that normally blames the content.
@@ -211,7 +211,7 @@ final class BackendReplyClassifier {
         return failed(what, advice, delay, status == 502 || status == 504);
     }
 
-    private String said(String status, String words) {
+    private String describeReply(String status, String words) {
         String line = masker.line(words);
         return line.isEmpty() ? status : status + ": " + line;
     }

@@ -183,7 +183,7 @@ final class HttpBackendCall extends SimpleChannelInboundHandler<HttpObject> {
             channel.pipeline().remove(this);
         }
         if (isReusable) {
-            connections.giveBack(channel);
+            connections.release(channel);
             return;
         }
         if (!hasLeft && channel.pipeline().firstContext() != null) {
