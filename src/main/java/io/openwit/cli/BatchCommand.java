@@ -18,13 +18,11 @@ import picocli.CommandLine.Parameters;
                 + " segment, offset, sources, and its state at each output. Without an id, lists the newest batches.")
 final class BatchCommand extends AdminClientCommand {
     private static final int LISTED_BATCHES = 20;
-    private static final String COLUMNS = "%-36s %-16s %-8s %8s %10s %8s %10s  %s";
+    private static final String COLUMNS = "%-36s %-16s %-8s %8s %10s  %s";
 
     private record Listing(List<Listed> batches) {}
 
-    private record Listed(
-            String batchId, String tenant, String signal, long rows, long duplicates, long segment, long offset,
-            String state) {}
+    private record Listed(String batchId, String tenant, String signal, long rows, long duplicates, String state) {}
 
     @Parameters(paramLabel = "ID", arity = "0..1", description = "As in the column batch_id: n1-5e0f93aa-3-8192.")
     private @Nullable String id;
@@ -43,10 +41,10 @@ final class BatchCommand extends AdminClientCommand {
     }
 
     private void list(Listing newest) {
-        say(COLUMNS.formatted("batch_id", "tenant", "signal", "rows", "duplicates", "segment", "offset", "state"));
+        say(COLUMNS.formatted("batch_id", "tenant", "signal", "rows", "duplicates", "state"));
         for (Listed batch : newest.batches()) {
             say(COLUMNS.formatted(batch.batchId(), batch.tenant(), batch.signal(), batch.rows(), batch.duplicates(),
-                    batch.segment(), batch.offset(), batch.state()));
+                    batch.state()));
         }
     }
 

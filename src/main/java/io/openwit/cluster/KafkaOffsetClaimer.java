@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
@@ -40,12 +41,16 @@ public final class KafkaOffsetClaimer {
     /// A node that has been down for this long has only records that are committed or were taken over.
     private static final Duration MEMORY = Duration.ofMinutes(5);
 
+    /// Further batches wait for their turn. Each claim may make a node's writer read its WAL, which delays its appends.
+    private static final int MAX_CLAIMS_IN_FLIGHT = 16;
+
     private static final Duration ALARM_TIME = Duration.ofHours(1);
 
     private static final Logger LOG = Logger.getLogger(KafkaOffsetClaimer.class.getName());
 
     private final Clocks clocks;
     private final Telemetry telemetry;
+    private final Semaphore turns = new Semaphore(MAX_CLAIMS_IN_FLIGHT, true);
 
     /// When each node answered last, or became known.
     private final Map<NodeId, Long> answeredNanos = new ConcurrentSkipListMap<>();
@@ -142,6 +147,15 @@ public final class KafkaOffsetClaimer {
     /// The batch's own node comes first. So of two gateways that claim at the same time, at least one loses its claim
     /// at its own node, or sees the rows of the other.
     Optional<Claim> claim(BatchHeader plain, Connection own, boolean isBatchYoung) {
+        turns.acquireUninterruptibly();
+        try {
+            return claimInTurn(plain, own, isBatchYoung);
+        } finally {
+            turns.release();
+        }
+    }
+
+    private Optional<Claim> claimInTurn(BatchHeader plain, Connection own, boolean isBatchYoung) {
         boolean mayWait =
                 isBatchYoung || clocks.monotonicNanos() - cutOffNanos < ClusterIngestNode.CLAIM_LIMIT.toNanos();
         List<Holder> all = holders;

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 ///
 /// A part is cut only at multiples of that size from its own first row. So a retry has the same fingerprints, whatever
 /// shares its batch. The last cut keeps the fingerprint of the part, and is sent when the others are durable. So a
-/// retry is also recognised after `batch_size` has changed.
+/// retry is also recognised after `batch_size` has changed, if the ingest node answers a lookup.
 ///
 /// Design note: the reader cannot cut by rows, because each piece holds its own columns until the request is read.
 final class BatchSplitter {

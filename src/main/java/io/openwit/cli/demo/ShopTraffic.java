@@ -78,6 +78,7 @@ public final class ShopTraffic implements AutoCloseable {
     public static List<String> settings(Path directory) throws IOException {
         Path quotas = Files.writeString(directory.resolve("quotas.yaml"), QUOTAS);
         return List.of(
+                AccessSettings.AUTHENTICATION.name() + "=false",
                 AccessSettings.TOKENS_FILE.name() + "=" + quotas,
                 RowRuleSettings.SCHEMAS.name() + "=" + ShopRequestGenerator.SCHEMAS);
     }

@@ -18,7 +18,8 @@ final class OtlpProtocol extends HttpIngestProtocol {
                     + " `X-OpenWit-Count-Rows: true` adds the headers `X-OpenWit-Rows-Accepted`, `-Duplicate` and"
                     + " `-Rejected` to the answer. For protobuf and log lines in JSON, `-Rejected-At` then lists up to"
                     + " ten rejected rows as `BYTE=REASON`, and `-Corrected` says what the other rows have lost; both"
-                    + " texts are URL-encoded.";
+                    + " texts are URL-encoded. Without that header, `-Duplicate` comes if some are known."
+                    + " `X-OpenWit-Batch-Id` names one of the request's batches.";
 
     private static final String ANSWERS =
             "200 when the rows are in the WAL; `partial_success` tells of rejected or truncated rows. 400 for a"
