@@ -39,6 +39,7 @@ import io.openwit.config.ConfigReader;
 import io.openwit.follower.metastore.BatchSearchCriteria;
 import io.openwit.follower.metastore.BatchStatus;
 import io.openwit.gateway.rules.SeenAttributeTypes;
+import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.source.kafka.KafkaPartition;
 import io.openwit.source.kafka.KafkaSettings;
@@ -74,12 +75,14 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
+@Tag(Effort.WIDE)
 class AdminServerTest {
     private static final BatchId BATCH = BatchId.parse("n1-5e0f93aa-3-8192");
     private static final TenantId ACME = new TenantId("acme");

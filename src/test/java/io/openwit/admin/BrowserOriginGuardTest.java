@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.gateway.access.Token;
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.NodeInJvm;
 import io.openwit.pipeline.Shape;
 import java.io.IOException;
@@ -14,12 +15,14 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The headers that browsers and other programs send, at the admin port of a node.
+@Tag(Effort.WIDE)
 class BrowserOriginGuardTest {
     private static NodeInJvm node;
 

@@ -12,8 +12,8 @@ public final class Effort {
     /// The JUnit tag of classes that start nodes or Postgres, or take long. `-Pfast` leaves them out.
     public static final String SLOW = "slow";
 
-    /// The JUnit tag of tests that need more than the README names, or that are costly and repeat for more cases what
-    /// a cheaper test shows. `-Pwide` adds them.
+    /// The JUnit tag of tests that need more than the README names, and of costly ones that repeat what a cheaper
+    /// test shows or that test a feature on top of the pipeline. `-Pwide` adds them.
     public static final String WIDE = "wide";
 
     /// The JUnit tag of tests that only `nightly` and `deep` run.

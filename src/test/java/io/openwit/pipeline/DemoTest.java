@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-@Tag(Effort.WIDE)
+@Tag(Effort.SLOW)
 class DemoTest {
     /// Starts the demo with the class path of a user. The class path of the tests would contain a Kafka broker.
     static Process launch(Path directory, String... arguments) throws Exception {
@@ -72,6 +72,7 @@ class DemoTest {
 
     @Test
     @Tag("nightly")
+    @Tag(Effort.WIDE)
     void theLinesOfTheLakeReadItsTableAfterTheDemoHasEnded(@TempDir Path directory) throws Exception {
         Process demo = launch(directory, "--seconds", "1", "--lake");
         String out = new String(demo.getInputStream().readAllBytes(), UTF_8);
@@ -88,6 +89,7 @@ class DemoTest {
 
     @ParameterizedTest
     @MethodSource("ends")
+    @Tag(Effort.WIDE)
     void itsBrokerEndsWithIt(boolean killed, @TempDir Path directory) throws Exception {
         Process demo = launch(directory, "--kafka", "--seconds", "60");
         try (BufferedReader out = new BufferedReader(new InputStreamReader(demo.getInputStream(), UTF_8))) {

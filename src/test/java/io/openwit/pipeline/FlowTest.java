@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The figures of the console at real nodes of each role, with the traffic of `demo --serve`.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class FlowTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 

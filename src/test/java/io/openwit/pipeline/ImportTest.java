@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `import` against a real node, partly through a proxy that spoils answers.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class ImportTest {
     private static final int ROWS = 2_000;
 
@@ -53,7 +53,6 @@ class ImportTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void aFileIsStoredOnceUnderAnyPathAndAnEqualFileIsStoredToo() throws Exception {
         String file = write("a/app.log", TEXT);
         String other = write("b/app.log", TEXT);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What an operator types to look at stored rows, against a node with tokens.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class IncidentCommandsTest {
     private static final String TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
     private static final Duration LIMIT = Duration.ofMinutes(3);
@@ -261,7 +261,6 @@ class IncidentCommandsTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void aQueryNamesTheOptionThatHasTurnedStorageOff(@TempDir Path other) throws Exception {
         List<String> options = List.of("--forward", "http://127.0.0.1:" + KafkaBrokerProcess.freePort());
         try (NodeProcess forwarding =

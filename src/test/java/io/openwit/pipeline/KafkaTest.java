@@ -42,9 +42,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Reads topics into SQL across `kill -9`, with both Kafka clients. A restarted node, or another member of the group,
 /// may use the other client.
-@Tag(Effort.WIDE)
+@Tag(Effort.SLOW)
 class KafkaTest {
-    private static final List<String> CLIENTS = List.of("librdkafka", "java");
+    /// A plain `mvn verify` must also pass without librdkafka.
+    private static final List<String> CLIENTS = List.of(Effort.isNarrow() ? "auto" : "librdkafka", "java");
+
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String TOPIC = "otlp_logs_acme";
     private static final int PARTITIONS = 3;
@@ -92,6 +94,7 @@ class KafkaTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void recordsAreSplitByBatchSizeAndRecognisedWithAnotherSize(@TempDir Path directory) throws Exception {
         try (KafkaBroker broker = KafkaBroker.shared()) {
             broker.create(TOPIC, 1);
@@ -114,6 +117,7 @@ class KafkaTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void aTopicThatIsRecreatedWhileTheNodeIsDownRaisesAnAlarm(@TempDir Path directory) throws Exception {
         try (KafkaBroker broker = KafkaBroker.shared()) {
             broker.create(TOPIC, 1);
@@ -140,6 +144,7 @@ class KafkaTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
+    @Tag(Effort.WIDE)
     void rowsTakeTheServiceOfTheirTopicEvenIfItIsCreatedLater(int client, @TempDir Path directory) throws Exception {
         List<byte[]> line = List.of("connection lost".getBytes(UTF_8));
         try (KafkaBroker broker = KafkaBroker.shared()) {
@@ -170,6 +175,7 @@ class KafkaTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
+    @Tag(Effort.WIDE)
     void aNodeWhoseOwnInstanceIdIsFencedReadsOn(int client, @TempDir Path directory) throws Exception {
         try (KafkaBroker broker = KafkaBroker.shared()) {
             broker.create(TOPIC, 1);
@@ -213,6 +219,7 @@ class KafkaTest {
     /// Two gateways of a cluster share the partitions. One is killed for good before it has committed anything, so the
     /// other reads its records again.
     @Test
+    @Tag(Effort.WIDE)
     void twoGatewaysOfAClusterStoreEachRecordOnceThroughAKill(@TempDir Path directory) throws Exception {
         try (KafkaBroker broker = KafkaBroker.shared();
                 NodeInJvm storage = NodeInJvm.start(directory, "storage", member(directory, "s1"));
@@ -237,6 +244,7 @@ class KafkaTest {
 
     /// Only the victim's WAL knows some of the records, so the victim has to be back before the group moves them.
     @Test
+    @Tag(Effort.WIDE)
     void twoStandaloneMembersStoreEachRecordOnceIfTheKilledOneIsBackInTime(@TempDir Path directory) throws Exception {
         List<String> token = Ended.openwit(directory, "token", "create", "--tenant", "nodes").out().lines().toList();
         Path tokenFile = Files.writeString(directory.resolve("node.token"), token.get(0));
@@ -341,6 +349,7 @@ class KafkaTest {
     /// Two members of a group write to one node. One joins while records arrive, then both are killed, and a third
     /// continues from the committed offsets.
     @Test
+    @Tag(Effort.WIDE)
     void partitionsThatMoveBetweenGatewaysLoseAndRepeatNothing(@TempDir Path directory) throws Exception {
         List<NodeProcess> gateways = new ArrayList<>();
         try (KafkaBroker broker = KafkaBroker.shared();

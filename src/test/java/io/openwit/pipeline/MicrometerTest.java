@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Micrometer's registry, with which Spring Boot applications send metrics, does so every second while several threads
 /// record.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class MicrometerTest {
     private static final int THREADS = 3;
     private static final int STEPS = 3;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An operator uses `deadletter`, `batch` and `drain` on a node with storage and outputs.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class OutputLettersTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 

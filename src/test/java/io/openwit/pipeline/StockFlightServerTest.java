@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Any Flight server can be the storage. The stock server of flight-core can decode every batch that the handoff sends.
-@Tag(Effort.WIDE)
+@Tag(Effort.SLOW)
 class StockFlightServerTest {
     private static final int REQUESTS = 30;
     private static final int ROWS = 50;
@@ -65,6 +65,7 @@ class StockFlightServerTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void theEndOfAStreamAcknowledgesItsBatchesWhenTheServerSendsNoAnswers(@TempDir Path directory) throws Exception {
         try (Receiver receiver = new Receiver(new RootAllocator(), false)) {
             Map<String, String> settings = receiver.settings(directory);

@@ -60,7 +60,8 @@ public final class Metrics {
     private static final Label FOLLOWER =
             new Label("follower",
                     "the WAL reader: `archive`, `copy` (the WAL copy), `metastore` (Postgres), `handoff` (delivery to"
-                            + " storage), `handoff.NAME` for one of several storage nodes, or `output:NAME`");
+                            + " storage), `handoff.NAME` for one of several storage nodes, `output:NAME`, `derive`, or"
+                            + " `traces:NAME` for the tail sampling of an output");
     private static final Label OUTPUT = new Label("output", "the name of the output");
     private static final Label WINDOW = new Label("window",
             "`rows`, `requests`, or `kafka`, which counts ranges of offsets and evicts partitions");

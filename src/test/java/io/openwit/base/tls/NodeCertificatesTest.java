@@ -10,6 +10,7 @@ import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
+import io.openwit.guards.Effort;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -32,10 +33,12 @@ import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Certificate files change while connections are open, each checked by a real handshake.
+@Tag(Effort.WIDE)
 class NodeCertificatesTest {
     private static final Instant LATER = Instant.now().plus(Duration.ofDays(20));
 

@@ -50,6 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// A gRPC server, the HTTP port and the Jetty of the admin port, and clients whose certificates become
 /// invalid after their first handshake.
+@Tag(Effort.WIDE)
 class WithdrawnCertificatesTest {
     private static final Duration LIFE = Duration.ofHours(1);
 
@@ -135,7 +136,6 @@ class WithdrawnCertificatesTest {
 
     @ParameterizedTest
     @MethodSource("ways")
-    @Tag(Effort.WIDE)
     void anEndedCertificateLosesItsConnectionAndARenewedOneIsServed(Way way) throws Exception {
         ClientTls client = certificates.client(kept.sign("acme", Instant.now().plus(LIFE)).trusting(kept));
         try (SourceClient open = connect(client, way)) {
@@ -157,7 +157,6 @@ class WithdrawnCertificatesTest {
     /// Also between two checks of the open connections.
     @ParameterizedTest
     @MethodSource("ways")
-    @Tag(Effort.WIDE)
     void theSessionOfAnEndedCertificateIsRefusedAtOnce(Way way) throws Exception {
         ClientTls client = ClientTls.of(kept.sign("acme", Instant.now().plus(LIFE)).trusting(kept));
         assertThat(isServed(client, way)).isTrue();

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag(Effort.WIDE)
 final class ImportFileReaderTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String LINE = "2026-01-31 14:05:06 ERROR failed";
@@ -136,7 +137,6 @@ final class ImportFileReaderTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void aKeyRepeatsOnlyForTheSamePlaceOfTheSameFile() throws Exception {
         String text = ("x".repeat(999) + '\n').repeat(1_800);
 
@@ -150,7 +150,6 @@ final class ImportFileReaderTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void eachPointOfALargeRequestKeepsTheMembersThatFollowIt() {
         RandomCases.check(6, ImportFileReaderTest::assertPointsKeepTheirMembers);
     }
@@ -199,7 +198,6 @@ final class ImportFileReaderTest {
     @ValueSource(strings = {"a\n%s\nb", "[{\"msg\":\"a\"},{\"msg\":\"%s\"},{\"msg\":\"b\"}]", """
             {"resourceLogs":[{"scopeLogs":[{"logRecords":[
             {"body":{"stringValue":"a"}},{"body":{"stringValue":"%s"}},{"body":{"stringValue":"b"}}]}]}]}"""})
-    @Tag(Effort.WIDE)
     void aRowThatIsTooLargeIsRejectedAlone(String form) throws Exception {
         ImportTarget read = read(form.formatted("x".repeat(LookaheadReader.MAX_ROW_BYTES + 1)));
 

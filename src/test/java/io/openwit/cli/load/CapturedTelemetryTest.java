@@ -10,6 +10,7 @@ import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Signal;
+import io.openwit.guards.Effort;
 import java.io.ByteArrayOutputStream;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -20,6 +21,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Sources: spans and points of the OpenTelemetry demo and the hipster shop in splunk/stef, `benchmarks/testdata`; log
 /// lines with trace ids in IntelligentDDS/Nezha, `rca_data`; the HTTP access log in elastic/examples; log lines in
 /// logpai/loghub; histograms of an API server in newrelic/nri-kubernetes.
+@Tag(Effort.WIDE)
 final class CapturedTelemetryTest {
     private static final int ROWS = 8_000;
     private static final int ROWS_PER_REQUEST = 1_000;

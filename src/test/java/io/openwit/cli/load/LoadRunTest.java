@@ -35,6 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @Timeout(300)
+@Tag(Effort.WIDE)
 final class LoadRunTest {
     private static final int ROWS = 20;
     private static final String RUN_ID = "run-0000000000000007";
@@ -311,7 +312,6 @@ final class LoadRunTest {
 
     @ParameterizedTest
     @EnumSource(names = {"GRPC", "HTTP"})
-    @Tag(Effort.WIDE)
     void aRequestUnansweredAtTheEndOfTheRunIsReportedAsUnacknowledged(Protocol protocol) throws Exception {
         script.then(new Reply.Ok(new byte[0]), new Reply.Silence(), new Reply.Silence(), new Reply.Silence());
         try (Target target = target(protocol)) {
@@ -332,7 +332,6 @@ final class LoadRunTest {
 
     @ParameterizedTest
     @EnumSource(names = {"GRPC", "HTTP"})
-    @Tag(Effort.WIDE)
     void nothingListensAndTheRunStillEndsWithItsAccount(Protocol protocol) throws Exception {
         int port = KafkaBrokerProcess.freePort();
 
@@ -399,7 +398,6 @@ final class LoadRunTest {
 
     @ParameterizedTest
     @EnumSource(names = {"GRPC", "HTTP"})
-    @Tag(Effort.WIDE)
     void aRateIsHeld(Protocol protocol) throws Exception {
         try (Target target = target(protocol)) {
             LoadGeneratorReport report = finish(start(options(protocol, target.port())

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The commands that read an archive keep nothing for each batch, so they work on a day whose entries alone would fill
 /// their heap. The nightly day has 100 batches in each of its seconds.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class LargeArchiveDayTest {
     private static final int BATCHES = Effort.of(384_000, 8_640_000);
     private static final List<String> FLAGS =

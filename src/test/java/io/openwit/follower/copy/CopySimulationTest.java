@@ -7,6 +7,7 @@ import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.copy.TestBucket.Fate;
 import io.openwit.follower.handoff.TestBatches;
+import io.openwit.guards.Effort;
 import io.openwit.wal.ingest.SteppedNode;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,9 +25,11 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Random runs of a node with a copy of its WAL. `-Dsimulation.seed=N` repeats one of them.
+@Tag(Effort.WIDE)
 class CopySimulationTest {
     private static final int SEEDS = Integer.getInteger("simulation.seeds", 2_000);
     private static final long FIRST_SEED = Long.getLong("simulation.first", 1);

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `openwit cost` on a real archive.
+@Tag(Effort.WIDE)
 class CostScanTest {
     private static final String ODD = "it's \"${HOME}\" \\ \u001b \u202e \u0085 🚀 # [x]: polled";
 
@@ -95,7 +96,6 @@ class CostScanTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void aLargePatternIsFoundAmongMoreThanFitAndALateOneIsMarkedAsAnEstimate() throws Exception {
         for (int batch = 0; batch < 12; batch++) {
             String late = batch > 8 ? "late" : "early";

@@ -35,6 +35,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,6 +80,7 @@ class SafeAdviceTest {
 
     @ParameterizedTest
     @MethodSource("draws")
+    @Tag(Effort.WIDE)
     void suggestionsSaveWhatTheyPromiseAndLetThroughTheNextErrors(int draw) throws Exception {
         random.setSeed(Effort.SEED * 1_000 + draw);
         String select = SELECTS.get(draw % SELECTS.size());
@@ -111,6 +113,7 @@ class SafeAdviceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"cost", "sampling", "collector"})
+    @Tag(Effort.WIDE)
     void exampleOfTheManualLetsThroughTheNextErrors(String page) throws Exception {
         for (Shape shape : Shape.values()) {
             repeat(150, () -> List.of(traffic.log(shape, INFO, 200), traffic.log(shape, 0, 200)));
@@ -127,6 +130,7 @@ class SafeAdviceTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void capOfTheGuideSendsAHundredLinesAndAllTraces() throws Exception {
         repeat(300, () -> traffic.log(Shape.LOGFMT, INFO, 200));
         repeat(50, () -> traffic.request(Sdk.JAVA, "/cart", 200));
@@ -137,6 +141,7 @@ class SafeAdviceTest {
 
     @ParameterizedTest
     @CsvSource({"sampling, JAVA", "sampling, PYTHON", "collector, JAVA", "collector, PYTHON"})
+    @Tag(Effort.WIDE)
     void manualDropsAHealthCheckButNoOrderThatCallsOne(String page, Sdk sdk) throws Exception {
         // Any share includes these ids.
         byte[] trace = new byte[16];
@@ -167,6 +172,7 @@ class SafeAdviceTest {
 
     @ParameterizedTest
     @EnumSource(Shape.class)
+    @Tag(Effort.WIDE)
     void suggestedCapLetsThroughErrorsOfAFullPattern(Shape shape) throws Exception {
         repeat(300, () -> traffic.log(shape, INFO, 200));
         traffic.sendTo(archive);
@@ -179,6 +185,7 @@ class SafeAdviceTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void noSuggestionLimitsErrorsHoweverManyThereAre() throws Exception {
         repeat(600, () -> traffic.log(Shape.ACCESS_LINE, ERROR, 404));
         traffic.sendTo(archive);
@@ -197,6 +204,7 @@ class SafeAdviceTest {
         "GET /o/1 \033[32m200\033[0m ms | job | 7 | GET /o/1 \033[31m500\033[0m ms | job | 7",
         "request completed | job | 7 | request completed | err | reset",
         "request completed | job | 7 | request completed | exception.message | reset"})
+    @Tag(Effort.WIDE)
     void failureThatIsLoggedAtInfoArrives(
             String calm, String calmKey, String calmValue, String failed, String key, String value) throws Exception {
         repeat(600, () -> traffic.log(calm, INFO).addAttributes(entry(calmKey, calmValue)));
@@ -213,6 +221,7 @@ class SafeAdviceTest {
 
     @ParameterizedTest
     @CsvSource({"exception.message, reset", "error.type, timeout", "rpc.grpc.status_code, 14"})
+    @Tag(Effort.WIDE)
     void failedSpanWithoutAStatusArrives(String key, String value) throws Exception {
         repeat(300, () -> traffic.request(Sdk.JAVA, "/cart", 200));
         traffic.sendTo(archive);
@@ -239,6 +248,7 @@ class SafeAdviceTest {
 
     @ParameterizedTest
     @EnumSource(Sdk.class)
+    @Tag(Effort.WIDE)
     void requestWhosePathOnlyEndsLikeAHealthCheckArrives(Sdk sdk) throws Exception {
         Stream.of("/healthz", "/actuator/health/liveness", "/-/ready", "/orders/7/ready", "/streams/live")
                 .forEach(path -> repeat(20, () -> traffic.request(sdk, path, 200)));
@@ -280,6 +290,7 @@ class SafeAdviceTest {
 
     @ParameterizedTest
     @EnumSource(Sdk.class)
+    @Tag(Effort.WIDE)
     void suggestionForHealthChecksLetsThroughThoseThatFail(Sdk sdk) throws Exception {
         repeat(100, () -> traffic.request(sdk, "/healthz", 200));
         traffic.sendTo(archive);
@@ -293,6 +304,7 @@ class SafeAdviceTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void tracesThatOnlySeemToFailDoNotDisplaceFailedOnes() throws Exception {
         repeat(700, () -> traffic.log("sent 512 bytes", INFO)
                 .setTraceId(traffic.request(Sdk.JAVA, "/cart", 200).getTraceId()));
@@ -310,6 +322,7 @@ class SafeAdviceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "sample: 1\nkeep_traces: {spans: status_code = 2, per_minute: 50}"})
+    @Tag(Effort.WIDE)
     void failedSpansArriveAfterNewLinesThatOnlySeemToFail(String select) throws Exception {
         repeat(300, () -> traffic.request(Sdk.JAVA, "/cart", 200));
         traffic.sendTo(archive);
@@ -327,6 +340,7 @@ class SafeAdviceTest {
     }
 
     @Test
+    @Tag(Effort.WIDE)
     void largeKeysOfRowsAndResourcesAreSuggestedButNoExceptionOrIdentity() throws Exception {
         String large = "x".repeat(200);
         Stream.of("process.command_args", "k8s.pod.uid", "host.name").forEach(

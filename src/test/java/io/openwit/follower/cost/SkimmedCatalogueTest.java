@@ -24,10 +24,12 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A scan passes over most entries of a catalogue, and still finds what a reading of all entries finds.
+@Tag(Effort.WIDE)
 class SkimmedCatalogueTest {
     @TempDir
     Path data;

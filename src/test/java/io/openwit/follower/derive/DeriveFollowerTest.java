@@ -67,6 +67,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag(Effort.WIDE)
 class DeriveFollowerTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final Path FILE = Path.of("/data/derive/series.txt");
@@ -487,7 +488,6 @@ class DeriveFollowerTest {
             other, 150, 1, false
             other, 150, 1000, true
             """)
-    @Tag(Effort.WIDE)
     void aServiceGetsItsShareAfterOthersHaveTakenAllSeries(String noisy, int services, int length, boolean hasPoints)
             throws Exception {
         start("max_series: 100\nspans: {}");
@@ -825,7 +825,6 @@ class DeriveFollowerTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void twentyThousandSeriesFitIntoTheSmallestSegments() throws Exception {
         start("counts: [{name: all, signal: traces, by: [id]}]");
         for (int batch = 0; batch < 20; batch++) {

@@ -35,6 +35,7 @@ import io.openwit.follower.restore.ArchiveRestore;
 import io.openwit.follower.restore.RestoreResult;
 import io.openwit.follower.sent.SentNote;
 import io.openwit.follower.sent.SentRecordDirectory;
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
@@ -57,6 +58,7 @@ import java.util.stream.Stream;
 import org.apache.arrow.flight.CallStatus;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +66,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// `archive restore --output` on the files of a real WAL and archive.
+@Tag(Effort.WIDE)
 class ArchiveToOutputRestorerTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final TenantId BETA = new TenantId("beta");

@@ -48,6 +48,7 @@ import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.output.WalReplay;
 import io.openwit.follower.restore.ArchiveRestore;
+import io.openwit.guards.Effort;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalVerifier;
@@ -69,6 +70,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.arrow.flight.CallStatus;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +79,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs each source against both wires, on real files and without a node. Each source has the batches a, b and c.
+@Tag(Effort.WIDE)
 class ResendTest {
     private static final List<String> ROWS = List.of("<a1>", "<b1>", "<b2>", "<b3>", "<c1>");
     private static final Pattern ROW = Pattern.compile("<[abc]\\d>");

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Two nodes that get parts of the same traces, on a simulated clock.
+@Tag(Effort.WIDE)
 class KeptTracesTest {
     private static final int MAX_IDS = 100;
 
@@ -108,7 +109,6 @@ class KeptTracesTest {
 
     /// After a change of both name and condition, an output loads the ids of its whole backlog at once.
     @Test
-    @Tag(Effort.WIDE)
     void theSentSpansEqualTheModelThroughRenamesAndEdits() throws Exception {
         maxIds = 10 * MAX_IDS;
 
@@ -117,7 +117,6 @@ class KeptTracesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Tag(Effort.WIDE)
     void theSentSpansEqualTheModelWithDroppedTraces(boolean keepsErrors) throws Exception {
         maxIds = 10 * MAX_IDS;
         selection = SamplingNode.dropping("starts_with(name, 'health')", keepsErrors);
@@ -199,7 +198,6 @@ class KeptTracesTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void noKeptTraceLacksASpanAlsoIfClocksStep() throws Exception {
         Set<String> due = simulate(Fault.values());
 
@@ -304,7 +302,6 @@ class KeptTracesTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void aBacklogWithMoreKeptTracesThanFitInMemoryIsStillSampled() throws Exception {
         one.isBackendAway = true;
         for (int trace = 0; trace < 3 * MAX_IDS; trace++) {

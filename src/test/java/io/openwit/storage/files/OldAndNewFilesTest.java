@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Three storage nodes have the same rows. One has only Parquet files whose times have no zone, as earlier releases
 /// wrote them, the second has only files whose times have a zone, and the third has both.
+@Tag(Effort.WIDE)
 class OldAndNewFilesTest {
     private static final long SEED = 23;
     private static final long DAY = 86_400_000_000_000L;
@@ -133,7 +134,6 @@ class OldAndNewFilesTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void skippingFilesAndRowGroupsChangesNoAnswer() throws QueryFailedException {
         Random random = new Random(SEED);
         int conditions = Effort.repeats(15, 150);
@@ -174,7 +174,6 @@ class OldAndNewFilesTest {
                 "select (select count(*) from VIEW l where LEFT) as a, (select count(*) from VIEW r where RIGHT) as b",
                 "select count(*), max(n) from (select row_number() over (order by body) as n, time from VIEW) r where RIGHT"
             })
-    @Tag(Effort.WIDE)
     void aConditionLeavesTheOtherTablesOfAQueryAlone(String template) throws QueryFailedException {
         Random random = new Random(SEED);
         for (int i = 0; i < Effort.repeats(1, 6); i++) {

@@ -16,6 +16,7 @@ import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.WholeAnswers;
 import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.guards.Effort;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
@@ -27,11 +28,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Old days are dropped, and their rows are refused with a clear message when they are sent again. A clock that jumps
 /// deletes nothing.
+@Tag(Effort.WIDE)
 class RetentionDeciderTest {
     private static final long DAY = Duration.ofDays(1).toNanos();
     private static final int KEPT_DAYS = 5;

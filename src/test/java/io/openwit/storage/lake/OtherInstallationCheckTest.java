@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A second installation, with its own Postgres, starts on the warehouse of a running one.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class OtherInstallationCheckTest {
     private static final String FINDING = "another installation, with another Postgres, writes to ";
 

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The tables behind `lake.catalog.uri`.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class RestCatalogTest {
     private static final int ROWS = 10;
     private static final Duration LIMIT = Duration.ofMinutes(2);
@@ -117,7 +117,6 @@ class RestCatalogTest {
     /// 409 is what a proxy gets that has sent the commit again.
     @ParameterizedTest
     @ValueSource(ints = {409, 503, 504})
-    @Tag(Effort.WIDE)
     void commitWithAWrongAnswerLeavesTheTableReadableAndIsNotRepeated(int status) throws Exception {
         Lake lake = node("s1");
         SteppedPublisher publisher = new SteppedPublisher(lake);
@@ -171,7 +170,6 @@ class RestCatalogTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void wrongTokenEndsTheStartWithOneLine() throws Exception {
         List<String> command = new ArrayList<>(List.of("run", "--role", "storage"));
         settings("wrong-token").forEach((key, value) -> command.addAll(List.of("--set", key + "=" + value)));

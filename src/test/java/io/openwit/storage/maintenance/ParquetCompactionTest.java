@@ -40,10 +40,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Small Parquet files are merged, and each row counts once at any time.
+@Tag(Effort.WIDE)
 class ParquetCompactionTest {
     private static final int ROWS = 5;
     private static final String ALL = "select * from logs order by batch_id, body";

@@ -15,6 +15,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.BacklogPool;
 import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
@@ -39,11 +40,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+@Tag(Effort.WIDE)
 class ColumnEncodersTest {
     private static final Disk DISK = new FileSystemDisk();
     private static final ParquetSchema LOGS = ParquetSchema.of(Signal.LOGS);

@@ -44,6 +44,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A merged file has the rows of its sources, in their order.
+@Tag(Effort.WIDE)
 class ParquetMergeTest {
     private static final int LARGE = ParquetMerge.LARGE_ROWS;
 
@@ -99,7 +100,6 @@ class ParquetMergeTest {
 
     @ParameterizedTest
     @MethodSource("someSignals")
-    @Tag(Effort.WIDE)
     void largeRowGroupsAreCopied(Signal signal) throws Exception {
         Batch large = BenchBatches.ofRequests(signal, 4, LARGE / 4);
         List<Batch> small = List.of(drawn(signal, 1, 20));

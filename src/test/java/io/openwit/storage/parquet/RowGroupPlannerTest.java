@@ -33,6 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Row groups, dictionaries and pages are limited by the expanded size of their rows.
+@Tag(Effort.WIDE)
 class RowGroupPlannerTest {
     @TempDir
     Path dir;
@@ -117,7 +118,6 @@ class RowGroupPlannerTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void aPageOfTextsEndsInsideOfABatch() throws Exception {
         Batch different = attributes(5_000, i -> "id-" + i);
         Batch mixed = rows(Signal.LOGS, 12_000, i -> {
@@ -136,7 +136,6 @@ class RowGroupPlannerTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void aDictionaryIsLeftInsideOfABatchThatOverfillsIt() throws Exception {
         Batch bodies = rows(Signal.LOGS, 20, i -> Map.of("body", ("" + i).repeat(500_000)));
         Batch values = rows(Signal.LOGS, 300, i -> {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.guards.Effort;
 import io.openwit.storage.parquet.ParquetTimeRanges;
 import io.openwit.storage.sql.ParquetViewSqlBuilder;
 import io.openwit.storage.sql.VisibleTenants;
@@ -11,10 +12,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The files are those of a week of 10,000 rows/s, which has ended three days ago.
+@Tag(Effort.WIDE)
 class TimeSlicerTest {
     private static final long SECOND = TimeSlice.SECOND_NANOS;
     private static final long FIRST = 1_790_000_000;

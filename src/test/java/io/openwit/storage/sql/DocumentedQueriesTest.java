@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.base.model.ClasspathText;
+import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredIncident;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// The queries of the manual, the console and the dashboard have the right values, on [StoredIncident] and further rows:
 /// series that differ only in an attribute, a reset, and rows without attributes.
+@Tag(Effort.WIDE)
 class DocumentedQueriesTest {
     private static final Pattern BLOCK = Pattern.compile("(?s)```sql\n(.*?)```");
     private static final Pattern COMMAND =

@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The view `increases`, and `histogram_quantile`. Times are minutes after midnight.
+@Tag(Effort.WIDE)
 class IncreasesTest {
     private static final long MIDNIGHT = Instant.parse("2026-07-01T00:00:00Z").toEpochMilli() * 1_000_000;
     private static final WrittenPoints POINTS = new WrittenPoints(MIDNIGHT);
@@ -175,7 +176,6 @@ class IncreasesTest {
                     histogram_quantile(0.5, bucket_counts, explicit_bounds) from (select 1 as zero_count), metrics | has no bucket_counts
                     histogram_quantile(0.5, bucket_counts, explicit_bounds) from (from metrics where name = 'mixed') | has no bucket_counts
                     """)
-    @Tag(Effort.WIDE)
     void aQuantileThatWouldBeWrongIsRefused(String sql, String message) {
         assertThatThrownBy(() -> storage.json("select " + sql)).hasMessageContaining(message);
     }
@@ -217,7 +217,6 @@ class IncreasesTest {
     /// Each value of one writer is far from those of the others. Every second series is idle.
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4, 8, 12, 20, 50})
-    @Tag(Effort.WIDE)
     void interleavedWritersHaveNoIncrease(int writers) throws Exception {
         Random random = new Random(writers);
         List<Metric> metrics = new ArrayList<>();

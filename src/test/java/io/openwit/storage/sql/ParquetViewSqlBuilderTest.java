@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.postgres.SqlWithParameters;
+import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredFiles;
 import io.openwit.storage.StoredIncident;
@@ -20,6 +21,7 @@ import java.util.regex.Pattern;
 import org.duckdb.DuckDBConnection;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 ///
 /// There is a file for each of five days, and each has a record for each second from 00:00 to 05:41, in ten row groups.
 /// Each tenth record has only an observed time, which is one second after the time of the others.
+@Tag(Effort.WIDE)
 class ParquetViewSqlBuilderTest {
     private static final Pattern SCANNED = Pattern.compile("Row Groups Scanned: (\\d+) / (\\d+)");
     private static final int GROUPS = 10;

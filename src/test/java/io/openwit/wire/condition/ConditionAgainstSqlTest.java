@@ -53,7 +53,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// A condition finds the same rows in `query`, in the `select` of an output, and in the rules of the gateway. An
 /// expression gives the same values there.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class ConditionAgainstSqlTest {
     private static final Set<String> LISTS_OF_ROWS = Set.of("log_records", "spans", "data_points");
     private static final int ROWS = 400;

@@ -18,6 +18,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestBatches;
+import io.openwit.guards.Effort;
 import io.openwit.wal.FaultDisk;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
@@ -35,10 +36,12 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What viewers see of a real WAL.
+@Tag(Effort.WIDE)
 class TailPageTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final TenantId QUIET = new TenantId("quiet");

@@ -61,6 +61,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The real archive and its shipper, stepped by the test, with a directory as the bucket.
+@Tag(Effort.WIDE)
 class ArchiveUploaderTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final TenantId BETA = new TenantId("beta");
@@ -394,7 +395,6 @@ class ArchiveUploaderTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void anyFlippedBitAndAnyMissingObjectIsNamed() throws Exception {
         for (String text : List.of("a", "b", "c")) {
             append(ACME, text);

@@ -14,6 +14,7 @@ import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.UsualWays;
+import io.openwit.guards.Effort;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,12 +24,14 @@ import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A resend to a backend that answers 400 for old rows. A row is a number, which is its time in steps of 50 ms.
+@Tag(Effort.WIDE)
 class BackendAgeLimitTest {
     private static final long START = 1_790_000_000_000_000_000L;
     private static final long STEP_NANOS = 50_000_000L;

@@ -43,12 +43,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A real WAL, an output that leaves out rows, and an archive that evicts and is killed while it does so. The test
 /// steps them, and backfills from time to time.
+@Tag(Effort.WIDE)
 class EvictedRowsTest {
     private static final OutputConfig CONFIG = new OutputConfig(
             "out", new OutputConfig.Backend.Otlp(UsualWays.otlp(URI.create("http://127.0.0.1:1"))),

@@ -53,12 +53,14 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A real WAL, archive and output, and the fetch of what the output has left out. The test steps them.
+@Tag(Effort.WIDE)
 class LeftOutRowsTest {
     private static final OutputConfig CONFIG = new OutputConfig(
             "out", new OutputConfig.Backend.Otlp(UsualWays.otlp(URI.create("http://127.0.0.1:1"))),

@@ -31,12 +31,14 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Compares requests with what protobuf's own classes make of the same rows. `RoundTripTest` shows that the random
 /// requests have every field of the protocol.
+@Tag(Effort.WIDE)
 class OtlpRequestWriterTest {
     private static final int NO_LIMIT = Integer.MAX_VALUE;
 

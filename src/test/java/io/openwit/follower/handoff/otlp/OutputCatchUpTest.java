@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 ///
 /// In each round, a batch arrives, and the backend answers the open requests. It takes the youngest first, which is
 /// the worst order for Loki.
+@Tag(Effort.WIDE)
 class OutputCatchUpTest {
     private static final long ROUND_MILLIS = 10_000;
     private static final int OUTAGE_ROUNDS = 40;
@@ -103,7 +104,6 @@ class OutputCatchUpTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"LOGS", "TRACES"})
-    @Tag(Effort.WIDE)
     void withAQueueForEachTenant(Signal of) throws IOException {
         signal = of;
         output.headers = Map.of("X-Scope-OrgID", "{tenant}");
@@ -123,7 +123,6 @@ class OutputCatchUpTest {
     /// Each round brings two small batches, and the backend takes no request that holds both.
     @ParameterizedTest
     @ValueSource(ints = {1_000, 3_000, 100_000})
-    @Tag(Effort.WIDE)
     void whenTheBackendThrottlesEachLargeRequest(int maxRequestBytes) throws IOException {
         output.maxRequestBytes = maxRequestBytes;
         batchesPerRound = 2;

@@ -10,6 +10,7 @@ import io.openwit.base.stepper.BacklogPool;
 import io.openwit.follower.handoff.DeadLetterMoveResult;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.handoff.select.WhereCondition;
+import io.openwit.guards.Effort;
 import io.openwit.wire.condition.Condition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// An output whose requests the backlog pool writes. The test runs the pool's tasks itself.
+@Tag(Effort.WIDE)
 class PreparedRequestsTest {
     private static final int MAX_REQUEST_BYTES = 4_000;
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// A wrong bit in a table's metadata must not make a live object look like an orphan.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class DamagedMetadataTest {
     private static final Duration ORPHANED = OrphanCleanup.MIN_AGE.plusHours(1);
 
@@ -84,7 +84,6 @@ class DamagedMetadataTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag(Effort.WIDE)
     void damageInAFileWithoutAChecksumStopsTheSearchForOrphans(Damage damage) throws IOException {
         lake.add(1);
         lake.add(1);

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Retention, and the schedule of all tasks.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class LakeMaintenanceTest {
     @TempDir
     Path dir;

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Postgres is replaced by an older copy of itself while the storage nodes run.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class RepairTest {
     private static final int ROWS = 10;
     private static final Duration LIMIT = Duration.ofMinutes(2);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Publishes and commits with copies on several nodes, lost answers, crashes, and an engine that compacts.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class LakeSimulationTest {
     private static final Logger OURS = Logger.getLogger("io.openwit");
     private static final Logger ICEBERG = Logger.getLogger("org.apache.iceberg");

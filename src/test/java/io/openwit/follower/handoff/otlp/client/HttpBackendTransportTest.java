@@ -13,6 +13,7 @@ import io.openwit.follower.handoff.otlp.BackendRequestOutcome;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.follower.handoff.otlp.RequestCompressor;
+import io.openwit.guards.Effort;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What only HTTP/1.1 can do to a client. The test plays the server on a plain socket.
+@Tag(Effort.WIDE)
 class HttpBackendTransportTest {
 
     private static final BackendRequestOutcome TAKEN = new BackendRequestOutcome.Taken(0, "");

@@ -17,6 +17,7 @@ import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
 import io.openwit.follower.handoff.otlp.FakeBackend.Request;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -33,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -43,6 +45,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// What the clients of both protocols do alike, against a real server.
 @ParameterizedClass
 @EnumSource(Protocol.class)
+@Tag(Effort.WIDE)
 class OtlpClientsTest {
 
     private static final BackendRequestOutcome TAKEN = new BackendRequestOutcome.Taken(0, "");

@@ -18,6 +18,7 @@ import io.openwit.follower.handoff.otlp.FakeBackend.Request;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.guards.Effort;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -37,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// How the clients of both protocols reach a backend. Only the mock proxy knows the names of the backends.
 @ParameterizedClass
 @EnumSource(Protocol.class)
+@Tag(Effort.WIDE)
 class RoutesTest {
     private static final BackendRequestOutcome TAKEN = new BackendRequestOutcome.Taken(0, "");
 
