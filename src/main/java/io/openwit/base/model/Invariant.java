@@ -3,8 +3,8 @@ package io.openwit.base.model;
 import java.util.Locale;
 
 /// Checks, in production, what the code relies on before it changes the WAL, a dedup window, a follower's position or
-/// the files of storage, and before it commits to Kafka. A broken invariant stops the node, because the next start
-/// recovers from the disk, which is still right.
+/// the files of storage, before the archive's retention deletes, and before it commits to Kafka. A broken invariant
+/// stops the node, because the next start recovers from the disk, which is still right.
 ///
 /// No input and no damage may break an invariant: the node would stop again and again.
 public final class Invariant {

@@ -53,7 +53,7 @@ public final class ArchiveBackupLister {
     }
 
     public Path stateFile() {
-        return directory.resolve(ArchiveWriter.STATE);
+        return directory.resolve(ArchiveCheckpoint.FILE_NAME);
     }
 
     /// Empty if the file is missing or damaged.

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// @param day the current day; null before the first batch
 /// @param gapsTo gaps that begin before this WAL position are in a catalogue
 record ArchiveCheckpoint(@Nullable BatchId last, @Nullable LocalDate day, long catalogueBytes, long gapsTo) {
+    static final String FILE_NAME = "state";
     static final ArchiveCheckpoint NOTHING = new ArchiveCheckpoint(null, null, 0, 0);
 
     byte[] encoded() {

@@ -18,6 +18,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,7 @@ final class ArchiveCompaction {
     private final Deque<List<ArchiveDayCatalogue.Listed>> merges = new ArrayDeque<>();
 
     private @Nullable LocalDate currentDay;
+    private boolean arePastDaysEnqueued;
     private int nextFile;
     private @Nullable Merging merging;
 
@@ -119,13 +121,21 @@ final class ArchiveCompaction {
         this.damage = damage;
     }
 
+    /// Registers the days on the disk that precede the current one, once after a start.
+    void enqueuePastDaysOnce(Supplier<LocalDate> today) throws IOException {
+        if (!arePastDaysEnqueued) {
+            ArchiveDayPaths.days(disk, config.dir()).stream().filter(today.get()::isAfter).forEach(days::add);
+            arePastDaysEnqueued = true;
+        }
+    }
+
     /// Registers a day that takes no more batches.
-    void dayOver(LocalDate date) {
+    void enqueue(LocalDate date) {
         days.add(date);
     }
 
     /// Removes a day that takes batches again.
-    void dayGoesOn(LocalDate date) {
+    void cancel(LocalDate date) {
         if (date.equals(currentDay)) {
             abandon();
         }

@@ -13,6 +13,7 @@ import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The paths of a day's files: `day=2026-11-24/tenant=acme/signal=logs/n1-5e0f93aa-3-8192.arrows`.
@@ -35,6 +36,11 @@ final class ArchiveDayPaths {
         } catch (DateTimeException _) {
             return null;
         }
+    }
+
+    /// The UTC day of a time in ns since 1970.
+    static LocalDate dateAt(long nanos) {
+        return LocalDate.ofEpochDay(Math.floorDiv(nanos, TimeUnit.DAYS.toNanos(1)));
     }
 
     /// The days of an archive, oldest first.

@@ -36,20 +36,21 @@ final class ArchiveReach {
         reader = new ArchiveReader(disk, config.dir());
     }
 
-    /// Records durably that batches before this time are about to be deleted.
+    /// Records durably that batches before this time are about to be deleted. The record is a *marker*: an empty
+    /// file with the time in its name.
     ///
     /// @param prefix the cause: [ArchiveReader#EXPIRED_BEFORE] or [ArchiveReader#EVICTED_BEFORE]
-    void willDeleteBefore(String prefix, long nanos) throws IOException {
+    void recordCutoff(String prefix, long nanos) throws IOException {
         long known = reader.deletedBefore().orElse(0);
         if (nanos > known) {
             disk.create(config.dir().resolve(prefix + nanos)).close();
         }
         disk.syncDirectory(config.dir());
-        // The previous file stays, because a backup may have listed the directory without the new one.
-        keepOnly(known, Long.MAX_VALUE);
+        // The previous marker stays, because a backup may have listed the directory without the new one.
+        deleteMarkersOutside(known, Long.MAX_VALUE);
     }
 
-    private void keepOnly(long fromNanos, long toNanos) throws IOException {
+    private void deleteMarkersOutside(long fromNanos, long toNanos) throws IOException {
         for (String name : disk.list(config.dir())) {
             String time = name.replaceFirst("^(" + EXPIRED_BEFORE + "|" + EVICTED_BEFORE + ")", "");
             if (!time.equals(name) && time.matches("[0-8]?\\d{1,18}")
@@ -59,15 +60,15 @@ final class ArchiveReach {
         }
     }
 
-    /// Reads the reach from the disk, and makes the alarm agree with it.
+    /// Reads the markers and the oldest batch. Raises the alarm if eviction has deleted rows that have not expired.
     ///
     /// @param keptFromNanos where `archive.retention.days` lets the archive begin
-    void refresh(long nowNanos, boolean isClockSure, long keptFromNanos) throws IOException {
-        if (isClockSure && reader.deletedBefore().orElse(0) > nowNanos) {
+    void refresh(long nowNanos, boolean isClockTrusted, long keptFromNanos) throws IOException {
+        if (isClockTrusted && reader.deletedBefore().orElse(0) > nowNanos) {
             // The clock was ahead. Until that time came again, every restore would report deleted rows.
             disk.create(config.dir().resolve(EXPIRED_BEFORE + nowNanos)).close();
             disk.syncDirectory(config.dir());
-            keepOnly(nowNanos, nowNanos);
+            deleteMarkersOutside(nowNanos, nowNanos);
         }
         deletedBeforeNanos = reader.deletedBefore().orElse(Long.MIN_VALUE);
         oldestNanos = findOldest();

@@ -256,7 +256,7 @@ public final class ArchiveReader {
 
     /// The content of the file `state`; empty if it is missing or damaged.
     Optional<FollowerPositionFile.Value> state() throws IOException {
-        Path state = dir.resolve(ArchiveWriter.STATE);
+        Path state = dir.resolve(ArchiveCheckpoint.FILE_NAME);
         try {
             return disk.exists(state) ? FollowerPositionFile.peek(disk, state) : Optional.empty();
         } catch (NoSuchFileException _) {

@@ -2,6 +2,7 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Evicted;
@@ -23,14 +24,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Deletes the days that are too old, and then evicts the oldest files while the archive is too large. The newest files
-/// of the current day stay, and so do files that wait for the bucket, until their day is too old.
+/// Keeps the archive within its two limits. Days older than `archive.retention.days` *expire*. Then, while the archive
+/// is larger than `archive.retention.max_bytes`, its oldest files are *evicted*.
 ///
-/// An eviction closes the day, records its time in [ArchiveReach], appends [Evicted] to the catalogue, deletes the
-/// files and trims the catalogue. Each step is durable before the next, so a crash leaves no listed file missing.
+/// Eviction spares today's newest files, and files that are not yet uploaded to the [Bucket]. Expiry spares nothing.
 ///
-/// A day that goes as a whole takes foreign files with it. If something cannot be read or deleted, alarm
-/// `archive-retention-failing` is active until that succeeds. Owned by the archive's thread.
+/// A day is a directory with Arrow files and a catalogue, which is the log that lists them. [#deleteDay] deletes the
+/// whole directory, including files that OpenWit did not write. [#evictFiles] deletes the files whose batches all
+/// arrived before a time, the *cutoff*. Times are in ns since 1970, by the WAL's clock.
+///
+/// While a file cannot be read or deleted, alarm `archive-retention-failing` is active. Owned by the archive's thread.
 final class ArchiveRetention {
     private static final Logger LOG = Logger.getLogger(ArchiveRetention.class.getName());
 
@@ -44,30 +47,35 @@ final class ArchiveRetention {
     private final Disk disk;
     private final Alarms alarms;
     private final ArchiveReach reach;
-    private final Days writer;
+    private final Writer writer;
 
-    /// The size of each remaining day.
-    private final TreeMap<LocalDate, Long> days = new TreeMap<>();
-    private long sentBytes;
+    private final TreeMap<LocalDate, Long> bytesByDay = new TreeMap<>();
+
+    /// The size of the *sent record*: the files in which outputs record what they have sent of each batch.
+    private long sentRecordBytes;
+
     private long nowNanos;
     private Bucket bucket = Bucket.NONE;
 
     /// Why the current run cannot evict; null if nothing has stopped it.
-    private @Nullable String obstacle;
+    private @Nullable String blockedReason;
 
-    /// The first error of the current run.
-    private @Nullable Exception trouble;
+    /// The error of the current run that the alarm reports.
+    private @Nullable Exception firstError;
 
-    /// Stops all other work in a day. After an [IOException] the day is kept for now.
-    interface Days {
-        /// The day is about to be deleted. Nothing is written to it, because the volume may be full.
-        void abandon(LocalDate day) throws IOException;
+    /// The archive's writer, which must release a day before files of it are deleted. If that fails, the day is kept.
+    interface Writer {
+        /// The day whose files are open for appending.
+        Optional<LocalDate> openDay();
 
-        /// The day is about to be edited, so its streams end.
-        void close(LocalDate day) throws IOException;
+        /// Releases a day without writing to its files, because the volume may be full.
+        void abandonDay(LocalDate day) throws IOException;
+
+        /// Completes and commits the files of a day, and releases it. A later batch of that day begins a new file.
+        void closeDay(LocalDate day) throws IOException;
     }
 
-    ArchiveRetention(ArchiveConfig config, Disk disk, Alarms alarms, ArchiveReach reach, Days writer) {
+    ArchiveRetention(ArchiveConfig config, Disk disk, Alarms alarms, ArchiveReach reach, Writer writer) {
         this.config = config;
         this.disk = disk;
         this.alarms = alarms;
@@ -75,189 +83,232 @@ final class ArchiveRetention {
         this.writer = writer;
     }
 
-    /// Deletes what is in excess, oldest first.
+    /// Deletes the expired days, and then evicts until the archive fits.
     ///
-    /// @param nowNanos by the WAL's clock
-    /// @param byAge false while that clock is uncertain; then only the size limit applies
+    /// @param isClockTrusted false while the clock may be wrong; then no day expires
     /// @return why the archive stays too large, if it does and must take no more batches
-    Optional<String> enforce(long nowNanos, boolean byAge, Bucket bucket) {
+    Optional<String> enforce(long nowNanos, boolean isClockTrusted, Bucket bucket) {
         this.nowNanos = nowNanos;
         this.bucket = bucket;
-        trouble = null;
-        obstacle = null;
-        LocalDate today = ArchiveWriter.dateOf(nowNanos);
+        firstError = null;
+        blockedReason = null;
+        LocalDate today = ArchiveDayPaths.dateAt(nowNanos);
         LocalDate firstKept = today.minusDays(config.retentionDays() - 1L);
         try {
             // An earlier run may have been interrupted.
-            removeDropped();
-            measure();
-            for (LocalDate day : List.copyOf(days.headMap(byAge ? firstKept : LocalDate.MIN).keySet())) {
-                drop(day, ArchiveReader.EXPIRED_BEFORE, "retention.days");
+            deleteRenamedDays();
+            measureSizes();
+            LocalDate expireBefore = isClockTrusted ? firstKept : LocalDate.MIN;
+            for (LocalDate day : List.copyOf(bytesByDay.headMap(expireBefore).keySet())) {
+                deleteDay(day, startOf(firstKept), ArchiveReader.EXPIRED_BEFORE, "retention.days");
             }
-            // Days after the current one are from a clock that was ahead, so their rows are older than today's.
-            for (LocalDate day : days.keySet().stream().sorted(Comparator.comparing(today::equals)).toList()) {
-                if (obstacle == null && bytes() > config.maxBytes()) {
-                    shrink(day, today);
+            // Days are evicted by date, but today comes last: a future day was written earlier, by a wrong clock.
+            for (LocalDate day : bytesByDay.keySet().stream().sorted(Comparator.comparing(today::equals)).toList()) {
+                if (blockedReason == null && isOverLimit()) {
+                    evict(day, today);
                 }
             }
         } catch (IOException e) {
-            failed(e);
+            recordError(e);
             // Past days that cannot be deleted do not hold up the archive, as long as the current day fits.
-            boolean fits = days.getOrDefault(today, 0L) <= config.maxBytes();
-            obstacle = fits ? null : "its oldest files cannot be deleted: " + FailureText.of(e);
+            boolean fits = bytesByDay.getOrDefault(today, 0L) <= config.maxBytes();
+            blockedReason = fits ? null : "its oldest files cannot be deleted: " + FailureText.of(e);
         }
         try {
-            removeDropped();
-            reach.refresh(nowNanos, byAge, startOf(firstKept));
-            removeSentRecord(today);
+            deleteRenamedDays();
+            reach.refresh(nowNanos, isClockTrusted, startOf(firstKept));
+            deleteStaleSentRecord(today);
         } catch (IOException e) {
-            failed(e);
+            recordError(e);
         }
-        alarms.set(Alarm.ARCHIVE_RETENTION_FAILING, "", Optional.ofNullable(trouble).map(first -> config.dir() + ": "
+        alarms.set(Alarm.ARCHIVE_RETENTION_FAILING, "", Optional.ofNullable(firstError).map(first -> config.dir() + ": "
                 + FailureText.of(first) + "; the files are kept for now, and deletion is retried"));
-        return Optional.ofNullable(obstacle).filter(_ -> bytes() > config.maxBytes());
+        return Optional.ofNullable(blockedReason).filter(_ -> isOverLimit());
     }
 
-    private void failed(Exception e) {
-        trouble = trouble == null ? e : trouble;
+    private void recordError(Exception e) {
+        firstError = firstError == null ? e : firstError;
     }
 
-    private void measure() throws IOException {
-        days.clear();
+    private void measureSizes() throws IOException {
+        bytesByDay.clear();
         for (LocalDate date : ArchiveDayPaths.days(disk, config.dir())) {
-            days.put(date, bytesOf(config.dir(), ArchiveDayPaths.folderOf(date)));
+            bytesByDay.put(date, bytesOf(config.dir(), ArchiveDayPaths.folderOf(date)));
         }
-        sentBytes = 0;
+        sentRecordBytes = 0;
         for (LocalDate date : SentRecordDirectory.days(disk, config.dir())) {
-            sentBytes += bytesOf(SentRecordDirectory.folderOf(config.dir(), date), "");
+            sentRecordBytes += bytesOf(SentRecordDirectory.folderOf(config.dir(), date), "");
         }
     }
 
     /// The size of the archive after the last run. The sent record counts up to half of the limit, so that it never
     /// displaces all rows.
     long bytes() {
-        return days.values().stream().mapToLong(Long::longValue).sum() + Math.min(sentBytes, config.maxBytes() / 2);
+        return bytesByDay.values().stream().mapToLong(Long::longValue).sum()
+                + Math.min(sentRecordBytes, config.maxBytes() / 2);
     }
 
-    private void drop(LocalDate day, String cause, String key) throws IOException {
-        LOG.info("deleting archive day: day=" + day + " bytes=" + days.get(day) + " reason=" + key);
-        writer.abandon(day);
+    private boolean isOverLimit() {
+        return bytes() > config.maxBytes();
+    }
+
+    /// Takes a whole day out of the archive by renaming its directory. [#deleteRenamedDays] then frees the space.
+    ///
+    /// @param keepFromNanos the day must have ended by this time
+    /// @param markerPrefix see [ArchiveReach#recordCutoff]
+    /// @param key the configuration key of the limit, for the log
+    private void deleteDay(LocalDate day, long keepFromNanos, String markerPrefix, String key) throws IOException {
+        LOG.info("deleting archive day: day=" + day + " bytes=" + bytesByDay.get(day) + " reason=" + key);
+        writer.abandonDay(day);
+        checkReleased(day);
         bucket.beforeDeletion(day);
-        // A day of the future says nothing about how far back the archive reaches.
-        long endNanos = startOf(day) <= nowNanos ? startOf(day.plusDays(1)) : 0;
+        // A future day records no cutoff, because that would declare today's rows deleted.
+        long cutoffNanos = startOf(day) <= nowNanos ? startOf(day.plusDays(1)) : 0;
+        checkCutoff(cutoffNanos, keepFromNanos);
         boolean isRecorded = true;
         try {
-            reach.willDeleteBefore(cause, endNanos);
+            reach.recordCutoff(markerPrefix, cutoffNanos);
         } catch (IOException _) {
-            isRecorded = false; // a full volume may refuse even an empty file, until the day has made room
+            isRecorded = false; // a full volume may refuse even an empty file, so this is retried after the deletion
         }
         // The rename is atomic, so a day is never partly visible, even after a power cut.
-        disk.rename(config.dir().resolve(ArchiveDayPaths.folderOf(day)), config.dir().resolve(DROPPED + day));
-        days.remove(day);
+        disk.rename(directoryOf(day), config.dir().resolve(DROPPED + day));
+        bytesByDay.remove(day);
         disk.syncDirectory(config.dir());
         if (!isRecorded) {
-            removeDropped();
-            reach.willDeleteBefore(cause, endNanos);
+            deleteRenamedDays();
+            reach.recordCutoff(markerPrefix, cutoffNanos);
         }
     }
 
-    private void shrink(LocalDate day, LocalDate today) throws IOException {
-        long waitingNanos = bucket.oldestWaitingNanos(day);
-        boolean mayDrop = waitingNanos == Long.MAX_VALUE && !day.equals(today);
+    /// Evicts the oldest files of a day, or the whole day if a part of it does not free enough.
+    private void evict(LocalDate day, LocalDate today) throws IOException {
+        long notUploadedFromNanos = bucket.oldestWaitingNanos(day);
+        boolean isUploaded = notUploadedFromNanos == Long.MAX_VALUE;
+        boolean mayDeleteDay = isUploaded && !day.equals(today);
+        boolean isPartEnough = bytesToFree() < bytesByDay.getOrDefault(day, 0L);
         try {
-            if (!day.isAfter(today) && (!mayDrop || excessBytes() < days.getOrDefault(day, 0L))) {
-                evict(day, day.equals(today), waitingNanos);
+            // A future day is evicted only as a whole, because its cutoff would declare today's rows deleted.
+            if (!day.isAfter(today) && (!mayDeleteDay || isPartEnough)) {
+                evictFiles(day, day.equals(today), notUploadedFromNanos);
             }
         } catch (IOException e) {
-            if (!mayDrop) {
+            if (!mayDeleteDay) {
                 throw e;
             }
             LOG.warning("archive day cannot be evicted in part: day=" + day + " reason=" + FailureText.of(e));
         }
-        if (mayDrop && bytes() > config.maxBytes()) {
-            drop(day, ArchiveReader.EVICTED_BEFORE, "retention.max_bytes");
-        } else if (waitingNanos < Long.MAX_VALUE) {
-            obstacle = "its oldest files wait for archive.url";
+        if (mayDeleteDay && isOverLimit()) {
+            deleteDay(day, notUploadedFromNanos, ArchiveReader.EVICTED_BEFORE, "retention.max_bytes");
+        } else if (!isUploaded) {
+            blockedReason = "its oldest files wait for archive.url";
         }
     }
 
-    /// Includes half a piece, so that the next eviction is not due at once.
-    private long excessBytes() {
+    /// The excess over the size limit, plus headroom so that the next eviction is not due at once.
+    private long bytesToFree() {
         return bytes() - config.maxBytes() + config.pieceBytes() / 2;
     }
 
-    private void evict(LocalDate day, boolean isToday, long waitingNanos) throws IOException {
-        Path dir = config.dir().resolve(ArchiveDayPaths.folderOf(day));
-        ArchiveDayCatalogue.Read read =
-                ArchiveDayCatalogue.read(disk, dir.resolve(ArchiveCatalogueFormat.NAME));
-        ArchiveDayCatalogue catalogue = read.catalogue();
-        if (!read.whole() || catalogue.withdrawnFiles(dir).stream().anyMatch(disk::exists)) {
-            // An earlier eviction was interrupted, or the catalogue is damaged.
-            purge(day, OptionalLong.empty());
-            catalogue = repaired(dir);
-        }
-        List<Listed> files = new ArrayList<>(catalogue.files());
+    private void evictFiles(LocalDate day, boolean isToday, long notUploadedFromNanos) throws IOException {
+        List<Listed> files = new ArrayList<>(recoverCatalogue(day).files());
         files.sort(Comparator.comparingLong(file -> file.maxArrivalNanos));
         long newestNanos = files.stream().mapToLong(file -> file.maxArrivalNanos).filter(nanos -> nanos <= nowNanos)
                 .max().orElse(Long.MIN_VALUE);
-        long keptNanos = isToday ? newestNanos : Long.MAX_VALUE;
-        OptionalLong before = bytes() > config.maxBytes()
-                ? evictionTime(files, Math.min(keptNanos, waitingNanos))
-                : OptionalLong.empty();
-        if (before.isPresent()) {
-            purge(day, before);
+        long keepFromNanos = isToday ? Math.min(newestNanos, notUploadedFromNanos) : notUploadedFromNanos;
+        OptionalLong cutoff = isOverLimit() ? findCutoff(files, keepFromNanos) : OptionalLong.empty();
+        if (cutoff.isEmpty()) {
+            return;
         }
+        checkCutoff(cutoff.getAsLong(), keepFromNanos);
+        // Each step is durable before the next, so after a crash the catalogue lists no file that is missing.
+        ArchiveDayCatalogue catalogue = closeAndRepair(day);
+        reach.recordCutoff(ArchiveReader.EVICTED_BEFORE, cutoff.getAsLong());
+        Evicted evicted = new Evicted(/* file= */ -1, cutoff.getAsLong());
+        PastDayCatalogueEditor.append(disk, directoryOf(day), evicted);
+        catalogue.add(evicted);
+        deleteWithdrawnFiles(day, catalogue);
     }
 
-    /// Finds the time before which files must go. If it costs no more than two pieces, that is the end of a piece, so
-    /// that all tenants reach back equally far.
+    /// Reads a day's catalogue. Repairs it if it is damaged, and finishes an eviction that was interrupted.
+    private ArchiveDayCatalogue recoverCatalogue(LocalDate day) throws IOException {
+        Path dir = directoryOf(day);
+        ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, dir.resolve(ArchiveCatalogueFormat.NAME));
+        if (read.whole() && read.catalogue().withdrawnFiles(dir).stream().noneMatch(disk::exists)) {
+            return read.catalogue();
+        }
+        deleteWithdrawnFiles(day, closeAndRepair(day));
+        return repairCatalogue(dir);
+    }
+
+    /// Finds the earliest cutoff that frees [#bytesToFree], or else the latest that is allowed; empty if none is.
+    ///
+    /// The writer begins new files for all tenants each time the day has grown by a *piece*, a fixed share of the size
+    /// limit. A cutoff between two pieces leaves all tenants the same time range, so up to two pieces more are evicted
+    /// to get to one.
     ///
     /// @param files ordered by their last arrival
-    /// @param keptNanos files with a batch of this time or later stay
-    private OptionalLong evictionTime(List<Listed> files, long keptNanos) {
-        long[] restBeginsNanos = new long[files.size() + 1];
-        restBeginsNanos[files.size()] = Long.MAX_VALUE;
+    /// @param keepFromNanos files with a batch of this time or later are kept
+    private OptionalLong findCutoff(List<Listed> files, long keepFromNanos) {
+        // Element i is the earliest arrival in file i and all files after it.
+        long[] earliestNanos = new long[files.size() + 1];
+        earliestNanos[files.size()] = Long.MAX_VALUE;
         for (int i = files.size() - 1; i >= 0; i--) {
-            restBeginsNanos[i] = Math.min(restBeginsNanos[i + 1], files.get(i).minArrivalNanos);
+            earliestNanos[i] = Math.min(earliestNanos[i + 1], files.get(i).minArrivalNanos);
         }
-        OptionalLong before = OptionalLong.empty();
-        long missingBytes = excessBytes();
-        for (int i = 0; i < files.size() && files.get(i).maxArrivalNanos < keptNanos; i++) {
+        OptionalLong cutoff = OptionalLong.empty();
+        long targetBytes = bytesToFree();
+        long freedBytes = 0;
+        for (int i = 0; i < files.size() && files.get(i).maxArrivalNanos < keepFromNanos; i++) {
             Listed file = files.get(i);
-            before = OptionalLong.of(file.maxArrivalNanos + 1);
-            missingBytes -= file.length + file.batchCount * MIN_ENTRY_BYTES;
-            boolean endsPiece = restBeginsNanos[i + 1] >= file.maxArrivalNanos;
-            if (missingBytes <= (endsPiece ? 0 : -2 * config.pieceBytes())) {
+            cutoff = OptionalLong.of(file.maxArrivalNanos + 1);
+            freedBytes += file.length + file.batchCount * MIN_ENTRY_BYTES;
+            boolean endsPiece = earliestNanos[i + 1] >= file.maxArrivalNanos;
+            if (freedBytes >= targetBytes + (endsPiece ? 0 : 2 * config.pieceBytes())) {
                 break;
             }
         }
-        return before;
+        return cutoff;
     }
 
-    /// @param before evicts the files before this time; if empty, only those that are withdrawn already are deleted
-    private void purge(LocalDate day, OptionalLong before) throws IOException {
-        Path dir = config.dir().resolve(ArchiveDayPaths.folderOf(day));
-        writer.close(day);
-        ArchiveDayCatalogue catalogue = repaired(dir);
-        if (before.isPresent()) {
-            reach.willDeleteBefore(ArchiveReader.EVICTED_BEFORE, before.getAsLong());
-            Evicted evicted = new Evicted(-1, before.getAsLong());
-            PastDayCatalogueEditor.append(disk, dir, evicted);
-            catalogue.add(evicted);
-        }
-        PastDayCatalogueEditor.purge(disk, dir, catalogue);
-        days.put(day, bytesOf(dir, ""));
+    private static void checkCutoff(long cutoffNanos, long keepFromNanos) {
+        Invariant.check(cutoffNanos <= keepFromNanos,
+                "the archive would delete batches before %d ns, but must keep those from %d ns",
+                cutoffNanos, keepFromNanos);
     }
 
-    private ArchiveDayCatalogue repaired(Path dir) throws IOException {
+    /// Batches that the writer appended to a deleted file would be lost.
+    private void checkReleased(LocalDate day) {
+        Invariant.check(!writer.openDay().equals(Optional.of(day)),
+                "the archive would delete files of epoch day %d (%d bytes), which is open for appending",
+                day.toEpochDay(), bytesByDay.getOrDefault(day, 0L));
+    }
+
+    private ArchiveDayCatalogue closeAndRepair(LocalDate day) throws IOException {
+        writer.closeDay(day);
+        checkReleased(day);
+        return repairCatalogue(directoryOf(day));
+    }
+
+    /// A file is *withdrawn* once the catalogue marks it as evicted, or as erased with its tenant.
+    private void deleteWithdrawnFiles(LocalDate day, ArchiveDayCatalogue catalogue) throws IOException {
+        PastDayCatalogueEditor.deleteWithdrawnFiles(disk, directoryOf(day), catalogue);
+        bytesByDay.put(day, bytesOf(directoryOf(day), ""));
+    }
+
+    private ArchiveDayCatalogue repairCatalogue(Path dir) throws IOException {
         return PastDayCatalogueEditor.repair(disk, dir, what -> alarms.raise(Alarm.ARCHIVE_DAMAGED, what));
+    }
+
+    private Path directoryOf(LocalDate day) {
+        return config.dir().resolve(ArchiveDayPaths.folderOf(day));
     }
 
     private static long startOf(LocalDate day) {
         return TimeUnit.DAYS.toNanos(day.toEpochDay());
     }
 
-    private void removeDropped() throws IOException {
+    private void deleteRenamedDays() throws IOException {
         for (String name : disk.list(config.dir())) {
             if (name.startsWith(DROPPED)) {
                 deleteTree(config.dir(), name);
@@ -265,14 +316,15 @@ final class ArchiveRetention {
         }
     }
 
-    /// An output may write notes on batches after their deletion, so each run looks for them.
-    private void removeSentRecord(LocalDate today) throws IOException {
-        LocalDate first = days.isEmpty() ? today : days.firstKey();
+    /// Deletes the sent record of deleted batches. Every run does so, because an output may record a batch late.
+    private void deleteStaleSentRecord(LocalDate today) throws IOException {
+        LocalDate first = bytesByDay.isEmpty() ? today : bytesByDay.firstKey();
         for (LocalDate day : SentRecordDirectory.days(disk, config.dir())) {
             if (day.isBefore(first)) {
                 disk.deleteTree(SentRecordDirectory.folderOf(config.dir(), day));
             }
         }
+        // Each file of the sent record covers one slot, which is a fixed interval of arrival times.
         long firstSlot = SentFileName.slotOf(reach.emptyBeforeNanos());
         for (SentFileName name : SentRecordDirectory.names(disk, config.dir(), first)) {
             Path file = SentRecordDirectory.pathOf(config.dir(), name);
@@ -282,7 +334,7 @@ final class ArchiveRetention {
         }
     }
 
-    /// The size of a file, or of all files below a directory, including foreign ones.
+    /// The size of a file, or of all files below a directory, including those that OpenWit did not write.
     private long bytesOf(Path parent, String name) {
         long sum = 0;
         try {
@@ -296,7 +348,7 @@ final class ArchiveRetention {
             }
         } catch (IOException | InvalidPathException e) {
             // The path is invalid if this process cannot encode the file's name.
-            failed(e);
+            recordError(e);
         }
         return sum;
     }
@@ -311,7 +363,7 @@ final class ArchiveRetention {
             }
             disk.delete(path);
         } catch (IOException | InvalidPathException e) {
-            failed(e);
+            recordError(e);
         }
     }
 }

@@ -54,10 +54,10 @@ final class ArchiveStallAlarms {
     }
 
     /// @param bytes size of the archive after retention
-    /// @param obstacle why retention has left it too large; empty if it may take batches
-    void retained(long bytes, Optional<String> obstacle) {
-        full = obstacle.isPresent();
-        alarms.set(Alarm.ARCHIVE_FULL, "", obstacle.map(why -> "the archive has " + bytes
+    /// @param blockedReason why retention has left it too large; empty if it may take batches
+    void updateFull(long bytes, Optional<String> blockedReason) {
+        full = blockedReason.isPresent();
+        alarms.set(Alarm.ARCHIVE_FULL, "", blockedReason.map(why -> "the archive has " + bytes
                 + " bytes, and archive.retention.max_bytes is " + config.maxBytes()
                 + ": it takes no more batches while " + why));
     }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.disk.DirectIoAppender;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.BatchId;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Evicted;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Trimmed;
 import io.openwit.follower.archive.ArchiveCatalogueTailReader.Mark;
@@ -13,9 +14,11 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// Changes the catalogue of a day that no [ArchiveDayWriter] has open. Used by the archive's thread.
 final class PastDayCatalogueEditor {
@@ -40,11 +43,62 @@ final class PastDayCatalogueEditor {
                 }
             } else {
                 damage.accept(path + " is damaged or missing; it is rebuilt from the files of the day");
-                ArchiveCatalogueRebuilder.run(disk, dir, null, damage);
+                rebuild(disk, dir, null, damage);
             }
             read = ArchiveDayCatalogue.read(disk, path);
         }
         return read.catalogue();
+    }
+
+    /// Rebuilds a lost or damaged catalogue durably from the day's streams, and keeps the old one as
+    /// `batches.catalogue.damaged-N`. The streams lose only known duplicates, and data that is read from the WAL again.
+    ///
+    /// @param last see [ArchiveDayScanner]
+    /// @param damage receives a one-line description of each damage found
+    static void rebuild(Disk disk, Path dir, @Nullable BatchId last, Consumer<String> damage) throws IOException {
+        Path path = dir.resolve(ArchiveCatalogueFormat.NAME);
+        Path draft = dir.resolve(ArchiveCatalogueFormat.NAME + ".tmp");
+        ArchiveDayScanner scan;
+        try (DiskFile file = disk.create(draft)) {
+            DirectIoAppender writer = new DirectIoAppender(file, 0);
+            writer.append(new ByteBuffer[] {ByteBuffer.wrap(ArchiveCatalogueFormat.MAGIC)}, 1);
+            scan = new ArchiveDayScanner(
+                    disk, dir, _ -> true, last,
+                    entry -> writer.append(new ByteBuffer[] {ArchiveCatalogueFormat.encode(entry)}, 1),
+                    found -> damage.accept(found.file() + " is damaged at " + found.offset() + ": " + found.what()));
+            scan.run();
+            writer.flush();
+            file.force();
+        }
+        for (Map.Entry<Path, Long> cut : scan.cuts.entrySet()) {
+            try (DiskFile stream = disk.open(cut.getKey())) {
+                LOG.info("archive file truncated to its synced length: file=" + cut.getKey() + " from="
+                        + stream.size() + " to=" + cut.getValue());
+                stream.truncate(cut.getValue());
+                stream.force();
+            }
+        }
+        // The data in these files may never have been forced. From here on the catalogue covers it, so it must be
+        // durable.
+        for (Path stream : ArchiveDayPaths.streams(disk, dir)) {
+            try (DiskFile file = disk.open(stream)) {
+                file.force();
+            }
+        }
+        DamagedArchiveFileMarker.note(disk, dir, scan.unlisted);
+        if (disk.exists(path)) {
+            int number = 1;
+            while (disk.exists(dir.resolve(ArchiveCatalogueFormat.NAME + ".damaged-" + number))) {
+                number++;
+            }
+            disk.rename(path, dir.resolve(ArchiveCatalogueFormat.NAME + ".damaged-" + number));
+        }
+        disk.rename(draft, path);
+        disk.syncDirectory(dir);
+        for (Path stream : scan.redundant) {
+            LOG.info("deleting archive file whose batches are all in a merged file: file=" + stream);
+            disk.deleteDurably(stream);
+        }
     }
 
     /// Appends an entry to an intact catalogue, and forces it.
@@ -55,8 +109,8 @@ final class PastDayCatalogueEditor {
         }
     }
 
-    /// Deletes the files that an intact catalogue has withdrawn, and then replaces it by one without their entries.
-    static void purge(Disk disk, Path dir, ArchiveDayCatalogue catalogue) throws IOException {
+    /// Deletes the files that an intact catalogue marks as evicted or erased. Then rewrites it without their entries.
+    static void deleteWithdrawnFiles(Disk disk, Path dir, ArchiveDayCatalogue catalogue) throws IOException {
         Set<Path> files = new LinkedHashSet<>(catalogue.withdrawnFiles(dir));
         // A batch that is read from the WAL again can give a new file the name of a deleted one.
         catalogue.files().forEach(file -> files.remove(file.path(dir)));

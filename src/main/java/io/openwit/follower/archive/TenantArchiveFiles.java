@@ -63,9 +63,9 @@ public record TenantArchiveFiles(Disk disk, Path dir, TenantId tenant) {
         disk.deleteTree(ArchiveDayPaths.folderOf(folder, tenant));
     }
 
-    /// A start truncates the catalogue of the present day to the length in the note, so the note must cover the entry.
+    /// A start truncates the catalogue of the present day to the length in the checkpoint, which must cover the entry.
     private void withdrawFromPresentDay(LocalDate date, Path folder, Consumer<String> damage) throws IOException {
-        try (FollowerPositionFile state = FollowerPositionFile.open(disk, dir.resolve(ArchiveWriter.STATE))) {
+        try (FollowerPositionFile state = FollowerPositionFile.open(disk, dir.resolve(ArchiveCheckpoint.FILE_NAME))) {
             FollowerPositionFile.Value value =
                     state.read().orElseThrow(() -> new IOException(dir + " has lost its state"));
             ArchiveCheckpoint checkpoint = ArchiveCheckpoint.decode(value.note());

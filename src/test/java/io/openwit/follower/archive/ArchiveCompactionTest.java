@@ -34,6 +34,7 @@ import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -212,19 +213,24 @@ class ArchiveCompactionTest {
         fill(ACME, 4);
         endDay();
         ArchiveCompaction compaction = new ArchiveCompaction(largeFiles(), new FileSystemDisk(), telemetry, what -> {});
-        compaction.dayOver(DAY);
+        compaction.enqueue(DAY);
         for (int i = 0; i < 4; i++) {
             assertThat(compaction.step()).isTrue(); // checks the day, begins a merge, copies
         }
         ArchiveConfig oneDay = SmallArchives.keeping(dir, 1, 1);
-        ArchiveRetention.Days writer = new ArchiveRetention.Days() {
+        ArchiveRetention.Writer writer = new ArchiveRetention.Writer() {
             @Override
-            public void abandon(LocalDate day) {
+            public Optional<LocalDate> openDay() {
+                return Optional.empty();
+            }
+
+            @Override
+            public void abandonDay(LocalDate day) {
                 assertThat(day).isEqualTo(DAY);
             }
 
             @Override
-            public void close(LocalDate day) {
+            public void closeDay(LocalDate day) {
                 throw new AssertionError("an expired day goes as a whole");
             }
         };
@@ -393,7 +399,7 @@ class ArchiveCompactionTest {
 
     private void compact(Path where, Disk disk, ArchiveConfig config) throws IOException {
         ArchiveCompaction compaction = new ArchiveCompaction(config, disk, telemetry, told::add);
-        compaction.dayOver(DAY);
+        compaction.enqueue(DAY);
         try {
             for (int steps = 0; compaction.step(); steps++) {
                 assertThat(steps).as("steps until " + where + " is compacted").isLessThan(2_000);

@@ -1,6 +1,7 @@
 package io.openwit.follower.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.opentelemetry.api.OpenTelemetry;
@@ -9,6 +10,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.BacklogPool;
 import io.openwit.base.telemetry.Telemetry;
@@ -18,7 +20,13 @@ import io.openwit.follower.archive.ArchiveCatalogueTailReader.Slice;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.simulation.MutantLoader;
 import java.io.IOException;
+import java.lang.classfile.CodeBuilder;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.ConstantDescs;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -276,6 +284,54 @@ class ArchiveEvictionTest {
         assertThat(early).doesNotExist();
         assertThat(late).exists();
         assertThat(reader.bytes()).isBetween(LIMIT * 3 / 4, LIMIT * 17 / 16);
+    }
+
+    @Test
+    void aCutoffThatWouldEvictTheNewestBatchBreaksAnInvariant() throws Exception {
+        ClassDesc optional = ClassDesc.of("java.util.OptionalLong");
+        ClassLoader mutant = MutantLoader.changing("follower.archive.ArchiveRetention", "findCutoff",
+                MutantLoader.instead(code -> code.loadConstant(Long.MAX_VALUE)
+                        .invokestatic(optional, "of", MethodTypeDesc.of(optional, ConstantDescs.CD_long)).areturn()));
+
+        assertStopsBeforeDeleting(mutant, 0, "but must keep those from");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 7})
+    void evictingOrExpiringADayThatIsStillOpenBreaksAnInvariant(int idleDays) throws Exception {
+        ClassLoader mutant = MutantLoader.changing("follower.archive.ArchiveAppender", "abandonDay",
+                MutantLoader.instead(CodeBuilder::return_));
+
+        assertStopsBeforeDeleting(mutant, idleDays, "which is open for appending");
+    }
+
+    private void assertStopsBeforeDeleting(ClassLoader mutant, int idleDays, String message) throws Exception {
+        Method overfill = mutant.loadClass(getClass().getName()).getDeclaredMethod("overfill", Path.class, int.class);
+        overfill.setAccessible(true);
+        Path mutantData = Files.createDirectory(data.resolve("mutant"));
+
+        assertThatThrownBy(() -> overfill.invoke(null, mutantData, idleDays)).cause().hasMessageContaining(message)
+                .extracting(thrown -> thrown.getClass().getName()).isEqualTo(Invariant.Broken.class.getName());
+
+        reader = new ArchiveReader(disk, mutantData.resolve("archive"));
+        assertThat(reader.deletedBefore()).isEmpty();
+        assertThat(archived()).isNotEmpty();
+        assertThat(damages()).isEmpty();
+    }
+
+    /// Archives two batches, each larger than the limit. Runs in the class loader of a mutant.
+    static void overfill(Path data, int idleDays) throws IOException {
+        ArchiveEvictionTest test = new ArchiveEvictionTest();
+        test.data = data;
+        test.open();
+        try {
+            test.start(1);
+            test.fill(1, 1);
+            test.clocks.advanceMillis(idleDays * DAY_MILLIS);
+            test.fill(1, 1);
+        } finally {
+            test.close();
+        }
     }
 
     private void start(long maxBytes) throws IOException {
