@@ -12,6 +12,9 @@ import io.openwit.wire.loglines.LogBodyFieldParser;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
+import io.openwit.wire.rules.RequestArrival;
+import io.openwit.wire.rules.RequestArrival.AcceptedTimes;
+import io.openwit.wire.rules.RequestContext;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SeenAttributeKeys;
@@ -41,14 +44,17 @@ final class RequestToColumnsReader {
     private RowRules rules = RowRules.NONE;
     private SeenAttributeKeys seen = SeenAttributeKeys.NONE;
 
+    /// Null until [#acceptsTime] is called for the current request.
+    private @Nullable AcceptedTimes acceptedTimes;
+
     /// @param result receives the counts of each request
-    /// @param whenHeavy as in [OtlpReader#whenHeavy]
+    /// @param whenHeavy as in the constructor of [OtlpReader]
     RequestToColumnsReader(GatewayDependencies shared, RequestRowOutcomes result, Runnable whenHeavy) {
         this.whenHeavy = whenHeavy;
         this.shared = shared;
         limits = shared.config().reader();
         this.result = result;
-        usual = new OtlpReader(limits, shared.key());
+        usual = newReader(limits);
         last = usual;
     }
 
@@ -58,13 +64,15 @@ final class RequestToColumnsReader {
     void prepare(RowRules next, SeenAttributeKeys counters) {
         rules = next;
         seen = counters;
+        acceptedTimes = null;
     }
 
     /// Whether a time is within the limits and the tenant's retention.
     boolean acceptsTime(TenantId tenant, long nanos) {
-        long now = shared.clocks().wallNanos();
-        return shared.clockSuspect().getAsBoolean() || (nanos >= limits.oldestKept(tenant, now)
-                && now - nanos <= limits.maxPastNanos() && nanos - now <= limits.maxFutureNanos());
+        if (acceptedTimes == null) {
+            acceptedTimes = arrival().acceptedTimes(limits, tenant);
+        }
+        return acceptedTimes.contains(nanos);
     }
 
     /// Reads a request in protobuf.
@@ -81,7 +89,7 @@ final class RequestToColumnsReader {
             narrower = limits.withFewSharedAttributes();
             inProgress.standApart();
             result.backToMark();
-            times = read(new OtlpReader(narrower, shared.key()), signal, bytes, length, inProgress);
+            times = read(newReader(narrower), signal, bytes, length, inProgress);
         }
         if (!inProgress.fits()) {
             readInPieces(narrower, signal, bytes, length, inProgress);
@@ -136,7 +144,7 @@ final class RequestToColumnsReader {
     void trim() {
         if (usual.isLarge()) {
             usual.publish();
-            usual = new OtlpReader(limits, shared.key());
+            usual = newReader(limits);
         }
         last = usual;
     }
@@ -146,21 +154,24 @@ final class RequestToColumnsReader {
             throws MalformedRequestException {
         ExportRequest request = inProgress.pending().request();
         last = with;
-        with.whenHeavy(whenHeavy);
-        with.parseBodiesWith(bodies);
-        with.rules(rules, seen);
-        with.keepHashes(request.encoding().isRedacted());
-        with.recordTime(TimeUnit.MILLISECONDS.toNanos(request.recordMillis()));
-        with.records(records);
-        with.recordIds(request.transcoder() instanceof Transcoder foreign ? foreign::hasId : null);
+        boolean isRedacted = request.encoding().isRedacted();
         // Offsets identify the logs from Kafka. Dead letters lack the values that rules hide, so two may look equal.
-        with.identifyByUid(request.record() == null && !request.encoding().isRedacted());
-        with.tenant(request.caller().tenant());
-        with.defaultService(request.caller().service());
-        with.checkTimes(!shared.clockSuspect().getAsBoolean());
-        with.clockJump(shared.clocks().jumpNanos());
-        with.read(signal, bytes, 0, length, shared.clocks().wallNanos(), inProgress, result);
+        boolean identifiesByUid = request.record() == null && !isRedacted;
+        RequestContext context = new RequestContext(
+                request.caller().tenant(), arrival(), rules, seen, request.caller().service(), isRedacted,
+                identifiesByUid, request.transcoder() instanceof Transcoder foreign ? foreign::hasId : null,
+                TimeUnit.MILLISECONDS.toNanos(request.recordMillis()), records);
+        with.read(signal, bytes, 0, length, context, inProgress, result);
         return with.times();
+    }
+
+    private RequestArrival arrival() {
+        boolean checksTimes = !shared.clockSuspect().getAsBoolean();
+        return new RequestArrival(shared.clocks().wallNanos(), shared.clocks().jumpNanos(), checksTimes);
+    }
+
+    private OtlpReader newReader(RowContentLimits rowLimits) {
+        return new OtlpReader(rowLimits, shared.key(), bodies, whenHeavy);
     }
 
     /// Reads a request again whose rows do not fit in messages. The rows first get their own batches, and then smaller
@@ -184,7 +195,7 @@ final class RequestToColumnsReader {
                         "a row takes more than " + OpenBatchColumns.MAX_MESSAGE_BYTES + " bytes in columns");
             }
             result.backToMark();
-            read(new OtlpReader(smaller, shared.key()), signal, bytes, length, inProgress);
+            read(newReader(smaller), signal, bytes, length, inProgress);
         } while (!inProgress.fits());
     }
 }

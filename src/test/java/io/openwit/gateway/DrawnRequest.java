@@ -117,7 +117,7 @@ record DrawnRequest(Form form, List<Entry> entries) {
 
     private byte[] arrow() throws MalformedRequestException {
         var reading = new io.openwit.wire.otlp.Reading(Signal.LOGS);
-        reading.reader.checkTimes(false);
+        reading.acceptAllTimes();
         ByteBuffer rows = reading.read(logs()).seal().rows();
         byte[] schema = ArrowSchemas.schemaMessage(Signal.LOGS);
         return ByteBuffer.allocate(schema.length + rows.remaining() + ArrowSchemas.endMark().length)

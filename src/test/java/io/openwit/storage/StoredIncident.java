@@ -50,7 +50,7 @@ public final class StoredIncident {
         for (int half = 0; half < 2; half++) {
             for (Signal signal : Signal.values()) {
                 Reading rows = new Reading(signal);
-                rows.reader.checkTimes(false);
+                rows.acceptAllTimes();
                 for (int ago = half; ago < MINUTES; ago += 2) {
                     for (String service : List.of("cart", "checkout")) {
                         rows.read(request(signal, service, now - ago * MINUTE, ago));
@@ -79,7 +79,7 @@ public final class StoredIncident {
     public static void storeRecords(RunningStorage storage, int sequence, List<LogRecord.Builder> records)
             throws Exception {
         Reading rows = new Reading(Signal.LOGS);
-        rows.reader.checkTimes(false);
+        rows.acceptAllTimes();
         for (LogRecord.Builder record : records) {
             rows.read(logs("clock", record));
         }

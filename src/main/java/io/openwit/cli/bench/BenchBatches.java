@@ -17,6 +17,8 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.LogBodyFieldParser;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
+import io.openwit.wire.rules.RequestArrival;
+import io.openwit.wire.rules.RequestContext;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SeenAttributeKeys;
@@ -45,7 +47,9 @@ public final class BenchBatches {
         final SeenAttributeKeys seen = new SeenAttributeKeys(new AtomicInteger(SeenAttributeKeys.MAX_KEYS));
 
         private final Signal signal;
-        private final OtlpReader reader = new OtlpReader(RowContentLimits.DEFAULT, KEY);
+        private final OtlpReader reader =
+                new OtlpReader(RowContentLimits.DEFAULT, KEY, new LogBodyFieldParser(), () -> {});
+        private final RequestContext context;
         private final RequestRowOutcomes result = new RequestRowOutcomes();
         private final BatchSealer sealer = new BatchSealer();
         private final OpenBatchColumns columns;
@@ -53,8 +57,7 @@ public final class BenchBatches {
 
         Decoder(Signal signal, RowRules rules) {
             this.signal = signal;
-            reader.parseBodiesWith(new LogBodyFieldParser());
-            reader.rules(rules, seen);
+            context = RequestContext.of(TenantId.DEFAULT, RequestArrival.at(ARRIVAL), rules, seen);
             columns = OpenBatchColumns.of(signal);
             target = new SingleBatchProvider(columns);
         }
@@ -75,7 +78,7 @@ public final class BenchBatches {
         void add(byte[] request, int length) {
             columns.beginPart();
             try {
-                reader.read(signal, request, 0, length, ARRIVAL, target, result);
+                reader.read(signal, request, 0, length, context, target, result);
             } catch (MalformedRequestException e) {
                 throw new IllegalStateException("a request of the generator cannot be read: " + e.getMessage(), e);
             }

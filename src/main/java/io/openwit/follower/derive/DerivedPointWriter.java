@@ -26,6 +26,8 @@ import io.openwit.wire.encoding.OtlpTags.ScopeTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
+import io.openwit.wire.rules.RequestArrival;
+import io.openwit.wire.rules.RequestContext;
 import io.openwit.wire.rules.RowContentLimits;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -65,7 +67,6 @@ final class DerivedPointWriter {
     DerivedPointWriter(NodeId node, FingerprintKey key) {
         this.node = node;
         reader = new OtlpReader(RowContentLimits.DEFAULT, key);
-        reader.checkTimes(false);
     }
 
     /// Divides series among batches. A batch takes kilobytes however few its points are, so the metrics of a tenant
@@ -112,7 +113,8 @@ final class DerivedPointWriter {
             }
             columns.reset(members.getFirst().group().tenant());
             columns.beginPart();
-            reader.read(Signal.METRICS, out.array(), 0, out.length(), nanos,
+            RequestContext context = RequestContext.of(RequestArrival.withoutTimeCheck(nanos));
+            reader.read(Signal.METRICS, out.array(), 0, out.length(), context,
                     new SingleBatchProvider(columns), new RequestRowOutcomes());
             columns.endPart();
         } catch (MalformedRequestException e) {

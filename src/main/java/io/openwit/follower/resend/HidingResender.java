@@ -19,6 +19,8 @@ import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.RejectedRowCopier;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.write.OtlpWriter;
+import io.openwit.wire.rules.RequestArrival;
+import io.openwit.wire.rules.RequestContext;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.StoredRowRules;
@@ -90,11 +92,11 @@ public final class HidingResender implements Resender {
         private final ByteSink piece = new ByteSink(ByteSink.MAX_BYTES);
         private final RejectedRowCopier copier = new RejectedRowCopier(LIMITS);
         private final OtlpReader reader = new OtlpReader(LIMITS, new FingerprintKey(0, 1));
+        private final RequestContext context = RequestContext.of(RequestArrival.withoutTimeCheck(0));
         private final BatchSealer sealer = new BatchSealer();
 
         Hider() {
             copier.applySchemaToWholeRequests();
-            reader.checkTimes(false);
         }
 
         BatchToResend hide(BatchToResend batch, RowRules hiding)
@@ -108,8 +110,8 @@ public final class HidingResender implements Resender {
                 copier.rules(hiding, true);
                 byte[] hidden = copier.whole(batch.signal(), piece.array(), piece.length(), ByteSink.MAX_BYTES);
                 columns.beginPart();
-                reader.read(batch.signal(), Arrays.copyOf(hidden, hidden.length + Bytes.SLACK), 0, hidden.length, 0,
-                        new SingleBatchProvider(columns), new RequestRowOutcomes());
+                reader.read(batch.signal(), Arrays.copyOf(hidden, hidden.length + Bytes.SLACK), 0, hidden.length,
+                        context, new SingleBatchProvider(columns), new RequestRowOutcomes());
                 columns.endPart();
             }
             if (columns.rows() != batch.rows()) {

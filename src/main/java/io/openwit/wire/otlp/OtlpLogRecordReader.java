@@ -47,11 +47,11 @@ final class OtlpLogRecordReader extends OtlpRowReader {
 
     private final long[] defaultTime = new long[RowBlockCollector.ROWS];
 
-    /// As in [OtlpReader#recordIds].
+    /// As in [io.openwit.wire.rules.RequestContext#hasId].
     @Nullable
     IntPredicate hasId;
 
-    /// As in [OtlpReader#identifyByUid].
+    /// As in [io.openwit.wire.rules.RequestContext#identifiesByUid].
     boolean identifiesByUid;
 
     private final int[] severity = new int[RowBlockCollector.ROWS];

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.OpenBatchProvider;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
@@ -22,13 +21,12 @@ import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
 import io.openwit.wire.otlp.shaping.LogBodyParser;
+import io.openwit.wire.rules.RequestContext;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.RowShaping;
-import io.openwit.wire.rules.SeenAttributeKeys;
 import java.util.EnumMap;
 import java.util.Map;
-import java.util.function.IntPredicate;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -73,9 +71,7 @@ public final class OtlpReader {
     /// The content of [UndecodedRow#defaultResource].
     private final ByteSink defaultResource = new ByteSink(ByteSink.MAX_BYTES);
 
-    private RowRules rules = RowRules.NONE;
-    private @Nullable LogBodyParser bodies;
-    private @Nullable JoinedRecords records;
+    private final @Nullable LogBodyParser bodies;
 
     /// The rules of `parse`, `discard` and `set` that were used last, and for each signal that has any, their compiled
     /// form. They are the same for all tenants.
@@ -100,92 +96,27 @@ public final class OtlpReader {
 
     private boolean hasJumped;
 
+    /// Creates a reader for rules without `parse`.
     public OtlpReader(RowContentLimits limits, FingerprintKey key) {
+        this(limits, key, null, () -> {});
+    }
+
+    /// @param bodies needed for rules with `parse`
+    /// @param whenHeavy runs before a request takes much more memory than a usual one; may run many times, and block
+    public OtlpReader(RowContentLimits limits, FingerprintKey key, @Nullable LogBodyParser bodies, Runnable whenHeavy) {
+        this.bodies = bodies;
         row = new RequestReaderState(limits, key);
         protobuf = row.protobuf;
         rows = new RowBlockCollector(row);
         logs = new OtlpLogRecordReader(row, rows);
         spans = new OtlpSpanReader(row, rows);
         points = new OtlpMetricReader(row, rows);
+        row.arrayLimits.whenHeavy(whenHeavy);
     }
 
     /// Whether a request has left this reader with so much memory that its owner should replace it.
     public boolean isLarge() {
         return row.arrayLimits.isLarge();
-    }
-
-    /// Sets what runs before a request takes much more memory than a usual one. It may run many times, and may block.
-    public void whenHeavy(Runnable action) {
-        row.arrayLimits.whenHeavy(action);
-    }
-
-    /// Sets whether times are checked by their distance from the arrival. The default is true.
-    public void checkTimes(boolean judged) {
-        row.checksTimes = judged;
-    }
-
-    /// Sets the tenant whose retention applies to the next requests.
-    public void tenant(TenantId tenant) {
-        row.tenant(tenant);
-    }
-
-    /// Sets whether values that must be hashed may already be hashes, as in a request from [RejectedRowCopier]. The
-    /// default is false.
-    public void keepHashes(boolean kept) {
-        row.isRedacted = kept;
-        row.hashedValues.hashes.keepHashes(kept);
-    }
-
-    /// Sets [io.openwit.base.model.Clocks#jumpNanos]. A time is accepted if it is in range by the clock before or after
-    /// the jump.
-    public void clockJump(long nanos) {
-        row.jumpNanos = nanos;
-    }
-
-    /// Sets the time for log records that have none, unless it is out of range. It is no part of their fingerprints.
-    ///
-    /// @param nanos since 1970; 0, the default, leaves them without a time
-    public void recordTime(long nanos) {
-        logs.recordNanos = nanos;
-    }
-
-    /// Sets the Kafka records of which the next request consists; null if it is one request.
-    public void records(@Nullable JoinedRecords joined) {
-        records = joined;
-    }
-
-    /// Sets the service of rows that name none, not even after `parse`. It is no part of their fingerprints.
-    public void defaultService(@Nullable String name) throws MalformedRequestException {
-        defaultResource.clear();
-        if (name != null) {
-            byte[] text = name.getBytes(UTF_8);
-            KeyValueWriter.text(ResourceTag.ATTRIBUTES, SERVICE_NAME, Slice.of(0, SERVICE_NAME.length), text,
-                    Slice.of(0, text.length), defaultResource);
-        }
-    }
-
-    /// Sets which log records have an id, by the position of their end; null if none has.
-    public void recordIds(@Nullable IntPredicate hasId) {
-        logs.hasId = hasId;
-    }
-
-    /// Sets whether the attribute `log.record.uid` counts as the id of a log record.
-    public void identifyByUid(boolean identifies) {
-        logs.identifiesByUid = identifies;
-    }
-
-    /// Sets the operator's rules for the next requests.
-    ///
-    /// @param seen counts the attributes of their rows, after [#count] and [#publish]
-    public void rules(RowRules next, SeenAttributeKeys seen) {
-        rules = next;
-        row.rules(next);
-        row.validator.rules(row.rules.ofRows(), seen);
-    }
-
-    /// Call this before rules with `parse` apply.
-    public void parseBodiesWith(LogBodyParser parser) {
-        bodies = parser;
     }
 
     /// Counts the attributes of the request that was read last. A request that is read again is counted once.
@@ -216,8 +147,6 @@ public final class OtlpReader {
     /// Reads one request.
     ///
     /// @param body the request from `offset` on, followed by [Bytes#SLACK] readable bytes; borrowed until this returns
-    /// @param arrivalNanos since 1970; times are checked by their distance from it, and it becomes the `observed_time`
-    ///     of log records without one
     /// @param result the counts of this request are added to it
     /// @throws MalformedRequestException the bytes are not a request of this signal; the caller abandons all parts
     public void read(
@@ -225,7 +154,7 @@ public final class OtlpReader {
             byte[] body,
             int offset,
             int length,
-            long arrivalNanos,
+            RequestContext context,
             OpenBatchProvider target,
             RequestRowOutcomes result)
             throws MalformedRequestException {
@@ -240,12 +169,12 @@ public final class OtlpReader {
                     case TRACES -> spans;
                     case METRICS -> points;
                 };
-        row.arrival(arrivalNanos);
+        begin(context);
         result.mark();
         mayJump = true;
         hasJumped = false;
         try {
-            pass(signal, reader, body, offset, length, target, result);
+            pass(signal, reader, body, offset, length, context, target, result);
         } catch (MalformedRequestException e) {
             if (!hasJumped || e instanceof LargeRequestException) {
                 throw e;
@@ -254,13 +183,27 @@ public final class OtlpReader {
             mayJump = false;
             target.restart();
             result.backToMark();
-            pass(signal, reader, body, offset, length, target, result);
+            pass(signal, reader, body, offset, length, context, target, result);
+        }
+    }
+
+    /// Copies the context into the fields that the readers of rows use.
+    private void begin(RequestContext context) throws MalformedRequestException {
+        row.beginRequest(context);
+        logs.recordNanos = context.recordNanos();
+        logs.hasId = context.hasId();
+        logs.identifiesByUid = context.identifiesByUid();
+        defaultResource.clear();
+        if (context.defaultService() instanceof String service) {
+            byte[] text = service.getBytes(UTF_8);
+            KeyValueWriter.text(ResourceTag.ATTRIBUTES, SERVICE_NAME, Slice.of(0, SERVICE_NAME.length), text,
+                    Slice.of(0, text.length), defaultResource);
         }
     }
 
     private void pass(
-            Signal signal, OtlpRowReader reader, byte[] body, int offset, int length, OpenBatchProvider target,
-            RequestRowOutcomes result)
+            Signal signal, OtlpRowReader reader, byte[] body, int offset, int length, RequestContext context,
+            OpenBatchProvider target, RequestRowOutcomes result)
             throws MalformedRequestException {
         int end = offset + length;
         row.validator.forget();
@@ -276,8 +219,9 @@ public final class OtlpReader {
             row.sent.defaultResource = defaultResource.length() == 0
                     ? 0
                     : protobuf.append(defaultResource.array(), defaultResource.length());
-            RowShaper shaper = shaperOf(signal);
-            rows.shapeWith(signal, shaper, rules);
+            RowShaper shaper = shaperOf(signal, context.rules());
+            rows.shapeWith(signal, shaper, context.rules());
+            JoinedRecords records = context.records();
             if (records == null) {
                 request(reader, offset, end);
             } else {
@@ -314,7 +258,7 @@ public final class OtlpReader {
         }
     }
 
-    private @Nullable RowShaper shaperOf(Signal signal) throws MalformedRequestException {
+    private @Nullable RowShaper shaperOf(Signal signal, RowRules rules) throws MalformedRequestException {
         if (shaping != rules.normalisation().shaping()) {
             shaping = rules.normalisation().shaping();
             shapers.clear();

@@ -22,6 +22,8 @@ import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.CompiledRowRulesCache;
 import io.openwit.wire.rules.JsonMemberRedactor;
 import io.openwit.wire.rules.Redactor;
+import io.openwit.wire.rules.RequestArrival.AcceptedTimes;
+import io.openwit.wire.rules.RequestContext;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import java.time.Instant;
@@ -65,9 +67,10 @@ final class RequestReaderState {
     static final long YEAR_ONE = -6_795_364_578_871_345_152L;
 
     long arrivalNanos;
-    long jumpNanos;
     final RowBlockArrayLimits arrayLimits = new RowBlockArrayLimits();
-    boolean checksTimes = true;
+
+    /// The next three fields repeat these bounds in the form in which each row is checked.
+    AcceptedTimes acceptedTimes = AcceptedTimes.ALL;
 
     /// The earliest time that a row may have, 0 or later, and the distance from it to the latest one.
     private long earliest;
@@ -128,23 +131,21 @@ final class RequestReaderState {
         return before;
     }
 
-    void tenant(TenantId next) {
-        tenant = next;
-    }
-
     TenantId tenant() {
         return tenant;
     }
 
-    /// Begins a request.
-    void arrival(long nanos) {
-        arrivalNanos = nanos;
-        long early = nanos - Math.max(0, jumpNanos);
-        long late = nanos - Math.min(0, jumpNanos);
-        earliest = checksTimes ? Math.max(0, early - limits.maxPastNanos()) : 0;
-        long latest = checksTimes ? late + limits.maxFutureNanos() : Long.MAX_VALUE;
-        span = (latest < nanos ? Long.MAX_VALUE : latest) - earliest;
-        oldestKept = checksTimes ? limits.oldestKept(tenant, early) : 0;
+    void beginRequest(RequestContext context) {
+        tenant = context.tenant();
+        rules(context.rules());
+        validator.rules(rules.ofRows(), context.seen());
+        isRedacted = context.isRedacted();
+        hashedValues.hashes.keepHashes(isRedacted);
+        arrivalNanos = context.arrival().nanos();
+        acceptedTimes = context.arrival().acceptedTimes(limits, tenant);
+        earliest = acceptedTimes.earliest();
+        span = acceptedTimes.latest() - earliest;
+        oldestKept = acceptedTimes.oldestKept();
     }
 
     void beginRow() {
@@ -211,11 +212,6 @@ final class RequestReaderState {
     /// Returns a time of a row, or 0 if it is out of range.
     long inRange(long nanos) {
         return isOutOfRange(nanos) ? 0 : nanos;
-    }
-
-    /// Whether a row with this time is stored with it.
-    boolean accepts(long nanos) {
-        return !isOutOfRange(nanos) && nanos >= oldestKept;
     }
 
     /// Checks a row that has a time out of range.

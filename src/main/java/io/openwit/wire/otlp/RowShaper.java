@@ -164,7 +164,7 @@ final class RowShaper {
     /// Begins a pass over a request.
     void open(RowRules ofTenant, RuleOutcomes counted) throws MalformedRequestException {
         if (bodies != null) {
-            bodies.open(ofTenant, row.arrivalNanos, row::accepts);
+            bodies.open(ofTenant, row.arrivalNanos, row.acceptedTimes::contains);
         }
         outcomes = counted;
         rowNumber = 0;

@@ -8,6 +8,7 @@
 ///    texts, and [DamagedProtobufRedactor] from requests that cannot be read. [Sha256TextHasher] computes the hashes.
 ///    [LenientJsonScanner] tells the members of JSON in a text from prose.
 /// 4. [SeenAttributeKeys] counts the keys and types that rows have had.
+/// 5. [RequestContext] gives the decoder the tenant, the rules and the [RequestArrival] of one request.
 @NullMarked
 package io.openwit.wire.rules;
 

@@ -26,6 +26,8 @@ import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
+import io.openwit.wire.rules.RequestArrival;
+import io.openwit.wire.rules.RequestContext;
 import io.openwit.wire.rules.RowContentLimits;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
@@ -88,7 +90,8 @@ public final class TestBatches {
         columns.beginPart();
         new OtlpReader(RowContentLimits.DEFAULT, new FingerprintKey(0, 1)).read(
                 Signal.LOGS, Arrays.copyOf(bytes, bytes.length + Bytes.SLACK), 0, bytes.length,
-                arrivalNanos, new SingleBatchProvider(columns), new RequestRowOutcomes());
+                RequestContext.of(RequestArrival.at(arrivalNanos)), new SingleBatchProvider(columns),
+                new RequestRowOutcomes());
         columns.endPart();
         return columns.seal(new BatchSealer());
     }

@@ -101,7 +101,7 @@ record WrittenPoints(long zeroNanos) {
                         .setStringValue(service));
         resource.addScopeMetricsBuilder().addAllMetrics(List.of(metrics));
         Reading rows = new Reading(Signal.METRICS);
-        rows.reader.checkTimes(false);
+        rows.acceptAllTimes();
         StoredIncident.put(into, Signal.METRICS, BATCHES.incrementAndGet(), rows.read(request.build()).seal());
     }
 

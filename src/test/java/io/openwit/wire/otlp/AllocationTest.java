@@ -92,7 +92,7 @@ class AllocationTest {
             columns.reset(TenantId.DEFAULT);
             for (byte[] request : requests) {
                 columns.beginPart();
-                reader.read(signal, request, 0, request.length - Bytes.SLACK, Reading.ARRIVAL, target, result);
+                reader.read(signal, request, 0, request.length - Bytes.SLACK, Reading.CONTEXT, target, result);
                 columns.endPart();
             }
             int bytes = 0;

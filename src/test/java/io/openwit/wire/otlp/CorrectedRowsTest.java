@@ -236,7 +236,7 @@ class CorrectedRowsTest {
     void aClearedTimeStaysInTheFingerprint() throws Exception {
         Reading cleared = new Reading(Signal.TRACES).read(traces(span().setStartTimeUnixNano(1).build()));
         Reading unjudged = new Reading(Signal.TRACES);
-        unjudged.reader.checkTimes(false);
+        unjudged.acceptAllTimes();
         unjudged.read(traces(span().setStartTimeUnixNano(1).build()));
 
         assertThat(cleared.row()).containsEntry("start_time", null);

@@ -95,7 +95,7 @@ public class DecodeBenchmark {
         byte[] request = requests[next++ % REQUESTS];
         System.arraycopy(request, 0, body, 0, request.length);
         columns.beginPart();
-        reader.read(signal, body, 0, request.length - Bytes.SLACK, Reading.ARRIVAL, target, result);
+        reader.read(signal, body, 0, request.length - Bytes.SLACK, Reading.CONTEXT, target, result);
         columns.endPart();
         return columns;
     }

@@ -72,7 +72,7 @@ class FingerprintsTest {
         columns.beginPart();
         byte[] body = Arrays.copyOf(request, request.length + Bytes.SLACK);
         new OtlpReader(RowContentLimits.DEFAULT, key)
-                .read(Signal.LOGS, body, 0, request.length, Reading.ARRIVAL, new OneBatch(columns),
+                .read(Signal.LOGS, body, 0, request.length, Reading.CONTEXT, new OneBatch(columns),
                         new RequestRowOutcomes());
         EqualRowNumbering ordinals = new EqualRowNumbering();
         ordinals.open(columns.rows());

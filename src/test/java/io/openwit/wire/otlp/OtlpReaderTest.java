@@ -599,7 +599,7 @@ class OtlpReaderTest {
                     Arrays.copyOf(request, request.length + 8),
                     0,
                     request.length,
-                    Reading.ARRIVAL,
+                    Reading.CONTEXT,
                     none,
                     result);
         }
@@ -673,7 +673,7 @@ class OtlpReaderTest {
                         Arrays.copyOf(request, request.length + 8),
                         0,
                         request.length,
-                        Reading.ARRIVAL,
+                        Reading.CONTEXT,
                         target,
                         new RequestRowOutcomes());
         List<Integer> rows = new ArrayList<>();

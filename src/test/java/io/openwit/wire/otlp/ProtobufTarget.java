@@ -77,7 +77,7 @@ public final class ProtobufTarget {
         Reading reading = READINGS.computeIfAbsent(signal, Reading::new);
         reading.columns.reset(TenantId.DEFAULT);
         reading.result.clear();
-        reading.reader.rules(request.length % 2 == 0 ? RowRules.NONE : RULES, SeenAttributeKeys.NONE);
+        reading.rules(request.length % 2 == 0 ? RowRules.NONE : RULES, SeenAttributeKeys.NONE);
         reading.read(request);
         if (reading.result.rows() == 0) {
             return;

@@ -13,6 +13,8 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.LogBodyFieldParser;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.rules.AttributeNormalisation;
+import io.openwit.wire.rules.RequestArrival;
+import io.openwit.wire.rules.RequestContext;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SeenAttributeKeys;
@@ -31,11 +33,13 @@ public final class Reading {
 
     public static final long ARRIVAL = 1_790_000_000_123_456_789L;
     public static final FingerprintKey KEY = new FingerprintKey(0x1234567890abcdefL, 0x0fedcba987654321L);
+    public static final RequestContext CONTEXT = RequestContext.of(RequestArrival.at(ARRIVAL));
 
     public final Signal signal;
     public final RequestRowOutcomes result = new RequestRowOutcomes();
     public final OpenBatchColumns columns;
     public final OtlpReader reader;
+    public RequestContext context = CONTEXT;
 
     public Reading(Signal signal) {
         this(signal, RowContentLimits.DEFAULT);
@@ -43,17 +47,25 @@ public final class Reading {
 
     public Reading(Signal signal, RowContentLimits limits) {
         this.signal = signal;
-        reader = new OtlpReader(limits, KEY);
+        reader = new OtlpReader(limits, KEY, new LogBodyFieldParser(), () -> {});
         columns = OpenBatchColumns.of(signal);
         columns.reset(new TenantId("acme"));
     }
 
     /// Applies these rules to the next requests.
     public Reading with(AttributeNormalisation rules) {
-        reader.tenant(columns.tenant());
-        reader.parseBodiesWith(new LogBodyFieldParser());
-        reader.rules(new RowRules(Optional.empty(), false, rules), SeenAttributeKeys.NONE);
+        context = RequestContext.of(columns.tenant(), context.arrival(), new RowRules(Optional.empty(), false, rules),
+                SeenAttributeKeys.NONE);
         return this;
+    }
+
+    public void rules(RowRules rules, SeenAttributeKeys seen) {
+        context = RequestContext.of(context.tenant(), context.arrival(), rules, seen);
+    }
+
+    public void acceptAllTimes() {
+        context = RequestContext.of(
+                context.tenant(), RequestArrival.withoutTimeCheck(ARRIVAL), context.rules(), context.seen());
     }
 
     public Reading read(MessageLite request) throws MalformedRequestException {
@@ -67,7 +79,7 @@ public final class Reading {
         System.arraycopy(request, 0, body, OFFSET, request.length);
         columns.beginPart();
         try {
-            reader.read(signal, body, OFFSET, request.length, ARRIVAL, new OneBatch(columns), result);
+            reader.read(signal, body, OFFSET, request.length, context, new OneBatch(columns), result);
             columns.endPart();
         } catch (MalformedRequestException e) {
             columns.abandonPart();

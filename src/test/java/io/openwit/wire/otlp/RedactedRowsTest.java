@@ -229,7 +229,7 @@ class RedactedRowsTest {
 
     private static Reading reading(Signal signal, RowRules rules) {
         Reading reading = new Reading(signal);
-        reading.reader.rules(rules, SeenAttributeKeys.NONE);
+        reading.rules(rules, SeenAttributeKeys.NONE);
         return reading;
     }
 

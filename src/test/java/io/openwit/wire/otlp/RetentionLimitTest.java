@@ -94,7 +94,7 @@ class RetentionLimitTest {
     @Test
     void aNodeThatDoubtsItsClockRejectsNoRowForItsAge() throws Exception {
         Reading reading = new Reading(Signal.LOGS, WEEK);
-        reading.reader.checkTimes(false);
+        reading.acceptAllTimes();
 
         assertThat(reading.read(request(Signal.LOGS, OLD, TIME)).result.rows()).isEqualTo(1);
     }

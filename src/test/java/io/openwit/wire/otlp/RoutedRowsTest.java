@@ -85,7 +85,7 @@ class RoutedRowsTest {
                 batch.beginPart();
             }
             byte[] body = Arrays.copyOf(request, request.length + Bytes.SLACK);
-            reader.read(signal, body, 0, request.length, Reading.ARRIVAL, this, new RequestRowOutcomes());
+            reader.read(signal, body, 0, request.length, Reading.CONTEXT, this, new RequestRowOutcomes());
             List<String> rows = new ArrayList<>();
             for (OpenBatchColumns batch : batches) {
                 batch.endPart();

@@ -100,7 +100,7 @@ class RowRulesTest {
     @SafeVarargs
     private static Reading read(Signal signal, RowRules rules, List<KeyValue>... rows) throws Exception {
         Reading reading = new Reading(signal);
-        reading.reader.rules(rules, SeenAttributeKeys.NONE);
+        reading.rules(rules, SeenAttributeKeys.NONE);
         return reading.read(request(signal, List.of(rows)));
     }
 
@@ -280,7 +280,7 @@ class RowRulesTest {
         RowContentLimits limits =
                 new RowContentLimits(10, 20, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, RowContentLimits.DEPTH);
         Reading reading = new Reading(Signal.LOGS, limits);
-        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
+        reading.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
         ExportLogsServiceRequest request = OtlpRequests.logs(
                 OtlpRequests.log().addAttributes(entry("n", "one")).build(),
                 OtlpRequests.log().setTimeUnixNano(-1).setObservedTimeUnixNano(-1).build(),
@@ -296,7 +296,7 @@ class RowRulesTest {
         reading.result.clear();
         reading.columns.beginPart();
         reading.reader.read(
-                Signal.LOGS, body, 0, request.getSerializedSize(), Reading.ARRIVAL, new OneBatch(reading.columns),
+                Signal.LOGS, body, 0, request.getSerializedSize(), reading.context, new OneBatch(reading.columns),
                 reading.result);
         byte[] copy = new RejectedRowCopier(limits)
                 .request(Signal.LOGS, body, 0, request.getSerializedSize(), reading.result, 1 << 20);
@@ -316,7 +316,7 @@ class RowRulesTest {
         byte[] broken = OtlpRequests.replaced(
                 OtlpRequests.traces(span).toByteArray(), new byte[] {18, 2, '@', '@'}, new byte[] {26, 5, '@', '@'});
         Reading reading = new Reading(Signal.TRACES);
-        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
+        reading.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
 
         assertThatThrownBy(() -> reading.read(broken)).isInstanceOf(MalformedRequestException.class);
     }
@@ -337,7 +337,7 @@ class RowRulesTest {
         for (boolean rejects : new boolean[] {false, true}) {
             SeenAttributeKeys seen = new SeenAttributeKeys(new AtomicInteger(10));
             Reading reading = new Reading(signal);
-            reading.reader.rules(new RowRules(Optional.empty(), rejects, AttributeNormalisation.NONE), seen);
+            reading.rules(new RowRules(Optional.empty(), rejects, AttributeNormalisation.NONE), seen);
             for (int i = 0; i < 2; i++) {
                 reading.read(request(signal, List.of(
                         List.of(entry("size", 1), entry("k", "v")),
@@ -359,7 +359,7 @@ class RowRulesTest {
     void keysBeyondTheLimitAreReportedAsMissing() throws Exception {
         SeenAttributeKeys seen = new SeenAttributeKeys(new AtomicInteger(2));
         Reading reading = new Reading(Signal.LOGS);
-        reading.reader.rules(RowRules.NONE, seen);
+        reading.rules(RowRules.NONE, seen);
 
         reading.read(request(Signal.LOGS, List.of(List.of(entry("a", 1), entry("b", 1), entry("c", 1)))));
         reading.reader.count();
@@ -381,7 +381,7 @@ class RowRulesTest {
             request.writeBytes(i % 10 == 0 ? mixed : rejected);
         }
         Reading reading = new Reading(signal);
-        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
+        reading.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
 
         reading.read(request.toByteArray());
 
@@ -410,7 +410,7 @@ class RowRulesTest {
         }
         assertThat(new Reading(Signal.LOGS).read(request(Signal.LOGS, List.of(List.of(split)))).result.rows()).isOne();
         Reading reading = new Reading(Signal.LOGS);
-        reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
+        reading.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenAttributeKeys.NONE);
 
         byte[] refused = request(Signal.LOGS, List.of(List.of(entry("n", "one")), List.of(split))).toByteArray();
         assertThatThrownBy(() -> reading.read(refused))
@@ -425,7 +425,7 @@ class RowRulesTest {
     void rowsOfARefusedRequestAreNotCounted() throws Exception {
         SeenAttributeKeys seen = new SeenAttributeKeys(new AtomicInteger(10));
         Reading reading = new Reading(Signal.LOGS);
-        reading.reader.rules(RowRules.NONE, seen);
+        reading.rules(RowRules.NONE, seen);
         byte[] request = request(Signal.LOGS, Collections.nCopies(100, List.of(entry("size", 1)))).toByteArray();
         byte[] malformed = Arrays.copyOf(request, request.length + 1);
 

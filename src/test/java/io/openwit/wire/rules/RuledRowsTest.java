@@ -200,7 +200,7 @@ class RuledRowsTest {
     private static void read(Reading reading, RowRules rules, byte[] request) throws Exception {
         reading.result.clear();
         reading.columns.reset(TenantId.DEFAULT);
-        reading.reader.rules(rules, SeenAttributeKeys.NONE);
+        reading.rules(rules, SeenAttributeKeys.NONE);
         reading.read(request);
     }
 

@@ -51,7 +51,7 @@ public final class ForeignTarget {
         assertThat(ProtobufTarget.protobufAccepts(reading.signal, Arrays.copyOf(out.array(), out.length()))).isTrue();
         reading.columns.beginPart();
         reading.reader.read(
-                reading.signal, out.array(), 0, out.length(), Reading.ARRIVAL, new OneBatch(reading.columns),
+                reading.signal, out.array(), 0, out.length(), reading.context, new OneBatch(reading.columns),
                 reading.result);
         reading.columns.endPart();
         transcoder.decoded(reading.result);

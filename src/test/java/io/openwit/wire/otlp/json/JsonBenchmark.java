@@ -73,7 +73,7 @@ public class JsonBenchmark {
         columns.reset(TenantId.DEFAULT);
         result.clear();
         columns.beginPart();
-        reader.read(Signal.LOGS, sink.array(), 0, length, Reading.ARRIVAL, target, result);
+        reader.read(Signal.LOGS, sink.array(), 0, length, Reading.CONTEXT, target, result);
         columns.endPart();
         return columns.rows();
     }
