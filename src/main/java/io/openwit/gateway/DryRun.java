@@ -77,7 +77,7 @@ public final class DryRun {
     public record Result(Outcome outcome, ByteSink stored, List<String> reasons,
             Map<CorrectionReason, Long> corrected, RuleOutcomes rules) {}
 
-    /// @param clockSuspect as in [Gateway]
+    /// @param clockSuspect as in [Gateway.IngestNodes]
     /// @param seen the attributes of earlier rows; a dry run adds nothing to them
     public DryRun(
             GatewayConfig config, Clocks clocks, BooleanSupplier clockSuspect, RowRuleSupplier rules,
@@ -185,25 +185,17 @@ public final class DryRun {
         IngestNodeRoutes routes = IngestNodeRoutes.lone(SOURCE, batch -> stored.add(batch, viewer));
         Gateway gateway = new Gateway(
                 config,
-                null,
-                Map::of,
-                () -> routes,
-                KEY,
-                clocks,
-                clockSuspect,
-                rules,
-                reasons,
-                telemetry,
-                Runnable::run,
-                new SplittableRandom(0));
+                new Gateway.Policy(null, Map::of, rules, reasons),
+                new Gateway.IngestNodes(() -> routes, KEY, clockSuspect),
+                new Gateway.Environment(clocks, telemetry, Runnable::run, new SplittableRandom(0)));
         GatewayWorker worker = gateway.firstWorker();
         worker.ruleOutcomes().takeNotes();
         ExportRequest request;
         Outcome outcome;
-        try (RequestBody copy = gateway.newBody(tenant, SOURCE)) {
+        try (RequestBody copy = gateway.admission().newBody(tenant, SOURCE)) {
             copy.write(body, 0, length);
             request = around.apply(copy);
-            gateway.schemas().firstTypesOf(seen, request.caller().tenant(), request.signal());
+            gateway.rules().schemas().firstTypesOf(seen, request.caller().tenant(), request.signal());
             PendingAnswer answer = gateway.submit(request);
             // Lets the worker close its batches without waiting for further requests.
             gateway.close();

@@ -2,7 +2,6 @@ package io.openwit.gateway;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.fairness.TenantCapacityLimiter;
 import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
@@ -10,36 +9,26 @@ import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
-import io.openwit.base.model.Outcome.Throttled;
-import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.system.OperatingSystem;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.RequestTrace;
-import io.openwit.base.telemetry.Stage;
-import io.openwit.base.telemetry.StageSpanAttribute;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.gateway.access.AuthenticationResult;
-import io.openwit.gateway.access.Authenticator;
-import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.access.AccessControl;
 import io.openwit.gateway.access.TokenLookup;
 import io.openwit.gateway.access.UnauthenticatedClient;
+import io.openwit.gateway.limits.Admission;
 import io.openwit.gateway.limits.BodyRejectedException;
-import io.openwit.gateway.limits.BufferPool;
 import io.openwit.gateway.limits.Jitter;
 import io.openwit.gateway.limits.MemoryPermits;
 import io.openwit.gateway.limits.Quota;
-import io.openwit.gateway.limits.QuotaCountedConnection;
 import io.openwit.gateway.limits.Quotas;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.gateway.limits.TenantQuotaUsage;
 import io.openwit.gateway.rules.RowRuleSupplier;
-import io.openwit.gateway.rules.SeenAttributeTypes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -50,11 +39,11 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The interface of the gateway for all sources. It authenticates clients, limits memory, and answers a request when
-/// its rows are durable. Thread-safe.
+/// Takes the requests of all sources to a worker, and answers each when its rows are durable. Thread-safe.
 ///
-/// A source calls [#authenticate] with the headers, then [#newBody], and writes the body. Then it calls [#submit], and
-/// closes the body after the answer. The gateway works only in these calls and in the steps of its [#workers].
+/// A source authenticates its client with [#access], gets a body from [#admission], and writes it. Then it calls
+/// [#submit], and closes the body after the answer. The gateway works only in these calls and in the steps of its
+/// [#workers].
 public final class Gateway implements AutoCloseable {
     /// Bits of a request's number that are reserved for its pieces.
     private static final int PIECE_BITS = 20;
@@ -68,69 +57,78 @@ public final class Gateway implements AutoCloseable {
     /// A request of this size gains more from a worker that is free than from a batch that it shares.
     private static final int LARGE_BYTES = 256 << 10;
 
-    /// The buffer pool keeps unused arrays up to 1 / POOL_SHARE of the memory for requests.
-    private static final int POOL_SHARE = 2;
-
     private final GatewayDependencies shared;
-    private final Telemetry telemetry;
     private final Metrics metrics;
-    private final Authenticator authenticator;
-    private final Quotas quotas;
+    private final AccessControl access;
+    private final Admission admission;
+    private final GatewayRules rules;
+
     /// Random number, drawn at every start. Together with the number of a request it is a unique name.
     private final long incarnation;
 
     private final AtomicLong requests = new AtomicLong();
     private final ExpectedRetries expectedRetries;
     private final PoisonRequestTracker poisonRequests;
-    private final MemoryPermits permits;
-    private final BufferPool pool;
-    private final SeenAttributeTypes schemas = new SeenAttributeTypes();
-    private final DryRun dryRun;
     private final List<GatewayWorker> workers = new ArrayList<>();
     private volatile boolean closed;
 
+    /// What the operator lets clients send.
+    ///
     /// @param tokens null if authentication is switched off
     /// @param quotas the present quotas; a tenant without one is not limited
+    /// @param rejects keeps the rejected rows
+    public record Policy(
+            @Nullable TokenLookup tokens, Supplier<Map<TenantId, Quota>> quotas, RowRuleSupplier rules,
+            RejectedRowSink rejects) {}
+
+    /// What the gateway knows from its ingest nodes.
+    ///
     /// @param routes the present ingest nodes; asked once for each request
     /// @param clockSuspect whether the wall clock may be wrong; then no row is rejected for its time
-    /// @param rules the operator's rules for the rows of each tenant
-    /// @param rejects keeps the rejected rows
+    public record IngestNodes(Supplier<IngestNodeRoutes> routes, FingerprintKey key, BooleanSupplier clockSuspect) {}
+
+    /// What the process provides.
+    ///
     /// @param virtualThreads runs the calls to ingest nodes, which block
-    public Gateway(
-            GatewayConfig config,
-            @Nullable TokenLookup tokens,
-            Supplier<Map<TenantId, Quota>> quotas,
-            Supplier<IngestNodeRoutes> routes,
-            FingerprintKey key,
-            Clocks clocks,
-            BooleanSupplier clockSuspect,
-            RowRuleSupplier rules,
-            RejectedRowSink rejects,
-            Telemetry telemetry,
-            Executor virtualThreads,
-            RandomGenerator random) {
-        this.telemetry = telemetry;
-        metrics = telemetry.metrics();
-        incarnation = random.nextLong();
-        expectedRetries = new ExpectedRetries(clocks, metrics);
-        poisonRequests = new PoisonRequestTracker(rejects);
-        dryRun = new DryRun(config, clocks, clockSuspect, rules, schemas);
+    public record Environment(Clocks clocks, Telemetry telemetry, Executor virtualThreads, RandomGenerator random) {}
+
+    public Gateway(GatewayConfig config, Policy policy, IngestNodes nodes, Environment environment) {
+        Clocks clocks = environment.clocks();
+        Telemetry telemetry = environment.telemetry();
         ConfigValues keys = config.keys();
-        authenticator = new Authenticator(tokens, keys);
-        Jitter jitter = new Jitter(random);
-        this.quotas = new Quotas(quotas, clocks, telemetry, jitter);
-        long bufferBytes = keys.get(GatewaySettings.BUFFER_BYTES);
-        permits = new MemoryPermits(bufferBytes, keys.get(GatewaySettings.BUFFER_MESSAGES), clocks, metrics, jitter);
-        pool = new BufferPool(config.maxRequestBytes(), bufferBytes / POOL_SHARE,
-                () -> permits.usedShare() > 1 - 1.0 / POOL_SHARE);
+        metrics = telemetry.metrics();
+        incarnation = environment.random().nextLong();
+        expectedRetries = new ExpectedRetries(clocks, metrics);
+        poisonRequests = new PoisonRequestTracker(policy.rejects());
+        access = new AccessControl(policy.tokens(), keys, telemetry);
+        rules = new GatewayRules(config, policy.rules(), clocks, nodes.clockSuspect(), telemetry);
+
+        Jitter jitter = new Jitter(environment.random());
+        Quotas quotas = new Quotas(policy.quotas(), clocks, telemetry, jitter);
+        MemoryPermits permits = new MemoryPermits(keys.get(GatewaySettings.BUFFER_BYTES),
+                keys.get(GatewaySettings.BUFFER_MESSAGES), clocks, metrics, jitter);
+        admission = new Admission(quotas, permits, config.maxRequestBytes(), clocks, metrics);
+
         shared = new GatewayDependencies(
-                config, routes, key, clocks, clockSuspect, rules, rejects, telemetry, permits, pool,
-                new BatchOriginGenerator(incarnation), schemas, new RuleWatch(rules, clocks, telemetry),
-                HeavyRequestTurn.turnsOf(config.limits().workers()));
-        IngestNodeDelivery delivery = new IngestNodeDelivery(shared, jitter, virtualThreads);
+                config, nodes.routes(), nodes.key(), clocks, nodes.clockSuspect(), policy.rules(), policy.rejects(),
+                telemetry, permits, admission.buffers(), new BatchOriginGenerator(incarnation), rules.schemas(),
+                rules.watch(), HeavyRequestTurn.turnsOf(config.limits().workers()));
+        IngestNodeDelivery delivery = new IngestNodeDelivery(shared, jitter, environment.virtualThreads());
         for (int i = 0; i < config.limits().workers(); i++) {
             workers.add(new GatewayWorker(shared, delivery));
         }
+    }
+
+    public AccessControl access() {
+        return access;
+    }
+
+    public Admission admission() {
+        return admission;
+    }
+
+    public GatewayRules rules() {
+        return rules;
     }
 
     GatewayWorker firstWorker() {
@@ -152,109 +150,17 @@ public final class Gateway implements AutoCloseable {
         return shared.origins().has(origin);
     }
 
-    /// The attributes that rows have had, by tenant and signal.
-    public SeenAttributeTypes schemas() {
-        return schemas;
-    }
-
-    /// The caller lets it look at the workers once in each [RuleWatch#PERIOD].
-    public RuleWatch ruleWatch() {
-        return shared.ruleWatch();
-    }
-
     /// Begins the trace of a request. The source passes it on with the request, and ends it with the answer.
     ///
     /// @param header as in [UnauthenticatedClient#header]
     public RequestTrace trace(String source, Function<String, @Nullable String> header) {
-        return telemetry.spans().request(source, header);
-    }
-
-    /// Identifies the client by the headers or its certificate, and checks whether it may send this signal. Counts
-    /// refusals.
-    ///
-    /// @param signal the signal that the client wants to send
-    public AuthenticationResult authenticate(UnauthenticatedClient peer, Signal signal) {
-        return authenticate(peer, signal, RequestTrace.NONE);
-    }
-
-    /// Identifies the client of an open stream again, because its token may have changed.
-    public AuthenticationResult checkAgain(UnauthenticatedClient peer) {
-        AuthenticationResult authentication = authenticator.authenticate(peer, null);
-        if (authentication instanceof AuthenticationResult.Refused(Rejected(_, String detail))) {
-            telemetry.audit().accessRefused(peer.source(), peer.address(), detail + "; its stream was ended");
-        }
-        return authentication;
-    }
-
-    /// As [#authenticate(UnauthenticatedClient, Signal)], as a stage of a trace.
-    ///
-    /// @param signal null for a stream, whose requests name their signals one by one
-    public AuthenticationResult authenticate(UnauthenticatedClient peer, @Nullable Signal signal, RequestTrace trace) {
-        try (var timing = telemetry.begin(Stage.AUTHENTICATE).in(trace)) {
-            AuthenticationResult authentication = authenticator.authenticate(peer, signal);
-            switch (authentication) {
-                case AuthenticationResult.Known known ->
-                    timing.with(StageSpanAttribute.TENANT, known.caller().tenant().value());
-                case AuthenticationResult.Refused(Rejected(Refusal refusal, String detail)) -> {
-                    metrics.requestRefused(peer.source(), null, refusal.label());
-                    telemetry.audit().accessRefused(peer.source(), peer.address(), detail);
-                    timing.failed(detail);
-                }
-            }
-            return authentication;
-        }
-    }
-
-    /// Counts the client's connection for its tenant. The source calls this for each request.
-    ///
-    /// @param connection asked for only if the tenant has a quota
-    /// @return null if the request may go on; otherwise the tenant has too many connections
-    public @Nullable Throttled enforceConnectionQuota(Caller caller, Supplier<QuotaCountedConnection> connection, String source) {
-        TenantQuotaUsage use = quotas.of(caller.tenant());
-        return use == null ? null : use.connect(connection.get(), source);
-    }
-
-    /// The open connections of a tenant; 0 if it has no quota.
-    public long connections(TenantId tenant) {
-        TenantQuotaUsage use = quotas.of(tenant);
-        return use == null ? 0 : use.openConnections();
-    }
-
-    /// Divides a limit of a source among tenants.
-    public TenantCapacityLimiter newShares() {
-        return new TenantCapacityLimiter(shared.clocks());
-    }
-
-    /// Creates a body for the decompressed bytes of a request. The caller closes it.
-    ///
-    /// @param tenant the tenant that will own the rows
-    /// @param source the source, as in [ExportRequest#source]
-    /// @throws BodyRejectedException *Throttled*: too many requests are waiting for an answer, or the tenant has
-    ///     reached a quota
-    public RequestBody newBody(TenantId tenant, String source) throws BodyRejectedException {
-        TenantQuotaUsage use = quotas.of(tenant);
-        Throttled overQuota = use == null ? null : use.refuse(source);
-        if (overQuota != null) {
-            throw new BodyRejectedException(overQuota);
-        }
-        return newBodyDespiteQuota(tenant, source);
-    }
-
-    /// As [#newBody], for a request that can wait for its quota. [#submit] still applies the quota.
-    public RequestBody newBodyDespiteQuota(TenantId tenant, String source) throws BodyRejectedException {
-        if (!permits.takeRequest(tenant)) {
-            metrics.requestRefused(source, tenant, "overload");
-            throw new BodyRejectedException(permits.throttled("too many requests are waiting for an answer"));
-        }
-        return new RequestBody(permits, pool, metrics, shared.clocks(), tenant, source);
+        return shared.telemetry().spans().request(source, header);
     }
 
     /// Begins a run of Kafka records. It gets no larger than a batch, or than the tenant's quota allows in a second.
     public RecordRun newRun(KafkaAssignment assignment, TenantId tenant, String source) throws BodyRejectedException {
-        TenantQuotaUsage use = quotas.of(tenant);
-        return new RecordRun(assignment, newBodyDespiteQuota(tenant, source),
-                shared.config().keys().get(GatewaySettings.BATCH_SIZE),
-                use == null ? RecordRun.MAX_BYTES : use.bytesPerSecond());
+        return new RecordRun(assignment, admission.newBodyDespiteQuota(tenant, source),
+                shared.config().keys().get(GatewaySettings.BATCH_SIZE), admission.bytesPerSecond(tenant));
     }
 
     /// Passes a request to a worker, and waits for neither a disk nor a node. The calling thread may decode a small
@@ -301,16 +207,11 @@ public final class Gateway implements AutoCloseable {
             return refused(request, "malformed", new Rejected(
                     Refusal.MALFORMED, "file names ignore case on this system, so a tenant must have no capitals"));
         }
-        TenantQuotaUsage quota = quotas.of(request.caller().tenant());
-        LongConsumer onDecoded = _ -> {};
-        if (quota != null) {
-            int bytes = request.body().length();
-            long expectedRows = quota.expectedRows(bytes);
-            Throttled overQuota = quota.take(bytes, expectedRows, request.source());
-            if (overQuota != null) {
-                return new PendingAnswer(CompletableFuture.completedFuture(overQuota), null);
-            }
-            onDecoded = rows -> quota.decoded(bytes, expectedRows, rows);
+        LongConsumer onDecoded;
+        try {
+            onDecoded = admission.takeQuota(request.caller().tenant(), request.body().length(), request.source());
+        } catch (BodyRejectedException e) {
+            return new PendingAnswer(CompletableFuture.completedFuture(e.outcome()), null);
         }
         RequestDedupName ownName = new RequestDedupName(incarnation, requests.incrementAndGet() << PIECE_BITS);
         // The Kafka source counts the failures of its records itself.
@@ -324,50 +225,12 @@ public final class Gateway implements AutoCloseable {
         PendingRequest pending =
                 new PendingRequest(again ? request.alone() : request, run, namer, again || run != null, onDecoded);
         if (!pickWorker(request).offer(pending)) {
-            return refused(request, "overload", permits.throttled("the workers' queues are full"));
+            return refused(request, "overload", shared.permits().throttled("the workers' queues are full"));
         }
         CompletableFuture<Outcome> answer = isRecord
                 ? pending.outcome()
                 : pending.outcome().thenCompose(outcome -> poisonRequests.answer(request, content, again, outcome));
         return new PendingAnswer(answer, pending);
-    }
-
-    /// Removes the secrets from the value of a rejected Kafka record. They are the same for all tenants and signals.
-    ///
-    /// @return empty if the value can be kept as it is
-    public Optional<RedactedKafkaRecord> redact(byte[] value) {
-        return RedactedKafkaRecord.of(
-                value, shared.rules().of(TenantId.DEFAULT, Signal.LOGS), shared.config().reader(), false);
-    }
-
-    /// Shows what would happen to requests.
-    public DryRun dryRun() {
-        return dryRun;
-    }
-
-    /// Whether all requests have been answered.
-    public boolean idle() {
-        return permits.usedRequests() == 0;
-    }
-
-    /// Requests that have no answer yet.
-    public int waiting() {
-        return permits.usedRequests();
-    }
-
-    /// How many requests have found no room since the start.
-    public long shortages() {
-        return permits.shortages();
-    }
-
-    /// Whether a further request may hold memory while it is throttled.
-    public boolean hasRoomToWait() {
-        return permits.hasRoomToWait(0);
-    }
-
-    /// How much of the memory for requests is in use, 0 to 1.
-    public double usedShare() {
-        return permits.usedShare();
     }
 
     /// Refuses new requests and lets the workers close their batches without delay. Requests in flight are answered as

@@ -11,7 +11,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// What the workers of one gateway share. Each part is thread-safe; the constructor of [Gateway] describes them.
+/// What the workers of one gateway share. Each part is thread-safe; the records in [Gateway] describe them.
 ///
 /// @param buffers memory for requests and sealed batches
 /// @param heavyTurns see [HeavyRequestTurn]

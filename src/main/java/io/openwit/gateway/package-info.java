@@ -1,6 +1,6 @@
 /// Reads the requests of all sources into batches, and delivers the batches to ingest nodes.
 ///
-/// 1. [Gateway] is the interface for the sources. It authenticates a client, and takes its [ExportRequest].
+/// 1. [Gateway] takes the [ExportRequest] of a source, after the checks of `access` and `limits`.
 /// 2. A [GatewayWorker] lets its [RequestDecoder] read the request. [RequestPartsBuilder] divides the rows among the
 ///    [IngestNodeRoutes] and into [RequestSections], and [RequestDedupNamer] decides which later request counts as its
 ///    retry.

@@ -162,8 +162,8 @@ final class AdminComponent {
 
     void show(GatewayComponent own) {
         gateway = Optional.of(own.gateway());
-        routes().add(AdminPath.SCHEMAS, new SeenSchemaPage(own.gateway().schemas()::of));
-        rejects.orElseThrow().follow(own.gateway().dryRun(), own.gateway().ruleWatch(), present, routes());
+        routes().add(AdminPath.SCHEMAS, new SeenSchemaPage(own.gateway().rules().schemas()::of));
+        rejects.orElseThrow().follow(own.gateway().rules().dryRun(), own.gateway().rules().watch(), present, routes());
     }
 
     void show(KafkaComponent source) {
@@ -180,7 +180,7 @@ final class AdminComponent {
                 () -> ingest.map(own -> own.followers().collect(FollowerService::descriptions)).orElse(List.of()),
                 hasStorage,
                 quotas,
-                tenant -> gateway.map(own -> own.connections(tenant)).orElse(0L));
+                tenant -> gateway.map(own -> own.admission().connections(tenant)).orElse(0L));
         FlowSampler sampler = new FlowSampler(parts, cluster.state()::state, wiring.clocks(), wiring.telemetry());
         boolean hasHttpTls = wiring.tls().server(HttpSettings.HTTP_TLS).isPresent();
         routes().add(AdminPath.FLOW,

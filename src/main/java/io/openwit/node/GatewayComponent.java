@@ -62,24 +62,16 @@ final class GatewayComponent {
         accessCheck = wiring.threads();
         gateway = new Gateway(
                 GatewayConfigFactory.of(wiring.config(), memory.processors()),
-                tokens.orElse(null),
-                quotas,
-                nodes.routes(),
-                nodes.key(),
-                wiring.clocks(),
-                nodes.clockSuspect(),
-                rules,
-                rejects,
-                wiring.telemetry(),
-                wiring.virtualThreads(),
-                wiring.random());
+                new Gateway.Policy(tokens.orElse(null), quotas, rules, rejects),
+                new Gateway.IngestNodes(nodes.routes(), nodes.key(), nodes.clockSuspect()),
+                new Gateway.Environment(wiring.clocks(), wiring.telemetry(), wiring.virtualThreads(), wiring.random()));
         InitialMetricSeries.ofGateway(
                 wiring.telemetry().metrics(), Arrays.stream(RejectReason.values()).map(RejectReason::label).toList());
         List<Stepper> workers = gateway.workers();
         for (int i = 0; i < workers.size(); i++) {
             working.start("gateway-" + (i + 1), workers.get(i));
         }
-        working.start("rule-watch", Job.every(RuleWatch.PERIOD, wiring.clocks(), gateway.ruleWatch()::check));
+        working.start("rule-watch", Job.every(RuleWatch.PERIOD, wiring.clocks(), gateway.rules().watch()::check));
         grpc = wiring.get(SourceSettings.GRPC_ENABLED)
                 ? new OtlpGrpcServer(wiring.config(), wiring.tls().server(GrpcSettings.GRPC_TLS), gateway,
                         wiring.telemetry(), wiring.virtualThreads())
@@ -138,7 +130,7 @@ final class GatewayComponent {
             }
             accessCheck.stop();
             gateway.close();
-            while (!gateway.idle() && wiring.shutdownDeadline().timeToFlush().isPositive()) {
+            while (!gateway.admission().idle() && wiring.shutdownDeadline().timeToFlush().isPositive()) {
                 TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             }
         } catch (InterruptedException e) {

@@ -154,7 +154,7 @@ final class Startup {
         shutdownSteps.add("refused input", rejected::stop);
         GatewayIngestNodes nodes = GatewayIngestNodes.open(wiring, cluster.members());
         GatewayComponent gateway = startGateway(nodes, cluster, rejected);
-        cluster.drain().waitFor(() -> gateway.gateway().waiting() == 0);
+        cluster.drain().waitFor(() -> gateway.gateway().admission().waiting() == 0);
         Optional<KafkaComponent> kafka = openClientSources(cluster, gateway, rejected);
         nodes.updater().ifPresent(routes -> shutdownSteps.add("cut-off", cluster.watchForCutOff(routes, kafka)::stop));
         replacePredecessor(cluster);
@@ -309,8 +309,8 @@ final class Startup {
         shutdownSteps.add("gateway", gateway::stop);
         rejected.redriveThrough(gateway.gateway());
         admin.show(gateway);
-        cluster.state().countWaiting(gateway.gateway()::waiting);
-        cluster.state().countUse(gateway.gateway()::usedShare);
+        cluster.state().countWaiting(gateway.gateway().admission()::waiting);
+        cluster.state().countUse(gateway.gateway().admission()::usedShare);
         cluster.state().onReadiness(gateway::ready);
         nodes.updater().ifPresent(cluster.state()::announceRoutes);
         cluster.showOutOfReach(nodes.outOfReach());

@@ -74,7 +74,7 @@ class BatchingTest {
     }
 
     private byte[] nextArray() throws Exception {
-        try (RequestBody body = at.gateway.newBody(ACME, "http")) {
+        try (RequestBody body = at.gateway.admission().newBody(ACME, "http")) {
             body.write(new byte[100], 0, 100);
             return body.array();
         }
@@ -532,6 +532,6 @@ class BatchingTest {
         assertThat(open.outcome()).isEqualTo(new Accepted(1, 0, 0, ""));
         assertThat(at.export(LogsRequest.of(1), ACME, "grpc", RequestEncoding.PROTOBUF, null))
                 .isInstanceOf(Unavailable.class);
-        assertThat(at.gateway.idle()).isTrue();
+        assertThat(at.gateway.admission().idle()).isTrue();
     }
 }

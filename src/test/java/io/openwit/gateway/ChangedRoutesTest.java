@@ -331,7 +331,7 @@ class ChangedRoutesTest {
         SourceRange record = name == Name.RECORD ? new SourceRange("topic", 0, number, number) : null;
         String source = record == null ? "grpc" : "kafka";
         stored.clear();
-        try (RequestBody body = at.gateway.newBody(GatewayFixture.ACME, source)) {
+        try (RequestBody body = at.gateway.admission().newBody(GatewayFixture.ACME, source)) {
             body.write(request, 0, request.length);
             Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
             PendingAnswer answer = at.gateway.submit(

@@ -52,11 +52,11 @@ class DryRunTest {
     @Test
     void typesOfEarlierRowsCountButThoseOfADryRunDoNot() throws Exception {
         source.rules = new RowRules(Optional.empty(), true, AttributeNormalisation.NONE);
-        DryRun dryRun = source.gateway.dryRun();
+        DryRun dryRun = source.gateway.rules().dryRun();
         assertThat(run(dryRun, "{\"message\":\"m\",\"code\":\"text\"}").outcome()).isEqualTo(new Accepted(1, 0, 0, ""));
 
         byte[] real = "{\"message\":\"m\",\"code\":1}".getBytes(UTF_8);
-        try (RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "http")) {
+        try (RequestBody body = source.gateway.admission().newBody(TenantId.DEFAULT, "http")) {
             body.write(real, 0, real.length);
             source.gateway.submit(new ExportRequest(ACME, Signal.LOGS, RequestEncoding.NDJSON, body, null, "http"))
                     .outcome()
@@ -66,7 +66,7 @@ class DryRunTest {
         DryRun.Result result = run(dryRun, "{\"message\":\"m\",\"code\":\"text\"}\n{\"message\":\"m\",\"code\":2}");
         assertThat(result.reasons()).containsExactly("attribute code: expected int as before, found string");
         assertThat(result.corrected()).isEqualTo(Map.of(CorrectionReason.OBSERVED_TIME, 1L));
-        assertThat(source.gateway.schemas().of(ACME.tenant(), Signal.LOGS).keys())
+        assertThat(source.gateway.rules().schemas().of(ACME.tenant(), Signal.LOGS).keys())
                 .singleElement()
                 .satisfies(key -> assertThat(key.types()).isEqualTo(Map.of("int", 1L)));
     }
@@ -75,7 +75,7 @@ class DryRunTest {
     void aLargeRequestInSeveralBatchesIsShownAsOne() throws Exception {
         int rows = 3_000; // a batch of the fixture has 1,000
 
-        DryRun.Result result = run(source.gateway.dryRun(), "{\"message\":\"m\"}\n".repeat(rows));
+        DryRun.Result result = run(source.gateway.rules().dryRun(), "{\"message\":\"m\"}\n".repeat(rows));
 
         assertThat(result.outcome()).isEqualTo(new Accepted(rows, 0, 0, ""));
         assertThat(DryRunJson.stored(Signal.LOGS, result).split("\"stringValue\"", -1)).hasSize(rows + 1);
@@ -91,7 +91,7 @@ class DryRunTest {
         logs.addScopeLogsBuilder().addAllLogRecords(Collections.nCopies(700_000, LogRecord.getDefaultInstance()));
         byte[] request = ExportLogsServiceRequest.newBuilder().addResourceLogs(logs).build().toByteArray();
 
-        DryRun.Result result = source.gateway.dryRun().run(
+        DryRun.Result result = source.gateway.rules().dryRun().run(
                 ACME, Signal.LOGS, RequestEncoding.PROTOBUF, request, request.length, _ -> {}, all -> all);
 
         assertThat(result.outcome()).isInstanceOfSatisfying(Rejected.class, rejected -> {
@@ -104,7 +104,8 @@ class DryRunTest {
     void theIndentationOfNestedValuesDoesNotFillTheHeap() {
         String nested = "[".repeat(50) + "1,".repeat(1_000) + "1" + "]".repeat(50);
 
-        DryRun.Result result = run(source.gateway.dryRun(), ("{\"message\":\"m\",\"a\":" + nested + "}\n").repeat(200));
+        DryRun.Result result =
+                run(source.gateway.rules().dryRun(), ("{\"message\":\"m\",\"a\":" + nested + "}\n").repeat(200));
 
         assertThatThrownBy(() -> DryRunJson.all(Signal.LOGS, result, (Accepted) result.outcome()))
                 .isInstanceOf(DryRunTooLargeException.class);
@@ -114,7 +115,7 @@ class DryRunTest {
     void aRequestWithoutRowsIsExplained() {
         byte[] traces = "{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"name\":\"s\"}]}]}]}".getBytes(UTF_8);
 
-        DryRun.Result result = source.gateway.dryRun().run(
+        DryRun.Result result = source.gateway.rules().dryRun().run(
                 ACME, Signal.LOGS, RequestEncoding.JSON, traces, traces.length, _ -> {}, all -> all);
 
         assertThat(DryRunJson.all(Signal.LOGS, result, (Accepted) result.outcome()))

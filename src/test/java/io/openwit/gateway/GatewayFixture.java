@@ -107,24 +107,16 @@ public final class GatewayFixture implements AutoCloseable {
         routes = IngestNodeRoutes.fixed(new RoutingTable(names), nodes);
         gateway = new Gateway(
                 limits.config(),
-                limits.tokens,
-                () -> limits.quotas,
-                () -> routes,
-                new FingerprintKey(1, 2),
-                clocks,
-                () -> {
+                new Gateway.Policy(limits.tokens, () -> limits.quotas, (_, _) -> rules, RejectedRowSink.COUNTED),
+                new Gateway.IngestNodes(() -> routes, new FingerprintKey(1, 2), () -> {
                     whileReading.run();
                     return clockSuspect;
-                },
-                (_, _) -> rules,
-                RejectedRowSink.COUNTED,
-                telemetry,
-                task -> {
+                }),
+                new Gateway.Environment(clocks, telemetry, task -> {
                     whileSealing.run();
                     sealed.incrementAndGet();
                     threads.execute(task);
-                },
-                new Random(7));
+                }, new Random(7)));
         worker = (GatewayWorker) gateway.workers().getFirst();
     }
 
@@ -171,7 +163,7 @@ public final class GatewayFixture implements AutoCloseable {
     private Outcome export(
             byte[] request, TenantId tenant, String source, RequestEncoding encoding, @Nullable String key,
             boolean apart) {
-        try (RequestBody body = gateway.newBody(tenant, source)) {
+        try (RequestBody body = gateway.admission().newBody(tenant, source)) {
             body.write(request, 0, request.length);
             Caller caller = new Caller(tenant, "test", EnumSet.allOf(Signal.class));
             return gateway.submit(new ExportRequest(caller, Signal.LOGS, encoding, body, key, null, 0, apart, source))
@@ -209,7 +201,7 @@ public final class GatewayFixture implements AutoCloseable {
         nodes.forEach(FakeNode::answerAll);
         await().until(() -> {
             nodes.forEach(FakeNode::answerAll);
-            return gateway.idle();
+            return gateway.admission().idle();
         });
     }
 

@@ -99,7 +99,7 @@ class LogRecordUidTest {
 
     private long stored(String lines, RequestEncoding encoding, @Nullable SourceRange record) throws Exception {
         String source = record == null ? "http" : "kafka";
-        try (RequestBody body = at.gateway.newBody(GatewayFixture.ACME, source)) {
+        try (RequestBody body = at.gateway.admission().newBody(GatewayFixture.ACME, source)) {
             body.write(lines.getBytes(UTF_8), 0, lines.length());
             Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
             PendingAnswer answer = at.gateway

@@ -81,7 +81,7 @@ class MessageSizeTest {
 
     private Outcome send(Signal signal, byte[] bytes) throws Exception {
         Outcome outcome;
-        try (RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "grpc")) {
+        try (RequestBody body = at.gateway.admission().newBody(TenantId.DEFAULT, "grpc")) {
             body.write(bytes, 0, bytes.length);
             Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
             PendingAnswer answer =

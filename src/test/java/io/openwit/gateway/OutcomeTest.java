@@ -272,7 +272,7 @@ class OutcomeTest {
         Caller caller = new Caller(ACME, "test", java.util.Set.of(Signal.LOGS));
         for (int duplicates = 0; duplicates <= 2; duplicates++) {
             at.send(log);
-            try (var body = at.gateway.newBody(ACME, "grpc")) {
+            try (var body = at.gateway.admission().newBody(ACME, "grpc")) {
                 body.write(log, 0, log.length);
                 PendingAnswer answer = at.gateway
                         .submit(new ExportRequest(caller, Signal.LOGS, RequestEncoding.PROTOBUF, body, null, "grpc"));
@@ -391,7 +391,7 @@ class OutcomeTest {
 
     private RequestBody body() {
         try {
-            RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "grpc");
+            RequestBody body = at.gateway.admission().newBody(TenantId.DEFAULT, "grpc");
             body.close();
             return body;
         } catch (BodyRejectedException e) {

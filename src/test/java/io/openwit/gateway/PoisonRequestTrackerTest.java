@@ -168,7 +168,7 @@ class PoisonRequestTrackerTest {
     }
 
     private ExportRequest request(byte[] bytes) throws BodyRejectedException {
-        RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "http");
+        RequestBody body = source.gateway.admission().newBody(TenantId.DEFAULT, "http");
         body.write(bytes, 0, bytes.length);
         return new ExportRequest(
                 new Caller(TenantId.DEFAULT, "test", Set.of()), Signal.LOGS, RequestEncoding.PROTOBUF, body, null,

@@ -110,7 +110,7 @@ class RejectedRowSinkTest {
                 "{\"time\":\"1970-01-01T00:00:01Z\",\"a\":1.5,\"b\":1.5,\"c\":1.5,\"d\":1.5}\n"
                         .repeat(1_000).getBytes(UTF_8);
 
-        try (RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "kafka")) {
+        try (RequestBody body = source.gateway.admission().newBody(TenantId.DEFAULT, "kafka")) {
             body.write(lines, 0, lines.length);
             Caller caller = new Caller(TenantId.DEFAULT, "test", Set.of(Signal.LOGS));
             source.gateway.submit(new ExportRequest(caller, Signal.LOGS, RequestEncoding.NDJSON, body, null, "kafka"))
@@ -129,7 +129,7 @@ class RejectedRowSinkTest {
         Caller caller = new Caller(TenantId.DEFAULT, "test", Set.of(Signal.METRICS));
 
         for (String letter : List.of("first", "second", "first")) {
-            try (RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "http")) {
+            try (RequestBody body = source.gateway.admission().newBody(TenantId.DEFAULT, "http")) {
                 body.write(point, 0, point.length);
                 source.gateway
                         .submit(new ExportRequest(caller, Signal.METRICS, RequestEncoding.PROTOBUF_REDACTED, body,
@@ -150,9 +150,9 @@ class RejectedRowSinkTest {
         byte[] json = "[{\"key\":\"password\",\"value\":{\"stringValue\":\"leak\"}},\"leak@a.de".getBytes(UTF_8);
         byte[] cutProtobuf = Arrays.copyOf(request(SourceFixture.TIME), 10);
 
-        assertThat(source.gateway.redact(json).orElseThrow().value()).asString(UTF_8)
+        assertThat(source.gateway.rules().redact(json).orElseThrow().value()).asString(UTF_8)
                 .contains("password").doesNotContain("leak");
-        assertThat(source.gateway.redact(cutProtobuf).orElseThrow().value()).isEmpty();
+        assertThat(source.gateway.rules().redact(cutProtobuf).orElseThrow().value()).isEmpty();
     }
 
     private double usedPermits() {

@@ -41,7 +41,7 @@ class RetriesTest {
     /// Sends a request, lets the first node answer, and returns the header that the node received.
     private BatchHeader send(byte[] request, @Nullable SourceRange record, Outcome ofNode, boolean isHeard)
             throws Exception {
-        try (RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "grpc")) {
+        try (RequestBody body = at.gateway.admission().newBody(TenantId.DEFAULT, "grpc")) {
             body.write(request, 0, request.length);
             Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
             PendingAnswer answer = at.gateway.submit(new ExportRequest(
@@ -106,7 +106,7 @@ class RetriesTest {
 
     /// Sends a request whose client has left before the gateway gets it.
     private List<Long> abandoned(byte[] request) throws Exception {
-        try (RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "http")) {
+        try (RequestBody body = at.gateway.admission().newBody(TenantId.DEFAULT, "http")) {
             body.write(request, 0, request.length);
             Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
             PendingAnswer answer = at.gateway.submit(
@@ -245,7 +245,7 @@ class RetriesTest {
                 return new Accepted(batch.header().rows(), 0, 0, "");
             });
             byte[] request = LogsRequest.ofEqualRows(40, 50_000);
-            try (RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "kafka")) {
+            try (RequestBody body = at.gateway.admission().newBody(TenantId.DEFAULT, "kafka")) {
                 body.write(request, 0, request.length);
                 Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
                 PendingAnswer answer = at.gateway.submit(new ExportRequest(

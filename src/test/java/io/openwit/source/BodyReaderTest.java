@@ -129,7 +129,7 @@ class BodyReaderTest {
     }
 
     private RequestBody newBody() throws BodyRejectedException {
-        return at.gateway.newBody(TenantId.DEFAULT, "http");
+        return at.gateway.admission().newBody(TenantId.DEFAULT, "http");
     }
 
     private long used() {

@@ -193,20 +193,12 @@ public final class SourceFixture implements AutoCloseable {
         IngestNodeRoutes routes = IngestNodeRoutes.lone("n1", this::consume);
         gateway = new Gateway(
                 config,
-                tokens,
-                () -> quotas,
-                () -> routes,
-                new FingerprintKey(1, 2),
-                clocks,
-                () -> {
+                new Gateway.Policy(tokens, () -> quotas, (_, _) -> rules, rejects),
+                new Gateway.IngestNodes(() -> routes, new FingerprintKey(1, 2), () -> {
                     reading.run();
                     return false;
-                },
-                (_, _) -> rules,
-                rejects,
-                telemetry,
-                virtualThreads,
-                new Random(1));
+                }),
+                new Gateway.Environment(clocks, telemetry, virtualThreads, new Random(1)));
         for (Stepper worker : gateway.workers()) {
             workers.add(Thread.ofPlatform().start(() -> {
                 while (!stopped) {
@@ -226,7 +218,7 @@ public final class SourceFixture implements AutoCloseable {
     /// Submits a request as the HTTP source does, and waits for its outcome.
     public Outcome export(TenantId tenant, Signal signal, RequestEncoding encoding, byte[] bytes)
             throws BodyRejectedException {
-        try (RequestBody body = gateway.newBody(tenant, "http")) {
+        try (RequestBody body = gateway.admission().newBody(tenant, "http")) {
             body.write(bytes, 0, bytes.length);
             Caller caller = new Caller(tenant, "test", Set.of(signal));
             return gateway.submit(new ExportRequest(caller, signal, encoding, body, null, "http")).outcome().join();

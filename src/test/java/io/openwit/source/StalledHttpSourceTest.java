@@ -126,7 +126,7 @@ class StalledHttpSourceTest {
         for (Socket socket : waiting) {
             readSuccess(1, socket);
         }
-        await().until(() -> behind.rows() == abandoned + answered && behind.gateway.idle());
+        await().until(() -> behind.rows() == abandoned + answered && behind.gateway.admission().idle());
         assertThat(behind.parts()).isEqualTo(answered);
     }
 
@@ -137,7 +137,7 @@ class StalledHttpSourceTest {
             post(1).close();
         }
         resumed.complete(null);
-        await().until(() -> behind.rows() == abandoned && behind.gateway.idle());
+        await().until(() -> behind.rows() == abandoned && behind.gateway.admission().idle());
         assertThat(behind.parts()).as("a client that never waits for its answer").isEqualTo(1);
 
         readSuccess(1, post(1));

@@ -62,7 +62,7 @@ final class InputDeadLetterRedriver {
         TenantId tenant = deadLetter.tenant();
         try {
             Function<RequestBody, ExportRequest> request = request(id, deadLetter);
-            RequestBody body = to.newBody(tenant == null ? TenantId.DEFAULT : tenant, deadLetter.source());
+            RequestBody body = to.admission().newBody(tenant == null ? TenantId.DEFAULT : tenant, deadLetter.source());
             try {
                 body.write(value, 0, value.length);
                 BodyReader.unpackValue(body);

@@ -13,7 +13,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Identifies the client of a request by its token or, without one, by its certificate. Thread-safe.
-public final class Authenticator {
+final class Authenticator {
     private static final String TENANT_HEADER = "x-openwit-tenant";
     private static final String ORG_ID_HEADER = "x-scope-orgid";
     /// Name of callers without a token.
@@ -28,14 +28,14 @@ public final class Authenticator {
     private record Wanted(TenantId tenant, String header) {}
 
     /// @param tokens null if authentication is switched off
-    public Authenticator(@Nullable TokenLookup tokens, ConfigValues keys) {
+    Authenticator(@Nullable TokenLookup tokens, ConfigValues keys) {
         this.tokens = tokens;
         tokenHeader = keys.get(AccessSettings.TOKEN_HEADER).toLowerCase(Locale.ROOT);
         tenantHeader = keys.get(AccessSettings.TENANT_HEADER).map(name -> name.toLowerCase(Locale.ROOT));
     }
 
     /// @param signal null if the client has not named it yet
-    public AuthenticationResult authenticate(UnauthenticatedClient peer, @Nullable Signal signal) {
+    AuthenticationResult authenticate(UnauthenticatedClient peer, @Nullable Signal signal) {
         Wanted wanted;
         try {
             wanted = wanted(peer);

@@ -1,4 +1,4 @@
-/// Limits the memory of the gateway, and what each tenant may send.
+/// Limits the memory of the gateway, and what each tenant may send. Sources ask [Admission], which applies both.
 ///
 /// 1. [MemoryPermits] counts the bytes and requests in flight. A [RequestBody] takes permits as it grows, in arrays of
 ///    the [BufferPool]. [TranscodingBuffers] and [ArrowMemoryPermits] take them while a request is converted to

@@ -64,10 +64,11 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
         try {
             // This trace is sent only if the client is refused. Each request of an open stream has its own.
             RequestTrace trace = gateway.trace(SOURCE, peer.header());
-            return switch (gateway.authenticate(peer, null, trace)) {
+            return switch (gateway.access().authenticate(peer, null, trace)) {
                 case AuthenticationResult.Known known -> {
                     Throttled overQuota =
-                            gateway.enforceConnectionQuota(known.caller(), () -> GrpcConnectionSetup.of(call), SOURCE);
+                            gateway.admission().enforceConnectionQuota(
+                                    known.caller().tenant(), () -> GrpcConnectionSetup.of(call), SOURCE);
                     yield overQuota == null
                             ? open(call, peer, known.caller())
                             : refuse(call, OtlpResponseEncoder.status(overQuota));

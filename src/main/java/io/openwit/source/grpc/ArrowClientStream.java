@@ -140,7 +140,7 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
         if (isRevoked) {
             return;
         }
-        switch (gateway.checkAgain(peer)) {
+        switch (gateway.access().checkAgain(peer)) {
             case AuthenticationResult.Known known -> caller = known.caller();
             case AuthenticationResult.Refused _ -> {
                 isRevoked = true;
@@ -169,7 +169,7 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
     }
 
     private void take(InputStream message, Turn turn) throws IOException, BodyRejectedException {
-        RequestBody body = gateway.newBody(caller.tenant(), ArrowApiService.SOURCE);
+        RequestBody body = gateway.admission().newBody(caller.tenant(), ArrowApiService.SOURCE);
         ArrowClientRequest request;
         try {
             request = ArrowClientRequest.read(message, body::write);
@@ -223,7 +223,7 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
                     Refusal.MALFORMED, "the field signal must be SIGNAL_LOGS, SIGNAL_TRACES or SIGNAL_METRICS");
         }
         // The gateway counts the refusal and writes it to the audit file.
-        return gateway.authenticate(peer, signal) instanceof AuthenticationResult.Refused(Rejected rejected)
+        return gateway.access().authenticate(peer, signal) instanceof AuthenticationResult.Refused(Rejected rejected)
                 ? rejected
                 : refused(Refusal.FORBIDDEN, "the token may send " + signal.label() + " only on a new stream");
     }

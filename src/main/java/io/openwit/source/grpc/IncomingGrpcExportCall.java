@@ -77,7 +77,7 @@ final class IncomingGrpcExportCall {
     /// When a message that is still arriving is checked next.
     private long slowNanos = GrpcCallTimeouts.NEVER;
 
-    /// [Gateway#shortages] at the last check of a message that has used up its time; negative before that.
+    /// `Admission.shortages` at the last check of a message that has used up its time; negative before that.
     private long shortages = -1;
 
     /// Whether the call has its answer, or cannot get one any more.
@@ -104,7 +104,7 @@ final class IncomingGrpcExportCall {
     void begin(UnauthenticatedClient peer, QuotaCountedConnection connection) {
         try {
             trace = source.gateway.trace(SOURCE, peer.header());
-            switch (source.gateway.authenticate(peer, head.signal(), trace)) {
+            switch (source.gateway.access().authenticate(peer, head.signal(), trace)) {
                 case AuthenticationResult.Known(Caller caller) -> admit(caller, connection);
                 case AuthenticationResult.Refused refused -> answer(refused.outcome());
             }
@@ -115,7 +115,8 @@ final class IncomingGrpcExportCall {
 
     private void admit(Caller caller, QuotaCountedConnection connection) throws FramingException {
         tenant = caller.tenant();
-        Throttled overQuota = source.gateway.enforceConnectionQuota(caller, () -> connection, SOURCE);
+        Throttled overQuota =
+                source.gateway.admission().enforceConnectionQuota(caller.tenant(), () -> connection, SOURCE);
         if (overQuota != null) {
             answer(overQuota);
             return;
@@ -145,9 +146,9 @@ final class IncomingGrpcExportCall {
     private void append(Caller caller, ByteBuf bytes) {
         try {
             if (body == null) {
-                body = source.gateway.newBody(caller.tenant(), SOURCE);
+                body = source.gateway.admission().newBody(caller.tenant(), SOURCE);
             }
-            message.append(bytes, body, source.gateway.usedShare() < RESERVED_SHARE);
+            message.append(bytes, body, source.gateway.admission().usedShare() < RESERVED_SHARE);
         } catch (BodyRejectedException e) {
             stopReceiving();
             noRoom = e.outcome();
@@ -166,7 +167,7 @@ final class IncomingGrpcExportCall {
             answers.cancel(stream);
         } else if (nowNanos >= slowNanos) {
             long before = shortages;
-            shortages = source.gateway.shortages();
+            shortages = source.gateway.admission().shortages();
             slowNanos = nowNanos + source.patienceNanos / LATE_CHECKS;
             if (before >= 0 && shortages != before) {
                 refuse("overload", GrpcMessageSizeLimiter.TOO_MUCH_AT_ONCE);

@@ -81,11 +81,11 @@ final class HttpExportHandler {
         cors = new CorsPolicy(config.get(HttpSettings.HTTP_ALLOWED_ORIGINS));
         rejections = new HttpRejections(new SourceRejectionCounter(SOURCE, telemetry.metrics()));
         slots = new Semaphore(maxRequests);
-        shares = gateway.newShares();
+        shares = gateway.admission().newShares();
         source = new IncomingHttpExportCall.Source(
                 gateway,
                 new BodyReader(HttpSettings.maxPayloadBytes(config), gateway.processors()),
-                new HttpDryRuns(gateway.dryRun(), rejections),
+                new HttpDryRuns(gateway.rules().dryRun(), rejections),
                 rejections,
                 new RepeatedBodies(),
                 virtualThreads,
@@ -184,7 +184,7 @@ final class HttpExportHandler {
         }
         HttpAnswer refusal;
         try {
-            refusal = switch (gateway.authenticate(peer, signal, exchange.trace())) {
+            refusal = switch (gateway.access().authenticate(peer, signal, exchange.trace())) {
                 case AuthenticationResult.Refused refused -> HttpAnswer.of(refused.outcome(), signal, json);
                 case AuthenticationResult.Known(Caller caller) -> takeShare(exchange, head, target, caller, json);
             };
@@ -203,7 +203,8 @@ final class HttpExportHandler {
     private @Nullable HttpAnswer takeShare(
             HttpExchange exchange, RequestHead head, Target target, Caller caller, boolean json)
             throws BodyRejectedException {
-        Throttled overQuota = gateway.enforceConnectionQuota(caller, exchange.client()::counted, SOURCE);
+        Throttled overQuota =
+                gateway.admission().enforceConnectionQuota(caller.tenant(), exchange.client()::counted, SOURCE);
         if (overQuota != null) {
             return HttpAnswer.of(overQuota, target.protocol.signal(), json).closing();
         }
@@ -237,10 +238,11 @@ final class HttpExportHandler {
         } catch (IllegalArgumentException e) {
             return rejections.of(caller).unsupported("the charset " + e.getMessage() + " is unknown: send UTF-8", json);
         }
-        Duration wait = target.protocol.waitsForRoom() && gateway.hasRoomToWait() ? throttleWait : Duration.ZERO;
+        Duration wait =
+                target.protocol.waitsForRoom() && gateway.admission().hasRoomToWait() ? throttleWait : Duration.ZERO;
         RequestBody body = wait.isZero()
-                ? gateway.newBody(caller.tenant(), SOURCE)
-                : gateway.newBodyDespiteQuota(caller.tenant(), SOURCE);
+                ? gateway.admission().newBody(caller.tenant(), SOURCE)
+                : gateway.admission().newBodyDespiteQuota(caller.tenant(), SOURCE);
         try {
             body.expect(Math.max(0, head.length()));
         } catch (BodyRejectedException e) {

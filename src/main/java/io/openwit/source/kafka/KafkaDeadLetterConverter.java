@@ -60,7 +60,7 @@ final class KafkaDeadLetterConverter {
     static InputDeadLetter redacted(InputDeadLetter deadLetter, Gateway gateway) {
         InputDeadLetter.Payload sent = deadLetter.payload();
         return Optional.ofNullable(sent.value())
-                .flatMap(gateway::redact)
+                .flatMap(gateway.rules()::redact)
                 .map(copy -> new InputDeadLetter(
                         deadLetter.at(),
                         deadLetter.source(),

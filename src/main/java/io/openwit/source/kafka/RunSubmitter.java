@@ -119,7 +119,7 @@ final class RunSubmitter {
             return;
         }
         byte[] large; // the buffer may never have room for such a value twice
-        try (RequestBody plain = gateway.newBodyDespiteQuota(stream.tenant(), KafkaSource.SOURCE)) {
+        try (RequestBody plain = gateway.admission().newBodyDespiteQuota(stream.tenant(), KafkaSource.SOURCE)) {
             plain.write(value.duplicate());
             BodyReader.unpackValue(plain);
             if (plain.length() <= plain.maxReplaceableBytes() / 2) {

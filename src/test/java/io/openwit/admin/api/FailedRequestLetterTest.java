@@ -69,7 +69,7 @@ class FailedRequestLetterTest {
             assertThat(rows.redrive(List.of(), AdminCaller.EVERYTHING).stored()).isEqualTo(1);
             assertThat(rows.newest(AdminCaller.EVERYTHING, 10)).isEmpty();
             assertThat(source.rows()).isEqualTo(3);
-            await().until(source.gateway::idle);
+            await().until(source.gateway.admission()::idle);
         } finally {
             refused.stop();
         }
@@ -83,7 +83,7 @@ class FailedRequestLetterTest {
 
     private static Outcome export(SourceFixture source) throws Exception {
         byte[] request = SourceFixture.request(Signal.LOGS, 3);
-        try (RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "http")) {
+        try (RequestBody body = source.gateway.admission().newBody(TenantId.DEFAULT, "http")) {
             body.write(request, 0, request.length);
             Caller caller = new Caller(new TenantId("acme"), "test", Set.of(Signal.LOGS));
             return source.gateway

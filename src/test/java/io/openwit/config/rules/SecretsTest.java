@@ -188,7 +188,8 @@ class SecretsTest {
         export(Signal.TRACES, RequestEncoding.JSON, json(request).getBytes(UTF_8));
 
         assertThat(rows(Signal.TRACES).toString()).contains("b={}", "400 {}").doesNotContain(SECRET);
-        assertThat(new String(server.gateway.redact(json(request).getBytes(UTF_8)).orElseThrow().value(), ISO_8859_1))
+        assertThat(new String(
+                server.gateway.rules().redact(json(request).getBytes(UTF_8)).orElseThrow().value(), ISO_8859_1))
                 .contains("400 {}")
                 .doesNotContain(SECRET);
     }
@@ -243,12 +244,12 @@ class SecretsTest {
                 otlp.getBytes(UTF_8),
                 otlp.substring(0, otlp.length() - 4).getBytes(UTF_8),
                 lines.getBytes(UTF_8))) {
-            assertThat(new String(server.gateway.redact(value).orElseThrow().value(), ISO_8859_1))
+            assertThat(new String(server.gateway.rules().redact(value).orElseThrow().value(), ISO_8859_1))
                     .contains("kept")
                     .doesNotContain(SECRET);
         }
-        assertThat(server.gateway.redact("no secret".getBytes(UTF_8))).isEmpty();
-        RedactedKafkaRecord letter = server.gateway.redact(lines.getBytes(UTF_8)).orElseThrow();
+        assertThat(server.gateway.rules().redact("no secret".getBytes(UTF_8))).isEmpty();
+        RedactedKafkaRecord letter = server.gateway.rules().redact(lines.getBytes(UTF_8)).orElseThrow();
         export(Signal.LOGS, letter.encoding(), letter.value());
         assertThat(rows(Signal.LOGS).getFirst().get("attributes")).isEqualTo(Map.of("mail", hash(SECRET)));
     }
@@ -278,15 +279,15 @@ class SecretsTest {
             byte[] zipped = gzip(whole);
             for (byte[] value : List.of(cut, zipped, gzip(cut), Arrays.copyOf(zipped, zipped.length - 9),
                     Zstd.compress(whole), gzip(Zstd.compress(zipped)))) {
-                assertThat(new String(server.gateway.redact(value).orElseThrow().value(), ISO_8859_1))
+                assertThat(new String(server.gateway.rules().redact(value).orElseThrow().value(), ISO_8859_1))
                         .contains("kept", "rose")
                         .doesNotContain(SECRET);
             }
         }
-        assertThat(server.gateway.redact(gzip("no secret".getBytes(UTF_8)))).isEmpty();
-        assertThat(server.gateway.redact(gzip(new byte[5 << 20])).orElseThrow().value()).isEmpty();
-        assertThat(server.gateway.redact(Zstd.compress(new byte[5 << 20])).orElseThrow().value()).isEmpty();
-        assertThat(server.gateway.redact(gzip(gzip(gzip(gzip(protobuf))))).orElseThrow().value()).isEmpty();
+        assertThat(server.gateway.rules().redact(gzip("no secret".getBytes(UTF_8)))).isEmpty();
+        assertThat(server.gateway.rules().redact(gzip(new byte[5 << 20])).orElseThrow().value()).isEmpty();
+        assertThat(server.gateway.rules().redact(Zstd.compress(new byte[5 << 20])).orElseThrow().value()).isEmpty();
+        assertThat(server.gateway.rules().redact(gzip(gzip(gzip(gzip(protobuf))))).orElseThrow().value()).isEmpty();
     }
 
     @Test

@@ -425,7 +425,8 @@ class TokenLookupTest {
         Limits limits = new Limits();
         limits.tokens = open("web-1 secret-1 acme");
         try (GatewayFixture at = new GatewayFixture(limits)) {
-            at.gateway.authenticate(new UnauthenticatedClient("http", "127.0.0.1:1", Optional.empty(), _ -> null),
+            at.gateway.access().authenticate(
+                    new UnauthenticatedClient("http", "127.0.0.1:1", Optional.empty(), _ -> null),
                     Signal.LOGS);
 
             assertThat(at.telemetry.metrics().requestsRefused.labelValues("http", "unauthenticated").get())

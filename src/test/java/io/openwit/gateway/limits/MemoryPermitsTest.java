@@ -54,7 +54,7 @@ class MemoryPermitsTest {
     @AfterEach
     void close() {
         assertThat(used()).isZero();
-        assertThat(at.gateway.idle()).isTrue();
+        assertThat(at.gateway.admission().idle()).isTrue();
         at.close();
     }
 
@@ -73,7 +73,7 @@ class MemoryPermitsTest {
     }
 
     private boolean findsRoom(TenantId tenant) {
-        try (RequestBody body = at.gateway.newBody(tenant, "http")) {
+        try (RequestBody body = at.gateway.admission().newBody(tenant, "http")) {
             body.expect(MAX_REQUEST);
             return true;
         } catch (BodyRejectedException _) {
@@ -85,7 +85,7 @@ class MemoryPermitsTest {
     void aBodyKeepsItsBytesAndHasSlackBehindThem() throws Exception {
         byte[] bytes = new byte[MAX_REQUEST];
         new Random(3).nextBytes(bytes);
-        try (RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "grpc")) {
+        try (RequestBody body = at.gateway.admission().newBody(TenantId.DEFAULT, "grpc")) {
             for (int i = 0; i < bytes.length; i += 1000) {
                 if (i % 2000 == 0) {
                     body.write(bytes, i, 1000);
@@ -104,7 +104,7 @@ class MemoryPermitsTest {
 
     @Test
     void aBodyBeyondTheLimitOfARequestIsTooLarge() throws Exception {
-        try (RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "grpc")) {
+        try (RequestBody body = at.gateway.admission().newBody(TenantId.DEFAULT, "grpc")) {
             body.write(new byte[MAX_REQUEST], 0, MAX_REQUEST);
 
             assertThat(refusal(() -> body.write(new byte[1], 0, 1)))
@@ -121,11 +121,11 @@ class MemoryPermitsTest {
     void bodiesTogetherNeverHoldMoreThanTheBuffer() throws Exception {
         List<RequestBody> bodies = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "http");
+            RequestBody body = at.gateway.admission().newBody(TenantId.DEFAULT, "http");
             body.write(new byte[MAX_REQUEST], 0, MAX_REQUEST);
             bodies.add(body);
         }
-        RequestBody late = at.gateway.newBody(TenantId.DEFAULT, "http");
+        RequestBody late = at.gateway.admission().newBody(TenantId.DEFAULT, "http");
 
         assertThat(refusal(() -> late.write(new byte[1], 0, 1)))
                 .isInstanceOfSatisfying(
@@ -145,15 +145,16 @@ class MemoryPermitsTest {
     void requestsAreBoundedInNumberToo() throws Exception {
         List<RequestBody> bodies = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
-            bodies.add(at.gateway.newBody(TenantId.DEFAULT, "grpc"));
+            bodies.add(at.gateway.admission().newBody(TenantId.DEFAULT, "grpc"));
         }
 
-        assertThat(refusal(() -> at.gateway.newBody(TenantId.DEFAULT, "grpc"))).isInstanceOf(Throttled.class);
+        assertThat(refusal(() -> at.gateway.admission().newBody(TenantId.DEFAULT, "grpc")))
+                .isInstanceOf(Throttled.class);
         assertThat(at.telemetry.metrics().requestsRefused.labelValues("grpc", "overload").get())
                 .isEqualTo(1);
 
         bodies.removeFirst().close();
-        bodies.add(at.gateway.newBody(TenantId.DEFAULT, "grpc"));
+        bodies.add(at.gateway.admission().newBody(TenantId.DEFAULT, "grpc"));
         bodies.forEach(RequestBody::close);
     }
 
@@ -165,7 +166,7 @@ class MemoryPermitsTest {
 
         // The array and the permits for its unused part are returned. The rows are in a batch.
         assertThat(used()).isEqualTo(request.length);
-        assertThat(at.gateway.idle()).isFalse();
+        assertThat(at.gateway.admission().idle()).isFalse();
 
         at.node().next().accept();
         call.outcome();
@@ -181,9 +182,9 @@ class MemoryPermitsTest {
     @Test
     void transcodedJsonTakesPermitsWhileItIsRead() throws Exception {
         byte[] json = jsonOf(50_000);
-        RequestBody other = at.gateway.newBody(TenantId.DEFAULT, "grpc");
+        RequestBody other = at.gateway.admission().newBody(TenantId.DEFAULT, "grpc");
         other.write(new byte[MAX_REQUEST], 0, MAX_REQUEST);
-        RequestBody another = at.gateway.newBody(TenantId.DEFAULT, "grpc");
+        RequestBody another = at.gateway.admission().newBody(TenantId.DEFAULT, "grpc");
         another.write(new byte[MAX_REQUEST], 0, MAX_REQUEST);
 
         Call late = at.send(json, ACME, "http", RequestEncoding.JSON);

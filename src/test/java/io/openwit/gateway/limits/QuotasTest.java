@@ -126,13 +126,13 @@ class QuotasTest {
         QuotaCountedConnection first = new QuotaCountedConnection();
         QuotaCountedConnection second = new QuotaCountedConnection();
 
-        assertThat(at.gateway.enforceConnectionQuota(acme, () -> first, "http")).isNull();
-        assertThat(at.gateway.enforceConnectionQuota(acme, () -> first, "http")).isNull();
-        Throttled refused = at.gateway.enforceConnectionQuota(acme, () -> second, "http");
+        assertThat(at.gateway.admission().enforceConnectionQuota(acme.tenant(), () -> first, "http")).isNull();
+        assertThat(at.gateway.admission().enforceConnectionQuota(acme.tenant(), () -> first, "http")).isNull();
+        Throttled refused = at.gateway.admission().enforceConnectionQuota(acme.tenant(), () -> second, "http");
         assertThat(refused).isNotNull();
         assertThat(refused.overQuota()).isTrue();
         assertThat(refused.detail()).contains("connections");
         first.close();
-        assertThat(at.gateway.enforceConnectionQuota(acme, () -> second, "http")).isNull();
+        assertThat(at.gateway.admission().enforceConnectionQuota(acme.tenant(), () -> second, "http")).isNull();
     }
 }

@@ -190,7 +190,7 @@ class RowRuleSupplierTest {
         export(RequestEncoding.PROTOBUF, request("200", "404"));
         export(RequestEncoding.NDJSON, "{\"message\":\"a\",\"status\":404}".getBytes(UTF_8));
 
-        SeenAttributeTypes.Schema seen = source.gateway.schemas().of(ACME, Signal.LOGS);
+        SeenAttributeTypes.Schema seen = source.gateway.rules().schemas().of(ACME, Signal.LOGS);
 
         assertThat(seen.isComplete()).isTrue();
         assertThat(seen.keys())
@@ -198,6 +198,6 @@ class RowRuleSupplierTest {
                         new Key("password", "string", Map.of("string", 2L), 0),
                         new Key("status", "string", Map.of("int", 1L, "string", 2L), 1),
                         new Key("user", "string", Map.of("string", 2L), 0));
-        assertThat(source.gateway.schemas().of(ACME, Signal.TRACES).keys()).isEmpty();
+        assertThat(source.gateway.rules().schemas().of(ACME, Signal.TRACES).keys()).isEmpty();
     }
 }

@@ -230,11 +230,11 @@ class RowShapingTest extends ShapingFixture {
                 """);
         Metrics metrics = source.telemetry.metrics();
 
-        source.gateway.ruleWatch().check();
+        source.gateway.rules().watch().check();
         assertThat(metrics.ruleMatches.collect().getDataPoints()).hasSize(7);
         send(request("shop", log("{\"msg\":\"a\"}"), log("b"), log("c")));
 
-        assertThat(source.gateway.ruleWatch().matches()).extracting(each -> each.rule() + ": " + each.rows())
+        assertThat(source.gateway.rules().watch().matches()).extracting(each -> each.rule() + ": " + each.rows())
                 .containsExactly("parse entry 1: 0", "parse entry 2: 1", "discard health: 0", "discard entry 2: 1",
                         "discard no: 0", "set entry 1: 2", "set entry 2: 1");
         assertThat(metrics.rowsDiscarded.collect().getDataPoints())
@@ -250,9 +250,9 @@ class RowShapingTest extends ShapingFixture {
 
         use(Signal.LOGS, "parse: [{}]\nset: [{signal: traces, attributes: {c: d}}, {attributes: {a: b}}]");
         send(request("shop", log("INFO c")));
-        source.gateway.ruleWatch().check();
+        source.gateway.rules().watch().check();
 
-        assertThat(source.gateway.ruleWatch().matches()).extracting(each -> each.rule() + ": " + each.rows())
+        assertThat(source.gateway.rules().watch().matches()).extracting(each -> each.rule() + ": " + each.rows())
                 .containsExactly("parse entry 1: 3", "set entry 1: 0", "set entry 2: 1");
         assertThat(source.telemetry.metrics().ruleMatches.collect().getDataPoints()).hasSize(3);
     }

@@ -29,7 +29,7 @@ class TopicServiceTest extends ShapingFixture {
     private List<Map<String, @Nullable Object>> read(String entry, byte[] value) throws Exception {
         TopicMapping rule = KafkaConfigCheck.topics(config("ingestion.kafka.topics: [" + entry + "]")).getFirst();
         source.batches.clear();
-        try (RequestBody body = source.gateway.newBody(ACME, "kafka")) {
+        try (RequestBody body = source.gateway.admission().newBody(ACME, "kafka")) {
             body.write(value, 0, value.length);
             SourceRange place = new SourceRange("cart", 0, 7, 7);
             source.gateway.submit(rule.request(rule.streamOf("cart", List.of()), body, place, 0, false))

@@ -78,17 +78,9 @@ final class RunningGateway {
         machine.gateway().ifPresent(before -> updater.claimer().expect(before.updater.claimer().nodes()));
         gateway = new Gateway(
                 CONFIG,
-                null,
-                Map::of,
-                routes,
-                RunningIngest.KEY,
-                process,
-                () -> false,
-                (_, _) -> RowRules.NONE,
-                RejectedRowSink.COUNTED,
-                process.telemetry(),
-                process.turns(),
-                around.timeline().random());
+                new Gateway.Policy(null, Map::of, (_, _) -> RowRules.NONE, RejectedRowSink.COUNTED),
+                new Gateway.IngestNodes(routes, RunningIngest.KEY, () -> false),
+                new Gateway.Environment(process, process.telemetry(), process.turns(), around.timeline().random()));
     }
 
     IngestNodeRouteUpdater updater() {
@@ -107,7 +99,7 @@ final class RunningGateway {
     /// Passes a request to the gateway, as a source does.
     PendingAnswer submit(Request request) {
         try {
-            RequestBody body = gateway.newBody(request.tenant(), PORT_NAME);
+            RequestBody body = gateway.admission().newBody(request.tenant(), PORT_NAME);
             body.write(request.body(), 0, request.body().length);
             Caller caller = new Caller(request.tenant(), "client", EnumSet.allOf(Signal.class));
             PendingAnswer answer = gateway.submit(new ExportRequest(

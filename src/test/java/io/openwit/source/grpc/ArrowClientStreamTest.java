@@ -69,7 +69,7 @@ class ArrowClientStreamTest {
                 "test",
                 Optional.empty(),
                 name -> name.equals("authorization") ? "Bearer " + SourceFixture.TOKEN : null);
-        Known known = (Known) behind.gateway.authenticate(peer, Signal.LOGS);
+        Known known = (Known) behind.gateway.access().authenticate(peer, Signal.LOGS);
         GrpcMessageSizeLimiter reception =
                 (GrpcMessageSizeLimiter) receptions.newServerStreamTracer("Append", new Metadata());
         ArrowClientStream stream = new ArrowClientStream(

@@ -68,8 +68,8 @@ class ExportFramesTest {
         disk.complete(new Accepted(1, 0, 0, ""));
         client.close();
         try {
-            await().until(behind.gateway::idle);
-            assertThat(behind.gateway.usedShare()).isZero();
+            await().until(behind.gateway.admission()::idle);
+            assertThat(behind.gateway.admission().usedShare()).isZero();
         } finally {
             server.close();
             behind.close();
@@ -203,7 +203,7 @@ class ExportFramesTest {
             int stream = client.call(headers());
             client.data(stream, MESSAGE, true);
             client.ping();
-            await().until(behind.gateway::idle);
+            await().until(behind.gateway.admission()::idle);
             client.ping();
             assertThat(client.hasEnded(stream)).isFalse();
 
@@ -226,7 +226,7 @@ class ExportFramesTest {
         int waiting = client.call(headers());
         client.data(waiting, MESSAGE, true);
         client.ping();
-        await().until(behind.gateway::idle);
+        await().until(behind.gateway.admission()::idle);
         client.ping();
 
         assertThat(client.dataBytes()).isEqualTo(Http2CodecUtil.DEFAULT_WINDOW_SIZE);
@@ -265,7 +265,7 @@ class ExportFramesTest {
         client.data(stream, Arrays.copyOf(MESSAGE, 10), false);
 
         assertThat(client.end(stream)).isEqualTo("reset 8");
-        assertThat(behind.gateway.idle()).isTrue();
+        assertThat(behind.gateway.admission().idle()).isTrue();
     }
 
     @Test
@@ -289,7 +289,7 @@ class ExportFramesTest {
         client.cancel(stream);
         client.ping();
 
-        assertThat(behind.gateway.waiting()).isOne();
+        assertThat(behind.gateway.admission().waiting()).isOne();
         await().until(() -> behind.telemetry.metrics().unacknowledgedRequests.get() == 1);
     }
 
@@ -313,7 +313,7 @@ class ExportFramesTest {
         client.ping();
         slowWork = behind.virtualThreads;
 
-        assertThat(behind.gateway.waiting()).isOne();
+        assertThat(behind.gateway.admission().waiting()).isOne();
         waiting.take().run();
         await().until(() -> behind.rows() == 1);
     }
@@ -332,7 +332,7 @@ class ExportFramesTest {
 
         await().until(() -> {
             fillGateway().forEach(RequestBody::close);
-            return behind.gateway.idle();
+            return behind.gateway.admission().idle();
         });
         assertThat(client.end(stalled)).isEqualTo(UNAVAILABLE);
     }
@@ -345,7 +345,7 @@ class ExportFramesTest {
         }
 
         assertThat(export(headers(), MESSAGE)).isEqualTo(OK);
-        assertThat(behind.gateway.usedShare()).isLessThan(0.5);
+        assertThat(behind.gateway.admission().usedShare()).isLessThan(0.5);
     }
 
     @Test
@@ -368,7 +368,7 @@ class ExportFramesTest {
         List<RequestBody> bodies = new ArrayList<>();
         try {
             while (true) {
-                bodies.add(behind.gateway.newBody(new TenantId("acme"), "http"));
+                bodies.add(behind.gateway.admission().newBody(new TenantId("acme"), "http"));
             }
         } catch (BodyRejectedException _) {
             return bodies;

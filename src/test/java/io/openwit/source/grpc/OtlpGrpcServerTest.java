@@ -246,7 +246,7 @@ class OtlpGrpcServerTest {
         assertThat(retryInfo(refusal)).isNull();
         assertThat(larger.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         assertThat(behind.refused("grpc", "too_large")).isEqualTo(2);
-        await().until(behind.gateway::idle);
+        await().until(behind.gateway.admission()::idle);
         assertThat(export(Signal.LOGS, TOKEN, new byte[0])).isEmpty();
     }
 
@@ -471,10 +471,10 @@ class OtlpGrpcServerTest {
         assertThat(reached.await(20, TimeUnit.SECONDS)).isTrue();
 
         call.cancel("the test goes away", null);
-        assertThat(behind.gateway.idle()).isFalse();
+        assertThat(behind.gateway.admission().idle()).isFalse();
         release.countDown();
 
-        await().until(behind.gateway::idle);
+        await().until(behind.gateway.admission()::idle);
     }
 
     @Test
@@ -501,7 +501,7 @@ class OtlpGrpcServerTest {
         } finally {
             other.shutdownNow();
         }
-        await().until(behind.gateway::idle);
+        await().until(behind.gateway.admission()::idle);
     }
 
     @Test

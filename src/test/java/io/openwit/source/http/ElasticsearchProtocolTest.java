@@ -211,10 +211,10 @@ class ElasticsearchProtocolTest extends ProtocolFixture {
                     + SourceFixture.TOKEN + "\r\nContent-Length: " + request.length() + "\r\n\r\n" + request));
 
             assertThat(unread.getInputStream().readNBytes(12)).asString(UTF_8).isEqualTo("HTTP/1.1 200");
-            assertThat(behind.gateway.waiting()).isOne();
+            assertThat(behind.gateway.admission().waiting()).isOne();
         }
         assertThat(bulk(request).statusCode()).isEqualTo(200);
-        await().until(behind.gateway::idle);
+        await().until(behind.gateway.admission()::idle);
     }
 
     private HttpResponse<String> bulk(String lines) throws Exception {

@@ -158,7 +158,7 @@ class HttpBodiesTest {
         post(TEXT, gzip(gzip(new byte[MAX_BYTES + 1]))).is(413, "larger than " + MAX_BYTES);
         post(TEXT, Arrays.copyOf(packed, packed.length - 9)).is(400, "truncated");
         post(TEXT, gzip(gzip(gzip(packed)))).is(400, "compressed more than 3 times");
-        assertThat(behind.gateway.usedShare()).isZero();
+        assertThat(behind.gateway.admission().usedShare()).isZero();
     }
 
     @ParameterizedTest

@@ -56,7 +56,7 @@ class HttpSyntaxTest {
     @AfterAll
     static void close() {
         server.close();
-        await().until(behind.gateway::idle);
+        await().until(behind.gateway.admission()::idle);
         behind.close();
     }
 

@@ -130,7 +130,7 @@ class OtlpHttpServerTest {
         assertThat(json.get("stored").fieldNames().next()).startsWith("resource");
         assertThat(behind.batches).isEmpty();
         assertThat(behind.telemetry.metrics().rowsReceived.collect().getDataPoints()).isEmpty();
-        assertThat(behind.gateway.schemas().of(new TenantId("acme"), signal).keys()).isEmpty();
+        assertThat(behind.gateway.rules().schemas().of(new TenantId("acme"), signal).keys()).isEmpty();
     }
 
     @Test
@@ -299,7 +299,7 @@ class OtlpHttpServerTest {
                     .isEqualTo(413);
         }
         assertThat(behind.rows()).isZero();
-        await().until(behind.gateway::idle);
+        await().until(behind.gateway.admission()::idle);
     }
 
     /// Compresses as the Collector does.
@@ -534,7 +534,7 @@ class OtlpHttpServerTest {
         assertThat(post(Signal.LOGS, PROTOBUF, Zstd.compress(tooLarge), "Content-Encoding", "zstd").statusCode())
                 .isEqualTo(413);
         assertThat(behind.refused("http", "too_large")).isEqualTo(4);
-        await().until(behind.gateway::idle);
+        await().until(behind.gateway.admission()::idle);
     }
 
     @Test
@@ -737,7 +737,7 @@ class OtlpHttpServerTest {
             }
         }
         assertThat(behind.refused("http", "timeout")).isEqualTo(2 * MAX_REQUESTS);
-        await().until(behind.gateway::idle);
+        await().until(behind.gateway.admission()::idle);
     }
 
     @Test
@@ -855,7 +855,7 @@ class OtlpHttpServerTest {
                 socket.getOutputStream().write(new byte[10]);
             }
         }
-        await().until(behind.gateway::idle);
+        await().until(behind.gateway.admission()::idle);
         await().untilAsserted(() -> assertThat(post(Signal.LOGS, PROTOBUF, new byte[0]).statusCode()).isEqualTo(200));
     }
 

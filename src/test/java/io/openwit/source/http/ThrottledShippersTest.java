@@ -61,7 +61,7 @@ class ThrottledShippersTest extends ProtocolFixture {
         assertAnswer(answer, usual.statusCode(), usual.body());
         assertThat(answer.headers().allValues("X-Prometheus-Remote-Write-Samples-Written")).isSubsetOf("1");
         assertThat(receivedBytes() - before).isEqualTo(2 * size);
-        await().until(() -> behind.gateway.idle() && behind.gateway.usedShare() == 0);
+        await().until(() -> behind.gateway.admission().idle() && behind.gateway.admission().usedShare() == 0);
     }
 
     @Test
@@ -74,8 +74,8 @@ class ThrottledShippersTest extends ProtocolFixture {
     @Test
     void noRequestWaitsWhileHalfOfTheBufferIsInUse() throws Exception {
         List<RequestBody> others = new ArrayList<>();
-        while (behind.gateway.usedShare() < 0.5) {
-            others.add(behind.gateway.newBody(new TenantId("other" + others.size()), "http"));
+        while (behind.gateway.admission().usedShare() < 0.5) {
+            others.add(behind.gateway.admission().newBody(new TenantId("other" + others.size()), "http"));
             others.getLast().expect(1 << 20);
         }
         behind.node = fullFor(1);
@@ -93,7 +93,7 @@ class ThrottledShippersTest extends ProtocolFixture {
             client.setSoLinger(true, 0);
         }
 
-        await().until(() -> behind.gateway.idle() && behind.gateway.usedShare() == 0);
+        await().until(() -> behind.gateway.admission().idle() && behind.gateway.admission().usedShare() == 0);
     }
 
     @Test

@@ -1,0 +1,50 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.rules.RowRuleSupplier;
+import io.openwit.gateway.rules.SeenAttributeTypes;
+import io.openwit.wire.rules.RowContentLimits;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/// Shows what the operator's rules do in one gateway, and applies them to rejected Kafka records. Thread-safe.
+public final class GatewayRules {
+    private final RowRuleSupplier rules;
+    private final RowContentLimits limits;
+    private final SeenAttributeTypes schemas = new SeenAttributeTypes();
+    private final RuleWatch watch;
+    private final DryRun dryRun;
+
+    GatewayRules(GatewayConfig config, RowRuleSupplier rules, Clocks clocks, BooleanSupplier clockSuspect,
+            Telemetry telemetry) {
+        this.rules = rules;
+        limits = config.reader();
+        watch = new RuleWatch(rules, clocks, telemetry);
+        dryRun = new DryRun(config, clocks, clockSuspect, rules, schemas);
+    }
+
+    /// The attributes that rows have had, by tenant and signal.
+    public SeenAttributeTypes schemas() {
+        return schemas;
+    }
+
+    /// The caller runs [RuleWatch#check] once in each [RuleWatch#PERIOD].
+    public RuleWatch watch() {
+        return watch;
+    }
+
+    /// Shows what would happen to requests.
+    public DryRun dryRun() {
+        return dryRun;
+    }
+
+    /// Removes the secrets from the value of a rejected Kafka record. They are the same for all tenants and signals.
+    ///
+    /// @return empty if the value can be kept as it is
+    public Optional<RedactedKafkaRecord> redact(byte[] value) {
+        return RedactedKafkaRecord.of(value, rules.of(TenantId.DEFAULT, Signal.LOGS), limits, false);
+    }
+}

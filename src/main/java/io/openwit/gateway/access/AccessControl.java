@@ -1,0 +1,59 @@
+package io.openwit.gateway.access;
+
+import io.openwit.base.keys.ConfigValues;
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Signal;
+import io.openwit.base.telemetry.RequestTrace;
+import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.StageSpanAttribute;
+import io.openwit.base.telemetry.Telemetry;
+import org.jspecify.annotations.Nullable;
+
+/// Authenticates the clients of all sources, and records refusals in the metrics and the audit log. Thread-safe.
+public final class AccessControl {
+    private final Authenticator authenticator;
+    private final Telemetry telemetry;
+
+    /// @param tokens null if authentication is switched off
+    public AccessControl(@Nullable TokenLookup tokens, ConfigValues keys, Telemetry telemetry) {
+        authenticator = new Authenticator(tokens, keys);
+        this.telemetry = telemetry;
+    }
+
+    /// Identifies the client by the headers or its certificate, and checks whether it may send this signal. Counts
+    /// refusals.
+    ///
+    /// @param signal the signal that the client wants to send
+    public AuthenticationResult authenticate(UnauthenticatedClient peer, Signal signal) {
+        return authenticate(peer, signal, RequestTrace.NONE);
+    }
+
+    /// As [#authenticate(UnauthenticatedClient, Signal)], as a stage of a trace.
+    ///
+    /// @param signal null for a stream, whose requests name their signals one by one
+    public AuthenticationResult authenticate(UnauthenticatedClient peer, @Nullable Signal signal, RequestTrace trace) {
+        try (var timing = telemetry.begin(Stage.AUTHENTICATE).in(trace)) {
+            AuthenticationResult authentication = authenticator.authenticate(peer, signal);
+            switch (authentication) {
+                case AuthenticationResult.Known known ->
+                    timing.with(StageSpanAttribute.TENANT, known.caller().tenant().value());
+                case AuthenticationResult.Refused(Rejected(Refusal refusal, String detail)) -> {
+                    telemetry.metrics().requestRefused(peer.source(), null, refusal.label());
+                    telemetry.audit().accessRefused(peer.source(), peer.address(), detail);
+                    timing.failed(detail);
+                }
+            }
+            return authentication;
+        }
+    }
+
+    /// Identifies the client of an open stream again, because its token may have changed.
+    public AuthenticationResult checkAgain(UnauthenticatedClient peer) {
+        AuthenticationResult authentication = authenticator.authenticate(peer, null);
+        if (authentication instanceof AuthenticationResult.Refused(Rejected(_, String detail))) {
+            telemetry.audit().accessRefused(peer.source(), peer.address(), detail + "; its stream was ended");
+        }
+        return authentication;
+    }
+}
