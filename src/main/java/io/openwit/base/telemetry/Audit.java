@@ -1,6 +1,7 @@
 package io.openwit.base.telemetry;
 
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.JsonStrings;
 import io.openwit.base.stepper.OnDemandStepper.Rest;
 import io.openwit.base.stepper.Wakeup;
 import java.time.Instant;
@@ -209,9 +210,8 @@ public final class Audit {
         line.append("{\"time\":\"").append(Instant.ofEpochSecond(0, clocks.wallNanos())).append('"');
         line.append(BEFORE_EVENT).append(event).append('"');
         for (int i = 0; i < fields.length; i += 2) {
-            line.append(",\"").append(fields[i]).append("\":\"");
-            escape(fields[i + 1], line);
-            line.append('"');
+            line.append(",\"").append(fields[i]).append("\":");
+            JsonStrings.appendAscii(line, fields[i + 1]);
         }
         return line;
     }
@@ -223,22 +223,6 @@ public final class Audit {
         synchronized (waiting) {
             wakeup.wake();
             return waiting.size() < maxWaiting && waiting.add(line.append('}').toString());
-        }
-    }
-
-    private static void escape(String text, StringBuilder to) {
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            switch (c) {
-                case '"', '\\' -> to.append('\\').append(c);
-                default -> {
-                    if (c < ' ' || c >= 0x7f) {
-                        to.append(String.format("\\u%04x", (int) c));
-                    } else {
-                        to.append(c);
-                    }
-                }
-            }
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.openwit.cli.load;
 
 import io.openwit.admin.AdminPageJson;
+import io.openwit.base.model.JsonStrings;
 import io.openwit.base.model.Signal;
 import java.io.IOException;
 import java.time.Duration;
@@ -8,7 +9,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /// The report of a run, at its end or before.
 ///
@@ -144,8 +144,6 @@ public record LoadGeneratorReport(
     }
 
     private static String quoted(String text) {
-        return text.replace("\\", "\\\\").replace("\"", "\\\"").chars()
-                .mapToObj(c -> (c < ' ' || Character.isSurrogate((char) c) ? "\\u%04x" : "%c").formatted(c))
-                .collect(Collectors.joining("", "\"", "\""));
+        return JsonStrings.appendAscii(new StringBuilder(), text).toString();
     }
 }

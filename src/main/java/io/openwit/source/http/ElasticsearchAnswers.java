@@ -5,10 +5,10 @@ import static io.netty.handler.codec.http.HttpResponseStatus.CREATED;
 import static io.netty.handler.codec.http.HttpResponseStatus.NOT_FOUND;
 import static java.util.stream.Collectors.joining;
 
+import io.openwit.base.model.JsonStrings;
 import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
 import io.openwit.wire.elasticsearch.ElasticsearchTranscoder.Action;
 import io.openwit.wire.encoding.TextTruncator;
-import io.openwit.wire.otlp.answer.OtlpResponseEncoder;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import java.util.List;
 
@@ -83,8 +83,8 @@ final class ElasticsearchAnswers {
     }
 
     private static void appendNames(Action action, StringBuilder json) {
-        OtlpResponseEncoder.quote(json.append("{\"_index\":"), action.index());
-        OtlpResponseEncoder.quote(json.append(",\"_id\":"), action.id());
+        JsonStrings.append(json.append("{\"_index\":"), action.index());
+        JsonStrings.append(json.append(",\"_id\":"), action.id());
         json.append(',');
     }
 
@@ -95,7 +95,7 @@ final class ElasticsearchAnswers {
 
     private static String quoted(String text) {
         StringBuilder json = new StringBuilder();
-        OtlpResponseEncoder.quote(json, text);
+        JsonStrings.append(json, text);
         return json.toString();
     }
 }

@@ -1,5 +1,6 @@
 package io.openwit.storage.sql.format;
 
+import io.openwit.base.model.JsonStrings;
 import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.wire.columnar.Column;
 import java.io.IOException;
@@ -31,7 +32,7 @@ public final class JsonResultWriter implements QueryResultSink {
             if (i > 0) {
                 line.append(',');
             }
-            QueryValueFormatter.appendString(columns.get(i).name(), line);
+            JsonStrings.append(line, columns.get(i).name());
             line.append(':');
             QueryValueFormatter.appendJson(values.get(i), line);
         }

@@ -1,6 +1,7 @@
 package io.openwit.storage.sql.format;
 
 import io.openwit.base.model.DurationText;
+import io.openwit.base.model.JsonStrings;
 import io.openwit.storage.sql.QueryResultSink.Timestamp;
 import java.math.BigDecimal;
 import java.time.Instant;
@@ -57,7 +58,7 @@ final class QueryValueFormatter {
         switch (value) {
             case null -> out.append("null");
             case Boolean truth -> out.append(truth);
-            case Double number when number.isNaN() || number.isInfinite() -> appendString(number.toString(), out);
+            case Double number when number.isNaN() || number.isInfinite() -> JsonStrings.append(out, number.toString());
             case Number number -> out.append(number(number));
             case List<?> list -> {
                 out.append('[');
@@ -74,37 +75,15 @@ final class QueryValueFormatter {
                 String separator = "";
                 for (Map.Entry<?, ?> member : map.entrySet()) {
                     out.append(separator);
-                    appendString(String.valueOf(member.getKey()), out);
+                    JsonStrings.append(out, String.valueOf(member.getKey()));
                     out.append(':');
                     appendJson(member.getValue(), out);
                     separator = ",";
                 }
                 out.append('}');
             }
-            default -> appendString(plain(value), out);
+            default -> JsonStrings.append(out, plain(value));
         }
-    }
-
-    static void appendString(String text, StringBuilder out) {
-        out.append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            switch (c) {
-                case '"' -> out.append("\\\"");
-                case '\\' -> out.append("\\\\");
-                case '\n' -> out.append("\\n");
-                case '\r' -> out.append("\\r");
-                case '\t' -> out.append("\\t");
-                default -> {
-                    if (c < 0x20) {
-                        out.append("\\u00").append(HexFormat.of().toHexDigits((byte) c));
-                    } else {
-                        out.append(c);
-                    }
-                }
-            }
-        }
-        out.append('"');
     }
 
     private static String number(Object value) {

@@ -8,6 +8,7 @@ import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnknownFieldSet.Field;
 import com.google.rpc.RetryInfo;
 import com.google.rpc.Status;
+import io.openwit.base.model.JsonStrings;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
@@ -61,7 +62,7 @@ public final class OtlpResponseEncoder {
         };
         StringBuilder json = new StringBuilder("{\"partialSuccess\":{\"");
         json.append(rejected).append("\":\"").append(accepted.rejected()).append("\",\"errorMessage\":");
-        quote(json, notice(accepted));
+        JsonStrings.append(json, notice(accepted));
         return json.append("}}").toString().getBytes(UTF_8);
     }
 
@@ -107,7 +108,7 @@ public final class OtlpResponseEncoder {
     /// Encodes the same message as JSON.
     public static byte[] statusJson(RpcStatus status) {
         StringBuilder json = new StringBuilder("{\"code\":").append(status.code().number()).append(",\"message\":");
-        quote(json, status.message());
+        JsonStrings.append(json, status.message());
         status.retryAfter().ifPresent(delay -> json.append(",\"details\":[{\"@type\":\"")
                 .append(RETRY_INFO)
                 .append("\",\"retryDelay\":\"")
@@ -122,21 +123,5 @@ public final class OtlpResponseEncoder {
 
     private static String notice(Accepted accepted) {
         return TextTruncator.of(accepted.notice(), MAX_REASON_CHARS);
-    }
-
-    /// Appends a text as a string of JSON.
-    public static void quote(StringBuilder json, String text) {
-        json.append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == '"' || c == '\\') {
-                json.append('\\').append(c);
-            } else if (c < ' ') {
-                json.append("\\u%04x".formatted((int) c));
-            } else {
-                json.append(c);
-            }
-        }
-        json.append('"');
     }
 }

@@ -1,0 +1,47 @@
+package io.openwit.base.model;
+
+import java.util.HexFormat;
+
+/// Writes a text as a JSON string, with its quotes. Source: RFC 8259, section 7.
+public final class JsonStrings {
+    private JsonStrings() {}
+
+    /// Escapes only the characters that JSON forbids in a string.
+    public static StringBuilder append(StringBuilder out, String text) {
+        return append(out, text, false);
+    }
+
+    /// Writes each character outside printable ASCII as its code, so that a client's text can neither begin a line in
+    /// a log nor control a terminal.
+    public static StringBuilder appendAscii(StringBuilder out, String text) {
+        return append(out, text, true);
+    }
+
+    private static StringBuilder append(StringBuilder out, String text, boolean onlyAscii) {
+        out.append('"');
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c == '"' || c == '\\') {
+                out.append('\\').append(c);
+            } else if (c >= ' ' && (c <= '~' || !onlyAscii)) {
+                out.append(c);
+            } else {
+                out.append(onlyAscii ? unicodeEscape(c) : controlEscape(c));
+            }
+        }
+        return out.append('"');
+    }
+
+    private static String controlEscape(char c) {
+        return switch (c) {
+            case '\n' -> "\\n";
+            case '\r' -> "\\r";
+            case '\t' -> "\\t";
+            default -> unicodeEscape(c);
+        };
+    }
+
+    private static String unicodeEscape(char c) {
+        return "\\u" + HexFormat.of().toHexDigits(c);
+    }
+}
