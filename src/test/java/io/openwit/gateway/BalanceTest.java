@@ -90,14 +90,14 @@ class BalanceTest {
             }
 
             while (!sending.stream().allMatch(Future::isDone)) {
-                assertThat(balances.all()).matches(look -> look.addsUp() && look.inFlight() >= 0);
+                assertThat(balances.all()).matches(look -> GatewayFixture.addsUp(look) && look.inFlight() >= 0);
                 Thread.sleep(1);
             }
 
             RowOutcomeCounts end = balances.all();
             assertThat(end.received()).isEqualTo(3L * clients * requests);
             assertThat(end.inFlight()).isZero();
-            assertThat(end.addsUp()).isTrue();
+            assertThat(GatewayFixture.addsUp(end)).isTrue();
             assertThat(List.of(end.accepted(), end.duplicate(), end.rejected(), end.refused())).doesNotContain(0L);
         }
     }

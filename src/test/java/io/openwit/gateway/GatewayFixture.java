@@ -9,6 +9,7 @@ import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.access.TokenLookup;
@@ -222,7 +223,7 @@ public final class GatewayFixture implements AutoCloseable {
     }
 
     void assertBooksBalance() {
-        assertThat(telemetry.metrics().balances.all()).matches(all -> all.addsUp() && all.inFlight() == 0);
+        assertThat(telemetry.metrics().balances.all()).matches(all -> addsUp(all) && all.inFlight() == 0);
         assertThat(total("openwit_rows_received"))
                 .isEqualTo(total("openwit_rows_accepted")
                         + total("openwit_rows_duplicate")
@@ -248,5 +249,11 @@ public final class GatewayFixture implements AutoCloseable {
                 throw new AssertionError("no answer", e);
             }
         }
+    }
+
+    /// Whether each received row is in exactly one of the other figures.
+    static boolean addsUp(RowOutcomeCounts rows) {
+        return rows.received() == rows.accepted() + rows.duplicate() + rows.discarded() + rows.rejected()
+                + rows.refused() + rows.inFlight();
     }
 }

@@ -10,6 +10,7 @@ import io.openwit.wire.columnar.OneMap;
 import io.openwit.wire.columnar.OneRow;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import io.openwit.wire.columnar.ResourceScopeColumns;
+import io.openwit.wire.columnar.bytes.Slice;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -42,9 +43,9 @@ public final class SealedLogs {
             if (i == 2) {
                 logs.time.appendNull();
             } else {
-                logs.time.append(time + i);
+                logs.time.append(new long[] {time + i}, 0, 1, 1);
             }
-            logs.observedTime.append(time + i);
+            logs.observedTime.append(new long[] {time + i}, 0, 1, 1);
             logs.severity.append(9);
             text("INFO", logs);
             byte[] body = slack(prefix + "-" + i);
@@ -53,7 +54,7 @@ public final class SealedLogs {
             byte[] id = new byte[24];
             id[0] = (byte) 0xab;
             id[15] = (byte) i;
-            logs.traceId.append(id, 0);
+            logs.traceId.append(id, new long[] {Slice.of(0, 16)}, 0, 1, 1);
             logs.spanId.appendNull();
             logs.flags.append(1);
             logs.eventName.appendNull();

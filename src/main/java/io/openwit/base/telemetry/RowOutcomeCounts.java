@@ -20,9 +20,4 @@ public record RowOutcomeCounts(long received, long accepted, long duplicate, lon
                 refused + other.refused,
                 inFlight + other.inFlight);
     }
-
-    /// Whether each received row is in exactly one of the other figures.
-    public boolean addsUp() {
-        return received == accepted + duplicate + discarded + rejected + refused + inFlight;
-    }
 }

@@ -118,10 +118,6 @@ public final class MemoryPermits {
         return maxBytes;
     }
 
-    long usedBytes() {
-        return usedBytes.get();
-    }
-
     /// Throttled requests may wait only in the first half of the buffer, so that they never block the others.
     public boolean hasRoomToWait(long moreBytes) {
         return usedBytes.get() + moreBytes < maxBytes / 2;

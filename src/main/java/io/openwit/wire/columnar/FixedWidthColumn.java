@@ -25,14 +25,6 @@ public final class FixedWidthColumn extends Column {
         words = width / 8;
     }
 
-    /// Appends a value; its length is the width of the column.
-    public void append(byte[] bytes, int from) {
-        validity.value(count++);
-        for (int word = 0; word < words; word++) {
-            values.put(LittleEndian.getLong(bytes, from + 8 * word));
-        }
-    }
-
     /// Appends a block of values.
     ///
     /// @param slices the values in `bytes`; each has the width of the column

@@ -32,12 +32,6 @@ public final class LongColumn extends Column {
         return new LongColumn(new ArrowType.Timestamp(TimeUnit.NANOSECOND, null));
     }
 
-    /// @param value for doubles, the raw bits
-    public void append(long value) {
-        validity.value(count++);
-        values.put(value);
-    }
-
     /// Appends a block of values.
     ///
     /// @param from index of the first value in `block`

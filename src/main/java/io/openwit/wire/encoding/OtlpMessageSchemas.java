@@ -131,10 +131,6 @@ public final class OtlpMessageSchemas {
             return Objects.requireNonNull(byNumber[tag >>> 3].message);
         }
 
-        int count() {
-            return count;
-        }
-
         private MessageType one(int number, String name, Kind kind) {
             return add(number, name, kind, false, false, Map.of(), null);
         }

@@ -18,10 +18,6 @@ public final class UnknownFields {
         names.clear();
     }
 
-    public boolean isEmpty() {
-        return names.isEmpty();
-    }
-
     /// Notes the current name of `members`.
     public void add(JsonMemberReader members) {
         if (names.size() < MOST) {

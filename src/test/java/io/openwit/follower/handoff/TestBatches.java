@@ -23,6 +23,7 @@ import io.openwit.wire.columnar.SingleBatchProvider;
 import io.openwit.wire.columnar.SpanColumns;
 import io.openwit.wire.columnar.Utf8Column;
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
@@ -140,7 +141,7 @@ public final class TestBatches {
             for (Field field : owner.getClass().getFields()) {
                 Object member = field.get(owner);
                 if (member instanceof FixedWidthColumn ids) {
-                    ids.append(new byte[16], 0);
+                    ids.append(new byte[16], new long[] {Slice.of(0, 16)}, 0, 1, 1);
                 } else if (owner instanceof PointColumns points && points.type.equals(member)) {
                     points.type.append(Arrays.copyOf("gauge".getBytes(UTF_8), 16), 0, 5);
                 } else if (member instanceof Column column && column != holder) {

@@ -12,6 +12,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
+import io.openwit.wire.columnar.MessageSizes;
 import io.openwit.wire.columnar.read.SealedArrowMessages;
 import io.openwit.wire.flight.FlightBatchMetadata;
 import java.nio.ByteBuffer;
@@ -76,7 +77,7 @@ class DamagedBatchTest {
     @Test
     void aBatchOfCountlessDictionariesIsRefusedAndTheNextOneTaken() throws Exception {
         ByteBuffer sealed = SealedLogs.of("acme", 2, "a");
-        ByteBuffer dictionary = SealedArrowMessages.of(sealed.duplicate()).iterator().next().encapsulated();
+        ByteBuffer dictionary = MessageSizes.firstMessage(sealed);
         int copies = 20_000;
         ByteBuffer many = ByteBuffer.allocate(copies * dictionary.remaining() + sealed.remaining());
         for (int i = 0; i < copies; i++) {

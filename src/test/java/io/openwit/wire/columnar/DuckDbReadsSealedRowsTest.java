@@ -70,7 +70,7 @@ class DuckDbReadsSealedRowsTest {
             columns.attributes.truncate(row);
             OneMap.append(columns.attributes, "http.status_code", "" + (500 + row));
             columns.time.truncate(row);
-            columns.time.append(1_790_000_000_000_000_001L + row);
+            columns.time.append(new long[] {1_790_000_000_000_000_001L + row}, 0, 1, 1);
             columns.eventName.truncate(row);
             text(columns.eventName, "event" + row);
             OneRow.end(columns, row, row, true, 1, 1, 0);

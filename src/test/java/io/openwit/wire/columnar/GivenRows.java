@@ -3,6 +3,7 @@ package io.openwit.wire.columnar;
 import static io.openwit.wire.columnar.RandomRows.slack;
 
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -34,9 +35,15 @@ public final class GivenRows {
         switch (column) {
             case BoolColumn bools -> bools.append((Boolean) value ? 1 : 0, 1, 1);
             case IntColumn ints -> ints.append(((Number) value).intValue());
-            case LongColumn longs -> longs.append(
-                    value instanceof Double real ? Double.doubleToRawLongBits(real) : ((Number) value).longValue());
-            case FixedWidthColumn ids -> ids.append(HexFormat.of().parseHex((String) value), 0);
+            case LongColumn longs -> {
+                long bits =
+                        value instanceof Double real ? Double.doubleToRawLongBits(real) : ((Number) value).longValue();
+                longs.append(new long[] {bits}, 0, 1, 1);
+            }
+            case FixedWidthColumn ids -> {
+                byte[] id = HexFormat.of().parseHex((String) value);
+                ids.append(id, new long[] {Slice.of(0, id.length)}, 0, 1, 1);
+            }
             case Utf8Column texts -> {
                 byte[] text = slack((String) value);
                 texts.append(text, 0, text.length - Bytes.SLACK);

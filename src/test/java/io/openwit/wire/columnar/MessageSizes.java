@@ -28,7 +28,7 @@ public final class MessageSizes {
     public static long largest(Batch batch) throws MalformedBatchException {
         long largest = 0;
         for (SealedArrowMessages.Message message : SealedArrowMessages.of(batch.rows())) {
-            largest = Math.max(largest, message.encapsulated().remaining());
+            largest = Math.max(largest, bytesOf(message));
         }
         return largest;
     }
@@ -48,5 +48,14 @@ public final class MessageSizes {
             }
         }
         return bytes;
+    }
+
+    /// Marker, length, metadata and body.
+    static int bytesOf(SealedArrowMessages.Message message) {
+        return 8 + message.metadata().remaining() + message.body().remaining();
+    }
+
+    public static ByteBuffer firstMessage(ByteBuffer rows) throws MalformedBatchException {
+        return rows.slice(rows.position(), bytesOf(SealedArrowMessages.of(rows).iterator().next()));
     }
 }

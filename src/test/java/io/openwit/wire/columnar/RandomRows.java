@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
 import java.util.Arrays;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
@@ -77,11 +78,11 @@ public final class RandomRows {
         switch (column) {
             case BoolColumn bools -> bools.append(random.nextBoolean() ? 1 : 0, 1, 1);
             case IntColumn ints -> ints.append(random.nextInt());
-            case LongColumn longs -> longs.append(random.nextLong());
+            case LongColumn longs -> longs.append(new long[] {random.nextLong()}, 0, 1, 1);
             case FixedWidthColumn fixed -> {
                 byte[] bytes = new byte[16];
                 random.nextBytes(bytes);
-                fixed.append(bytes, 0);
+                fixed.append(bytes, new long[] {Slice.of(0, bytes.length)}, 0, 1, 1);
             }
             case Utf8Column texts -> {
                 byte[] text = slack(text(1000));

@@ -31,11 +31,9 @@ class SealedMessagesTest {
         int bytes = 0;
         int records = 0;
         for (SealedArrowMessages.Message message : SealedArrowMessages.of(rows)) {
-            bytes += message.encapsulated().remaining();
+            bytes += MessageSizes.bytesOf(message);
             assertThat(message.metadata().remaining() % 8).isZero();
             assertThat(message.body().remaining() % 8).isZero();
-            assertThat(8 + message.metadata().remaining() + message.body().remaining())
-                    .isEqualTo(message.encapsulated().remaining());
             switch (message.kind()) {
                 case DICTIONARY -> assertThat(message.dictionaryId()).isEqualTo(id++);
                 case RECORD -> {

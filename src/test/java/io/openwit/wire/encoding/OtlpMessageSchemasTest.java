@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -33,7 +34,8 @@ class OtlpMessageSchemasTest {
         if (!done.add(descriptor)) {
             return;
         }
-        assertThat(table.count()).as(descriptor.getFullName()).isEqualTo(descriptor.getFields().size());
+        assertThat(IntStream.rangeClosed(0, MessageType.MAX_NUMBER).filter(number -> table.field(number) != null))
+                .as(descriptor.getFullName()).hasSameSizeAs(descriptor.getFields());
         for (FieldDescriptor expected : descriptor.getFields()) {
             String where = expected.getFullName();
             Field field = table.field(expected.getNumber());

@@ -80,7 +80,7 @@ class CorrectedRowsTest {
         assertThat(rows.get(2)).containsEntry("bucket_counts", List.of());
         assertThat(rows.get(3)).containsEntry("explicit_bounds", List.of(9.0, 8.0));
         assertThat(rows.get(6)).containsEntry("sum", 4.0);
-        assertThat(reading.result.notice()).as("clients are not warned").isEmpty();
+        assertThat(reading.result.notice(false)).as("clients are not warned").isEmpty();
     }
 
     @Test
@@ -154,7 +154,7 @@ class CorrectedRowsTest {
         assertThat(reading.rows()).extracting(row -> row.get("start_time")).containsExactly(null, null, TIME - DAY,
                 null);
         assertThat(reading.rows()).extracting(row -> row.get("time")).containsOnly(TIME);
-        assertThat(reading.result.notice()).isEqualTo("times out of range were cleared in 3 rows");
+        assertThat(reading.result.notice(false)).isEqualTo("times out of range were cleared in 3 rows");
     }
 
     @Test
@@ -256,7 +256,7 @@ class CorrectedRowsTest {
                                 .addAttributes(entry("c", "3")).build(),
                         span().clearSpanId().build()));
 
-        assertThat(reading.result.notice())
+        assertThat(reading.result.notice(false))
                 .isEqualTo(RejectReason.SPAN_IDS_INVALID.text()
                         + "; times out of range were cleared in 1 row"
                         + "; attributes without a key were dropped in 1 row"

@@ -163,7 +163,7 @@ class FieldOrderTest {
 
         assertThat(actual.result.rows()).as(name).isPositive().isEqualTo(expected.result.rows());
         assertThat(actual.result.rejected()).as(name).isEqualTo(expected.result.rejected());
-        assertThat(actual.result.notice()).as(name).isEqualTo(expected.result.notice());
+        assertThat(actual.result.notice(false)).as(name).isEqualTo(expected.result.notice(false));
         assertThat(actual.fingerprints()).as(name).isEqualTo(expected.fingerprints());
         assertThat(actual.rows()).as(name).isEqualTo(expected.rows());
     }

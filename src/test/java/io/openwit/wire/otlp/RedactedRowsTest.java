@@ -212,7 +212,7 @@ class RedactedRowsTest {
         Reading read = lines(rules(ALL), "{\"message\":\"" + filling + "leak@example.com\"}");
 
         assertThat(String.valueOf(read.row().get("body")).strip()).isEqualTo("<ema");
-        assertThat(read.result.notice()).contains("truncated");
+        assertThat(read.result.notice(false)).contains("truncated");
     }
 
     @Test

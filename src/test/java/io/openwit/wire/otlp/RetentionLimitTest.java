@@ -43,7 +43,7 @@ class RetentionLimitTest {
 
             assertThat(result.rows()).isZero();
             assertThat(result.rejected(RejectReason.OLDER_THAN_RETENTION)).isEqualTo(1);
-            assertThat(result.notice())
+            assertThat(result.notice(false))
                     .isEqualTo("time is older than the retention of 7 days (storage_node.retention.days): "
                             + Instant.EPOCH.plusNanos(OLD));
         }
@@ -54,11 +54,11 @@ class RetentionLimitTest {
     void aTimeOutOfRangeIsNamedWithTheKeyOfItsLimit(Signal signal) throws Exception {
         long early = TIME + 30 * DAY;
 
-        assertThat(read(signal, 1_500_000_000, 0).result.notice())
+        assertThat(read(signal, 1_500_000_000, 0).result.notice(false))
                 .endsWith(": 1970-01-01T00:00:01.500Z is earlier than validation.time.max_past allows");
-        assertThat(read(signal, early, 0).result.notice())
+        assertThat(read(signal, early, 0).result.notice(false))
                 .endsWith(Instant.EPOCH.plusNanos(early) + " is later than validation.time.max_future allows");
-        assertThat(read(signal, -1, 0).result.notice())
+        assertThat(read(signal, -1, 0).result.notice(false))
                 .endsWith(": 2554-07-21T23:34:33.709551615Z is after the year 2262");
     }
 
@@ -75,7 +75,7 @@ class RetentionLimitTest {
     void anOldTimeThatDoesNotPlaceTheRowIsStoredAsSent(Signal signal) throws Exception {
         Reading reading = read(signal, TIME, OLD);
 
-        assertThat(reading.result.notice()).isEmpty();
+        assertThat(reading.result.notice(false)).isEmpty();
         assertThat(reading.rows()).hasSize(1).isEqualTo(new Reading(signal).read(request(signal, TIME, OLD)).rows());
     }
 

@@ -223,7 +223,7 @@ class RowRulesTest {
                 .isEqualTo(List.of(Map.of("status", "200"), Map.of("status", "404", "other", "x"), Map.of()));
         assertThat(reading.rows()).extracting(row -> row.get("attributes_types")).containsExactly("i", "si", null);
         assertThat(reading.result.rejected(RejectReason.ATTRIBUTE_TYPE)).isEqualTo(2);
-        assertThat(reading.result.notice()).startsWith("attribute status: expected int, found string");
+        assertThat(reading.result.notice(false)).startsWith("attribute status: expected int, found string");
     }
 
     @ParameterizedTest

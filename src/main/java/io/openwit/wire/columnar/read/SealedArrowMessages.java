@@ -48,7 +48,7 @@ public final class SealedArrowMessages implements Iterable<SealedArrowMessages.M
     /// @param rows number of rows in the record batch, or of entries in the dictionary
     /// @param batch locates the columns in the body
     /// @param codec a [CompressionType], or [SealedArrowMessages#NO_CODEC]
-    /// @param sealed all messages; this one begins at `start`
+    /// @param sealed all messages
     /// @param body in little-endian order
     public record Message(
             Kind kind,
@@ -57,13 +57,7 @@ public final class SealedArrowMessages implements Iterable<SealedArrowMessages.M
             RecordBatch batch,
             int codec,
             ByteBuffer sealed,
-            int start,
             ByteBuffer body) {
-        /// Marker, length, metadata and body.
-        public ByteBuffer encapsulated() {
-            return sealed.slice(start, PREFIX_BYTES + batch.getByteBuffer().capacity() + body.capacity());
-        }
-
         /// The flatbuffer with its padding, without marker and length.
         public ByteBuffer metadata() {
             return batch.getByteBuffer().duplicate().order(LITTLE_ENDIAN);
@@ -181,14 +175,13 @@ public final class SealedArrowMessages implements Iterable<SealedArrowMessages.M
             }
             int end = bodyAt + (int) bodyBytes;
             in.position(end);
-            return describe(message, in, start, in.slice(bodyAt, end - bodyAt));
+            return describe(message, in, in.slice(bodyAt, end - bodyAt));
         } catch (RuntimeException | AssertionError e) {
             throw new MalformedBatchException("message at " + start + " has metadata that cannot be read", e);
         }
     }
 
-    private static Message describe(
-            org.apache.arrow.flatbuf.Message message, ByteBuffer sealed, int start, ByteBuffer body)
+    private static Message describe(org.apache.arrow.flatbuf.Message message, ByteBuffer sealed, ByteBuffer body)
             throws MalformedBatchException {
         RecordBatch batch = ArrowIpcBoundsChecker.recordBatch(message);
         if (batch == null) {
@@ -205,7 +198,7 @@ public final class SealedArrowMessages implements Iterable<SealedArrowMessages.M
             }
         }
         int codec = batch.compression() instanceof BodyCompression compression ? compression.codec() : NO_CODEC;
-        return new Message(kind, id, batch.length(), batch, codec, sealed, start, body.order(LITTLE_ENDIAN));
+        return new Message(kind, id, batch.length(), batch, codec, sealed, body.order(LITTLE_ENDIAN));
     }
 
     @Override

@@ -77,10 +77,7 @@ public final class RequestRowOutcomes {
     }
 
     /// What the client is told about rows that were rejected, or have lost data; empty if there is nothing to tell.
-    public String notice() {
-        return notice(false);
-    }
-
+    ///
     /// @param isText whether the request came as a text, in which invalid UTF-8 is probably another charset
     public String notice(boolean isText) {
         return notice(firstReason, isText);

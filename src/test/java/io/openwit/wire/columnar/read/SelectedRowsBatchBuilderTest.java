@@ -8,6 +8,7 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.MessageSizes;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.columnar.RandomRows;
 import java.lang.foreign.Arena;
@@ -147,7 +148,7 @@ class SelectedRowsBatchBuilderTest {
     @Test
     void aHundredThousandDictionariesAreMalformed() throws Exception {
         ByteBuffer rows = RandomRows.of(Signal.LOGS, 3, 3).seal(new BatchSealer()).rows();
-        ByteBuffer dictionary = SealedArrowMessages.of(rows).iterator().next().encapsulated();
+        ByteBuffer dictionary = MessageSizes.firstMessage(rows);
         ByteBuffer many = ByteBuffer.allocate(100_000 * dictionary.remaining() + rows.remaining());
         for (int i = 0; i < 100_000; i++) {
             many.put(dictionary.duplicate());

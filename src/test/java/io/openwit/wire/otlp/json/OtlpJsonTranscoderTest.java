@@ -120,7 +120,7 @@ class OtlpJsonTranscoderTest {
                 .hasToString("message, level, " + "n".repeat(39) + "…, ts, five");
 
         transcoder.toProtobuf(Signal.LOGS, "{}".getBytes(UTF_8), 0, 2, sink);
-        assertThat(transcoder.unknownNames().isEmpty()).isTrue();
+        assertThat(transcoder.unknownNames()).hasToString("");
     }
 
     /// Strings are read in words of eight bytes. A special character must be found at every position in a word.

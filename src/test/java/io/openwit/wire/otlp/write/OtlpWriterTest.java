@@ -243,7 +243,7 @@ class OtlpWriterTest {
     private static void appendRow(LogColumns columns, String types, String value) {
         columns.envelope().repeat(1, 1);
         columns.time.appendNull();
-        columns.observedTime.append(1);
+        columns.observedTime.append(new long[] {1}, 0, 1, 1);
         columns.severity.append(0);
         columns.severityText.appendNull();
         columns.body.appendNull();
