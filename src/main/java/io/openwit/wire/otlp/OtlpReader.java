@@ -194,7 +194,8 @@ public final class OtlpReader {
         logs.hasId = context.hasId();
         logs.identifiesByUid = context.identifiesByUid();
         defaultResource.clear();
-        if (context.defaultService() instanceof String service) {
+        String service = context.defaultService();
+        if (service != null) {
             byte[] text = service.getBytes(UTF_8);
             KeyValueWriter.text(ResourceTag.ATTRIBUTES, SERVICE_NAME, Slice.of(0, SERVICE_NAME.length), text,
                     Slice.of(0, text.length), defaultResource);
