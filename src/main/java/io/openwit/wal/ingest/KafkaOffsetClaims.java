@@ -21,7 +21,11 @@ final class KafkaOffsetClaims {
     static final int MAX_PARTITIONS = 4_096;
 
     /// Before a claim, a partition's lowest ranges are merged down to this number. Different gateways both lose theirs.
-    static final int MAX_RANGES = 8;
+    static final int MAX_RANGES = 256;
+
+    /// With many partitions, each gets its share of [#SHARED_RANGES] instead, but at least this number.
+    private static final int MIN_RANGES = 8;
+    private static final int SHARED_RANGES = 8_192;
 
     private static final long NO_GATEWAY = Long.MIN_VALUE;
 
@@ -38,7 +42,8 @@ final class KafkaOffsetClaims {
             Partition partition = new Partition(source);
             RangeMap<Long, Long> claims = Objects.requireNonNullElseGet(gateways.get(partition), TreeRangeMap::create);
             gateways.putLast(partition, claims);
-            while (claims.asMapOfRanges().size() >= MAX_RANGES) {
+            int maxRanges = Math.clamp(SHARED_RANGES / gateways.size(), MIN_RANGES, MAX_RANGES);
+            while (claims.asMapOfRanges().size() >= maxRanges) {
                 mergeLowest(claims);
             }
         }

@@ -46,7 +46,7 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
     private final ArrayDeque<Sent> sent = new ArrayDeque<>();
 
     private long bytesInFlight;
-    private @Nullable Status end;
+    private volatile @Nullable Status end;
     private volatile boolean answering;
     private volatile boolean silent;
     private final AtomicBoolean failed = new AtomicBoolean();
@@ -84,13 +84,9 @@ final class IngestClientStream extends ClientCall.Listener<AppendResponse> {
         }
     }
 
+    /// Takes no lock, because the gateway's workers ask for each batch, and must not queue behind the senders.
     boolean alive() {
-        lock.lock();
-        try {
-            return end == null;
-        } finally {
-            lock.unlock();
-        }
+        return end == null;
     }
 
     /// Sends a batch and waits for its answer, each for at most `timeout`.
