@@ -8,6 +8,7 @@ import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.guards.Effort;
+import io.openwit.pipeline.ReservedPorts;
 import io.scalecube.cluster.transport.api.Message;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -96,8 +97,8 @@ class MembershipTest {
     @Test
     void aMemberThatStopsSaysGoodbyeAndItsNextStartReplacesIt() throws IOException {
         TestMember n1 = with(TestMember.start("n1"));
-        TestMember n2 = TestMember.start("n2", n1.port());
-        int port = n2.port();
+        int port = ReservedPorts.next();
+        TestMember n2 = TestMember.start("n2", 1, port, TestMember.SECRET, n1.port());
         await().untilAsserted(() -> assertThat(n1.alive()).containsExactly("n1.1", "n2.1"));
 
         n2.leave();
@@ -113,7 +114,7 @@ class MembershipTest {
 
     @Test
     void aSeedMayBeDownAtTheStart() throws IOException {
-        int port = freePort();
+        int port = ReservedPorts.next();
         with(TestMember.start("n2", port));
         with(TestMember.start("n3", port));
 
@@ -123,7 +124,7 @@ class MembershipTest {
 
     @Test
     void nodesFindEachOtherByOneNameThatListsEachOfThemFirst() throws IOException {
-        int port = freePort();
+        int port = ReservedPorts.next();
         for (int node = 1; node <= 2; node++) {
             String own = "127.0.0." + node;
             InetAddress[] listed = {
@@ -154,12 +155,6 @@ class MembershipTest {
         half.forEach(member -> member.secret = TestMember.SECRET);
 
         awaitAlive("n1.1", "n2.1", "n3.1", "n4.1");
-    }
-
-    private static int freePort() throws IOException {
-        try (DatagramSocket free = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
-            return free.getLocalPort();
-        }
     }
 
     @Test

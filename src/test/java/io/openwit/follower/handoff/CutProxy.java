@@ -1,5 +1,6 @@
 package io.openwit.follower.handoff;
 
+import io.openwit.pipeline.ReservedPorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -42,7 +43,7 @@ public final class CutProxy implements AutoCloseable {
     public CutProxy(InetAddress address, int target) throws IOException {
         this.address = address;
         this.target = target;
-        listener = new ServerSocket(0, 50, address);
+        listener = new ServerSocket(ReservedPorts.next(), 50, address);
         port = listener.getLocalPort();
         accept(listener);
     }

@@ -29,6 +29,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.pipeline.ReservedPorts;
 import io.openwit.wire.bulk.AppendResponse.Answer;
 import io.openwit.wire.bulk.AppendResponse.Hello;
 import java.nio.ByteBuffer;
@@ -574,7 +575,7 @@ class BulkTest {
     }
 
     private IngestServer serve(BatchConsumer consumer) throws Exception {
-        return serve(0, TOKEN::equals, consumer);
+        return serve(ReservedPorts.next(), TOKEN::equals, consumer);
     }
 
     private IngestServer serve(int port, java.util.function.Predicate<String> token, BatchConsumer consumer)
