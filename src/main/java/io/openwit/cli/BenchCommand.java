@@ -7,6 +7,8 @@ import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlagChecker;
+import io.openwit.base.process.ProcessLog;
+import io.openwit.base.process.ProcessLog.LevelChange;
 import io.openwit.cli.bench.BenchDirectory;
 import io.openwit.cli.bench.BenchTable;
 import io.openwit.cli.bench.ComparisonBench;
@@ -52,7 +54,6 @@ import picocli.CommandLine.ParameterException;
             BenchPeersCommand.class
         })
 final class BenchCommand extends Subcommand {
-    private static final Logger LOG = Logger.getLogger(BenchCommand.class.getName());
     private static final Duration STOP_LIMIT = Duration.ofMinutes(2);
     private static final int MAX_SECONDS = 60;
 
@@ -112,8 +113,9 @@ final class BenchCommand extends Subcommand {
         public final Integer call() throws CommandException, ConfigException, IOException, InterruptedException {
             Duration time = time();
             JvmFlagChecker.check();
-            logOnlyFailures();
-            try (StopSignalInterrupter signal = StopSignalInterrupter.listen(STOP_LIMIT);
+            // Benchmarks overflow windows and leave segments unread on purpose, so warnings would only disturb.
+            try (LevelChange _ = ProcessLog.hideBelow(Level.SEVERE);
+                    StopSignalInterrupter signal = StopSignalInterrupter.listen(STOP_LIMIT);
                     BenchDirectory directory = BenchDirectory.below(dir)) {
                 try {
                     measure(new Setup(directory, time, this::progress));
@@ -146,11 +148,6 @@ final class BenchCommand extends Subcommand {
                 throw CommandException.usage(option + " " + file + " is not an executable file");
             }
             return file.toAbsolutePath();
-        }
-
-        /// Benchmarks overflow windows and leave segments unread on purpose, so warnings would only disturb.
-        private static void logOnlyFailures() {
-            Logger.getLogger("io.openwit").setLevel(LOG.isLoggable(Level.FINE) ? Level.FINE : Level.SEVERE);
         }
     }
 
@@ -393,12 +390,12 @@ final class BenchCommand extends Subcommand {
                     against == null ? Optional.empty() : Optional.of(prepared(program("--against", against)));
             KafkaBench.Plan plan = new KafkaBench.Plan(
                     cases.stream().distinct().toList(), records, rounds, preparedScript(), other, peer);
-            PRODUCER_LOG.setLevel(Level.SEVERE);
             progress("starting a Kafka broker");
             Path brokerDirectory = Files.createDirectory(setup.directory().resolve("broker"));
             // Kafka's default. Each program completes its start meanwhile, as it does with users' brokers.
             String joinDelay = "group.initial.rebalance.delay.ms=3000\n";
-            try (KafkaBrokerProcess broker = new KafkaBrokerProcess(brokerDirectory, joinDelay)) {
+            try (LevelChange _ = new LevelChange(PRODUCER_LOG, Level.SEVERE);
+                    KafkaBrokerProcess broker = new KafkaBrokerProcess(brokerDirectory, joinDelay)) {
                 new KafkaBench(setup, plan, broker).run(out());
             }
         }

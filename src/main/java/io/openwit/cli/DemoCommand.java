@@ -4,6 +4,8 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlagChecker;
+import io.openwit.base.process.ProcessLog;
+import io.openwit.base.process.ProcessLog.LevelChange;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.bench.BenchDirectory;
 import io.openwit.cli.bench.BenchNode;
@@ -89,10 +91,10 @@ final class DemoCommand extends Subcommand {
             throw new ParameterException(spec.commandLine(), "--cluster cannot be combined with --lake or --port");
         }
         JvmFlagChecker.check();
-        // Only failures are logged, because the demo prints to the same screen.
-        Logger.getLogger("io.openwit").setLevel(LOG.isLoggable(Level.FINE) ? Level.FINE : Level.WARNING);
         Path directory = Files.createTempDirectory("openwit-demo-");
-        try (StopSignalInterrupter signal = StopSignalInterrupter.listen(STOP_LIMIT)) {
+        // Only failures are logged, because the demo prints to the same screen.
+        try (LevelChange _ = ProcessLog.hideBelow(Level.WARNING);
+                StopSignalInterrupter signal = StopSignalInterrupter.listen(STOP_LIMIT)) {
             // The cluster's demo must not report success before it has counted the rows.
             signal.exitWith(cluster ? ExitCode.FAILED : ExitCode.DONE);
             try (KafkaBrokerProcess broker = kafka || cluster ? startBroker(directory.resolve("broker")) : null) {

@@ -10,6 +10,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,7 +19,9 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.logging.Handler;
 import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /// Gives a command or a node in the test's JVM its own standard output and error, as a process has them. They receive
 /// what the work of [#call] prints or logs, and so does every thread that descends from it. Tests that run side by side
@@ -29,6 +32,7 @@ final class Captured implements AutoCloseable {
     private static final Set<Captured> OPEN = ConcurrentHashMap.newKeySet();
     private static PrintStream usualOut;
     private static PrintStream usualErrors;
+    private static List<Handler> usualHandlers;
 
     private final Path out;
     private final Path errors;
@@ -48,6 +52,7 @@ final class Captured implements AutoCloseable {
     private static void divert() {
         usualOut = System.out;
         usualErrors = System.err;
+        usualHandlers = List.of(Logger.getLogger("").getHandlers());
         System.setOut(new PrintStream(new ByThread(usualOut, captured -> captured.out), true, UTF_8));
         System.setErr(new PrintStream(new ByThread(usualErrors, captured -> captured.errors), true, UTF_8));
         ProcessLog.begin(Level.INFO);
@@ -74,10 +79,17 @@ final class Captured implements AutoCloseable {
     public void close() {
         synchronized (OPEN) {
             if (OPEN.remove(this) && OPEN.isEmpty()) {
-                System.setOut(usualOut);
-                System.setErr(usualErrors);
+                restore();
             }
         }
+    }
+
+    private static void restore() {
+        System.setOut(usualOut);
+        System.setErr(usualErrors);
+        Logger root = Logger.getLogger("");
+        List.of(root.getHandlers()).forEach(root::removeHandler);
+        usualHandlers.forEach(root::addHandler);
     }
 
     /// Writes to the file of the calling thread.

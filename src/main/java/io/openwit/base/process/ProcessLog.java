@@ -86,6 +86,11 @@ public final class ProcessLog {
         OURS.setLevel(level);
     }
 
+    /// Hides OpenWit's own records below `level` until the result is closed. A verbose log stays as it is.
+    public static LevelChange hideBelow(Level level) {
+        return new LevelChange(OURS, OURS.isLoggable(Level.FINE) ? Level.FINE : level);
+    }
+
     /// Writes JSON for the rest of the process, also for uncaught exceptions and for what libraries print on standard
     /// error. A further call only changes the name of the node.
     public static void writeJson(String node) {
@@ -138,6 +143,23 @@ public final class ProcessLog {
         return failure instanceof Http2Exception.StreamException stream
                 && stream.error() == Http2Error.STREAM_CLOSED
                 && String.valueOf(stream.getMessage()).startsWith("Stream closed before write");
+    }
+
+    /// Sets the level of a logger, and restores the previous level when it is closed.
+    public static final class LevelChange implements AutoCloseable {
+        private final Logger logger;
+        private final @Nullable Level previous;
+
+        public LevelChange(Logger logger, Level level) {
+            this.logger = logger;
+            previous = logger.getLevel();
+            logger.setLevel(level);
+        }
+
+        @Override
+        public void close() {
+            logger.setLevel(previous);
+        }
     }
 
     /// Keeps its handlers to the end. The JDK's own manager removes them as soon as the process is asked to end, and

@@ -16,6 +16,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.openwit.base.process.ProcessLog.LevelChange;
 import io.openwit.source.PlainBytes;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -52,6 +53,18 @@ class ProcessLogTest {
 
         @Override
         public void close() {}
+    }
+
+    @Test
+    void hiddenRecordsAreLoggedAgainAfterTheCommand() {
+        Logger ours = Logger.getLogger("io.openwit");
+        try (LevelChange _ = new LevelChange(ours, Level.INFO)) {
+            try (LevelChange _ = ProcessLog.hideBelow(Level.SEVERE)) {
+                assertThat(ours.isLoggable(Level.WARNING)).isFalse();
+            }
+
+            assertThat(ours.getLevel()).isEqualTo(Level.INFO);
+        }
     }
 
     @Test
