@@ -152,22 +152,25 @@ public final class Membership {
         return discovery.known();
     }
 
+    /// The library's configuration with OpenWit's intervals and timeouts.
+    static ClusterConfig timers() {
+        return ClusterConfig.defaultLanConfig()
+                .metadataTimeout(ANSWER_TIMEOUT_MILLIS)
+                .failureDetector(to -> to.pingInterval(PING_INTERVAL_MILLIS).pingTimeout(PING_TIMEOUT_MILLIS))
+                .gossip(to -> to.gossipInterval(GOSSIP_INTERVAL_MILLIS))
+                .membership(to -> to.syncInterval(SYNC_INTERVAL_MILLIS).suspicionMult(SUSPICION_MULTIPLIER));
+    }
+
     /// Asks the seeds for the other members. Does not wait for their answers: a seed that is down is asked again.
     ///
     /// @throws IOException the library does not start
     public void join() throws IOException {
-        ClusterImpl starting = new ClusterImpl(ClusterConfig.defaultLanConfig()
+        ClusterImpl starting = new ClusterImpl(timers()
                 .memberId(start)
                 .metadata(MemberCodec.encode(self))
                 .metadataCodec(new Metadata())
-                .metadataTimeout(ANSWER_TIMEOUT_MILLIS)
                 .transport(to -> to.transportFactory(_ -> transport))
-                .failureDetector(to -> to.pingInterval(PING_INTERVAL_MILLIS)
-                        .pingTimeout(PING_TIMEOUT_MILLIS))
-                .gossip(to -> to.gossipInterval(GOSSIP_INTERVAL_MILLIS))
-                .membership(to -> to.namespace(NAMESPACE)
-                        .syncInterval(SYNC_INTERVAL_MILLIS)
-                        .suspicionMult(SUSPICION_MULTIPLIER)))
+                .membership(to -> to.namespace(NAMESPACE)))
                 .handler(_ -> new Events());
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         // Everything that can fail happens before this returns.

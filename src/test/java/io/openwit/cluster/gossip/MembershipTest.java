@@ -6,9 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.MemberState;
+import io.openwit.base.process.ProcessLog.LevelChange;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.ReservedPorts;
+import io.scalecube.cluster.ClusterConfig;
+import io.scalecube.cluster.ClusterMath;
 import io.scalecube.cluster.transport.api.Message;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -20,6 +23,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,6 +40,8 @@ class MembershipTest {
     private static final Duration GOODBYE = Duration.ofSeconds(Effort.of(120, 2));
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    private static final Logger MEMBERS_LOG = Logger.getLogger(KnownMembers.class.getName());
 
     private final List<TestMember> started = new ArrayList<>();
 
@@ -74,6 +83,18 @@ class MembershipTest {
         assertThat(n1.seen("n3").alive()).isFalse();
     }
 
+    /// Computed from the timers, because a measured time would depend on the machine.
+    @Test
+    void theTimersLetThreeMembersNoticeALossWithinFourSeconds() {
+        ClusterConfig timers = Membership.timers();
+        int pingMillis = timers.failureDetectorConfig().pingInterval();
+
+        long roundOfPingsMillis = 2L * pingMillis;
+        long suspectMillis = ClusterMath.suspicionTimeout(timers.membershipConfig().suspicionMult(), 3, pingMillis);
+
+        assertThat(roundOfPingsMillis + suspectMillis).isLessThanOrEqualTo(4_000);
+    }
+
     /// A process joins without an epoch until it knows that no other one runs as the same node.
     @Test
     void aSecondProcessOfANodeFindsTheFirstOneIfItRunsAndDoesNotReplaceIt() throws Exception {
@@ -101,8 +122,15 @@ class MembershipTest {
         TestMember n2 = TestMember.start("n2", 1, port, TestMember.SECRET, n1.port());
         await().untilAsserted(() -> assertThat(n1.alive()).containsExactly("n1.1", "n2.1"));
 
-        n2.leave();
-        await().atMost(GOODBYE).until(() -> n1.alive().equals(List.of("n1.1")));
+        List<String> logged = new CopyOnWriteArrayList<>();
+        MEMBERS_LOG.setFilter(line -> logged.add(new SimpleFormatter().formatMessage(line)));
+        try (LevelChange _ = new LevelChange(MEMBERS_LOG, Level.INFO)) {
+            n2.leave();
+            await().atMost(GOODBYE).until(() -> n1.alive().equals(List.of("n1.1")));
+        } finally {
+            MEMBERS_LOG.setFilter(null);
+        }
+        assertThat(logged).contains("node lost: node=n2 address=127.0.0.1:" + port + " epoch=1 reason=has left");
 
         TestMember killed = TestMember.start("n2", 2, port, TestMember.SECRET, n1.port());
         await().untilAsserted(() -> assertThat(n1.alive()).containsExactly("n1.1", "n2.2"));
