@@ -475,7 +475,7 @@ class ArchiveToOutputRestorerTest {
         assertThat(restore(1, "--left-out").errors()).contains("has not reached");
         assertThat(restore(0).out()).contains("note: the archive has not reached");
         Ended cost = Ended.openwit(dir, "cost", data.toString(), "--from", "2026-11-24 10:00:01");
-        assertThat(cost.out()).doesNotContain("no rows have arrived").contains("has not reached");
+        assertThat(cost.out()).contains("the archive has no rows in this time range", "has not reached");
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.follower.handoff.otlp.RequestCompressor;
 import io.openwit.guards.Effort;
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -121,17 +122,34 @@ class HttpBackendTransportTest {
         assertThat(failed(reply.join()).isUnanswered()).isFalse();
     }
 
+    /// On a busy machine the timeout may end before the head is sent. The test then tries a longer timeout.
     @Test
     void timeoutCoversTheBodyOfTheAnswer() throws IOException {
-        client.timeout = Duration.ofMillis(300);
-        server.setSoTimeout(300);
+        for (int millis = 300; !timesOutAfterTheHead(millis); millis *= 2) {
+            assertThat(millis).as("timeout that ended before the head was sent").isLessThan(60_000);
+            close();
+            listen();
+        }
+    }
+
+    /// Answers with a head whose body never comes, and asserts that the request times out.
+    ///
+    /// @return whether the head was sent in the first half of the timeout
+    private boolean timesOutAfterTheHead(int millis) throws IOException {
+        client.timeout = Duration.ofMillis(millis);
+        server.setSoTimeout(millis);
+        long began = System.nanoTime();
 
         CompletableFuture<BackendRequestOutcome> reply = client.start("a row");
         try (Socket socket = server.accept()) {
+            readRequest(socket);
             write(socket, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n");
-            assertThat(failed(reply.join()).why()).contains("within 300 ms");
-        } catch (SocketException | SocketTimeoutException onASlowMachine) {
-            assertThat(failed(reply.join()).why()).contains("within 300 ms");
+            boolean isInTime = System.nanoTime() - began < client.timeout.toNanos() / 2;
+            assertThat(failed(reply.join()).why()).contains("within " + millis + " ms");
+            return isInTime;
+        } catch (EOFException | SocketException | SocketTimeoutException _) {
+            assertThat(failed(reply.join()).why()).contains("within " + millis + " ms");
+            return false;
         }
     }
 
