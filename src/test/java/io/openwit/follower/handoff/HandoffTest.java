@@ -19,10 +19,13 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.HandoffConfig.Compression;
+import io.openwit.follower.handoff.flight.FlightDelivery;
+import io.openwit.follower.handoff.flight.FlightDeliveryStates;
 import io.openwit.follower.handoff.flight.FlightHandoff;
 import io.openwit.guards.Effort;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
+import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -78,6 +81,8 @@ class HandoffTest {
     private FakeStorage storage;
     private BatchDeadLetterStore letters;
     private FollowerCursor follower;
+    private HandoffDeliveryContext<FlightDelivery> context;
+    private HandoffProtocol protocol;
     private Handoff handoff;
     private Clocks clocks = CLOCKS;
     private Predicate<Frame> share = batch -> true;
@@ -629,25 +634,34 @@ class HandoffTest {
         for (int i = 0; i < 5; i++) {
             append(TestBatches.logs(ACME, "row " + i));
         }
-        start(config());
+        open(config());
 
-        passSeconds(standing, 50);
-        assertThat(letters.all()).isEmpty();
-        assertThat(telemetry.alarms().standing()).containsOnlyKeys("batch-refused");
-        passSeconds(standing, 30);
-        assertThat(letters.all()).as("one batch a minute").hasSize(1);
-        passSeconds(standing, 600);
+        try (Handoff _ = handoff) {
+            passSeconds(standing, 50);
+            assertThat(letters.all()).isEmpty();
+            assertThat(telemetry.alarms().standing()).containsOnlyKeys("batch-refused");
+            passSeconds(standing, 30);
+            assertThat(letters.all()).as("one batch a minute").hasSize(1);
+            passSeconds(standing, 600);
 
-        assertThat(letters.all()).hasSize(5);
-        awaitStored();
+            assertThat(letters.all()).hasSize(5);
+            awaitStored();
+        }
     }
 
-    /// Each second of the test's clock takes 20 ms.
-    private static void passSeconds(TestClocks standing, int seconds) throws InterruptedException {
+    /// Steps the handoff on the test's thread. The clock stands still while an answer or a dead letter is outstanding.
+    private void passSeconds(TestClocks standing, int seconds) {
         for (int i = 0; i < seconds; i++) {
             standing.advanceMillis(1_000);
-            Thread.sleep(20);
+            await().pollInSameThread().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1))
+                    .until(() -> !handoff.step() && waitsOnlyForTheClock());
         }
+    }
+
+    private boolean waitsOnlyForTheClock() {
+        return !protocol.isCongested() && context.deadLetters.isIdle()
+                && context.window.unansweredBefore(Long.MAX_VALUE).stream()
+                        .noneMatch(batch -> FlightDeliveryStates.waitsForEndpoint(batch, clocks.monotonicNanos()));
     }
 
     @Test
@@ -707,7 +721,10 @@ class HandoffTest {
                 return handoff.storedBytes() > 0;
             });
             proxy.forgetConnections();
-            passSeconds(standing, 70);
+            standing.advanceMillis(70_000);
+            // The running step may have read the clock before, so the next one has to end too.
+            long running = steps.get();
+            await().until(() -> steps.get() >= running + 2);
 
             append(TestBatches.logs(ACME, "b"));
 
@@ -986,17 +1003,11 @@ class HandoffTest {
 
     private void open(HandoffConfig config) throws IOException {
         follower = wal.follower("handoff", true);
-        handoff = FlightHandoff.handoff(
-                config,
-                follower,
-                share,
-                letters,
-                letterWriter,
-                FollowedWal.NODE,
-                wal.epoch(),
-                clocks,
-                new Random(1),
-                telemetry);
+        context = new HandoffDeliveryContext<>(
+                follower, new HandoffRecipient.Storage(config.endpoint().toString(), share), config.maxBatches(),
+                letters, letterWriter, clocks, new Random(1), telemetry);
+        protocol = new FlightHandoff(config, context, new SenderEpochAnnouncement(FollowedWal.NODE, wal.epoch()));
+        handoff = new Handoff(context, protocol);
     }
 
     private void start(HandoffConfig config) throws IOException {
