@@ -81,7 +81,8 @@ class ConsoleTest {
             log(node, "acme", Map.of("message", body, "service", MARKUP, "trace_id", TRACE, MARKUP, MARKUP));
         }
         log(node, "strict", Map.of("message", "paid", "status", "teapot"));
-        node.awaitDone("handoff", LIMIT);
+        node.awaitDoneInPostgres("handoff", LIMIT);
+        node.awaitDone("archive", LIMIT);
     }
 
     @AfterAll
@@ -147,7 +148,9 @@ class ConsoleTest {
                 assertThat(post(capping, "", "/v1/logs", "application/x-ndjson",
                         line.formatted(1) + "\n" + line.formatted(2)))
                         .isEqualTo(200);
-                List.of("handoff", "archive", "output:vendor").forEach(follower -> capping.awaitDone(follower, LIMIT));
+                capping.awaitDone("archive", LIMIT);
+                capping.awaitDoneInPostgres("handoff", LIMIT);
+                capping.awaitDoneInPostgres("output:vendor", LIMIT);
 
                 browser.run("open", capping.url("admin", "/") + "#/cost?output=vendor");
                 assertThat(browser.sees(".panel", "Being rate-limited")).contains("<img src=* onerror=* *");

@@ -129,7 +129,8 @@ class ArchiveInBucketTest {
     void theAlarmOfLostRowsNamesTheBucketAndItsRowsReturnToStorage() throws Exception {
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
             send(node, 8);
-            node.awaitDone("handoff", LIMIT);
+            node.awaitDoneInPostgres("handoff", LIMIT);
+            node.awaitDone("archive", LIMIT);
         }
         new FileSystemDisk().deleteTree(data);
 

@@ -74,7 +74,8 @@ class BackupUnderLoadTest {
             assertThat(sql.number("select count(*) from logs where service_name = 'new'")).isEqualTo(ROWS);
             String oldest = sql.rows("select batch_id from logs where service_name = 'shop' and body = 'row 0'")
                     .getFirst().get("batch_id").asText();
-            assertThat(node.admin("/api/batches/" + oldest)).contains("STORED");
+            await().atMost(LIMIT)
+                    .untilAsserted(() -> assertThat(node.admin("/api/batches/" + oldest)).contains("STORED"));
             await().atMost(LIMIT).untilAsserted(
                     () -> assertThat(node.admin("/health/ready")).containsPattern("\"alarms\"\\s*:\\s*\\[\\s*]"));
             assertThat(Ended.openwit(directory, "backup", backup.toString(), "--data-dir", data.toString()).errors())
@@ -96,12 +97,11 @@ class BackupUnderLoadTest {
             ingest.stop();
             ingest.startAgain();
             post(gateway, ROWS);
-            ingest.awaitDone("handoff", LIMIT);
+            ingest.awaitDoneInPostgres("handoff", LIMIT);
 
             restore(ingest, "ingest");
             post(gateway, 2 * ROWS);
-            ingest.awaitDone("handoff", LIMIT);
-            ingest.awaitDone("metastore", LIMIT);
+            ingest.awaitDoneInPostgres("handoff", LIMIT);
             assertThat(Sql.of(storage).number("select count(*) from logs")).isEqualTo(3 * ROWS);
 
             restore(storage, "storage");

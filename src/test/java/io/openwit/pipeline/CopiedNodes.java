@@ -153,7 +153,7 @@ final class CopiedNodes implements AutoCloseable {
 
     /// Waits until a follower has passed the whole WAL.
     static void awaitPassed(RunningNode node, String follower) {
-        soon().until(() -> node.metric("openwit_follower_lag_bytes{follower=\"" + follower + "\"}") == 0);
+        node.awaitCaughtUp(follower, LIMIT);
     }
 
     static ConditionFactory soon() {

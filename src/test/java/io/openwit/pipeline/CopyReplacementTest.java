@@ -250,11 +250,11 @@ class CopyReplacementTest {
     }
 
     /// Sends requests that storage and the output take. The next object says so.
-    private void deliver(RunningNode node, int requests) {
+    private void deliver(RunningNode node, int requests) throws Exception {
         nodes.send(node, requests);
         soon().until(() -> backend.takenRows() >= nodes.sentRows());
-        node.awaitDone("output:out", CopiedNodes.LIMIT);
-        awaitPassed(node, "handoff");
+        node.awaitDoneInPostgres("output:out", CopiedNodes.LIMIT);
+        node.awaitDoneInPostgres("handoff", CopiedNodes.LIMIT);
     }
 
     /// Sends requests that neither storage nor the output takes, and of which Postgres knows.

@@ -88,7 +88,7 @@ class DerivedMetricsTest {
             file(others + "derive: {interval: 10m, spans: {}}\n");
             await().atMost(LIMIT).until(() -> Files.exists(data.resolve("derive/series.txt")));
             Otlp.post(node, "traces", Otlp.traces("shop", 1, 5));
-            node.awaitDone("derive", LIMIT);
+            node.awaitCaughtUp("derive", LIMIT);
 
             assertThat(Ended.openwit(directory, "erase", "--tenant", "default", "--yes", "--url", admin))
                     .satisfies(erase -> assertThat(erase.code()).as(erase.toString()).isZero());

@@ -77,6 +77,7 @@ class EraseTest {
             Otlp.post(node, "traces", spanWithoutId(), TENANT, tenant);
         }
         await().atMost(LIMIT).until(() -> node.admin("/api/deadletters").contains("\"acme-2\""));
+        node.awaitDoneInPostgres("handoff", LIMIT);
         node.awaitDone("archive", LIMIT);
         await().atMost(LIMIT).until(() -> inPostgres(settings, "acme-2") > 0);
         Path backup = directory.resolve("backup");
@@ -124,6 +125,7 @@ class EraseTest {
         node.startAgain();
         send(node, "acme", MARKER, 10, 3);
         node.awaitDone("handoff", LIMIT);
+        node.awaitDone("archive", LIMIT);
 
         assertThat(Sql.of(node).linesByService()).isEqualTo(kept);
         assertThat(Ended.openwit(directory, "archive", "verify", data.toString()).code()).isZero();
@@ -238,6 +240,7 @@ class EraseTest {
         send(gateway, "acme", MARKER, 0, 5);
         send(gateway, "other", "other", 0, 5);
         await().atMost(LIMIT).until(() -> Sql.of(storage).linesByService().size() == 2);
+        ingest.awaitDone("handoff", LIMIT);
         ingest.awaitDone("archive", LIMIT);
 
         assertThat(erase(storage, "--tenant", "acme").out()).contains("n1: out of reach: it has sent rows to s1");

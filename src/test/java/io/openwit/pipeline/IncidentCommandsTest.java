@@ -77,7 +77,7 @@ class IncidentCommandsTest {
         assertThat(send("traces", SPANS, writer)).isEqualTo(200);
         assertThat(send("traces", chainOfSpans(), writer)).isEqualTo(200);
         assertThat(send("logs", LOGS, writer)).isEqualTo(200);
-        node.awaitDone("handoff", LIMIT);
+        node.awaitDoneInPostgres("handoff", LIMIT);
     }
 
     @AfterAll

@@ -131,7 +131,8 @@ class LakeRecoveryTest {
                 storage.settings.put("storage_node.parquet.flush_seconds", "3600");
                 storage.startAgain();
                 post(node, 10, 25);
-                node.awaitDone("handoff", LIMIT);
+                node.awaitDoneInPostgres("handoff", LIMIT);
+                node.awaitDone("archive", LIMIT);
                 assertThat(node.admin("/health/ready") + storage.errors()).doesNotContain("rows-lost", "set-back");
 
                 storage.stop();
@@ -179,6 +180,7 @@ class LakeRecoveryTest {
                 bucket.hold();
                 post(node, rows, 10);
                 node.awaitDone("handoff", LIMIT);
+                await().atMost(LIMIT).until(bucket::isHoldingData);
                 node.stop();
                 bucket.release();
                 node.startAgain();

@@ -39,7 +39,7 @@ class LostDiskTest {
             settings.put("handoff.flight.endpoint", "grpc://" + storage.server("flight"));
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 post(node, 0, 10);
-                node.awaitDone("handoff", LIMIT);
+                node.awaitDoneInPostgres("handoff", LIMIT);
                 storage.stop();
                 post(node, 10, 25);
                 node.awaitDone("metastore", LIMIT);

@@ -136,6 +136,7 @@ class OutputLettersTest {
             assertThat(run("deadletter", "redrive", id).out()).contains("2 stored");
             node.awaitDone("archive", LIMIT);
             for (String output : List.of("picky", "grpc", "warehouse")) {
+                node.awaitDone("output:" + output, LIMIT);
                 Ended restore = Ended.openwit(directory, "archive", "restore", directory.resolve("data").toString(),
                         "--output", output, "--set", "outputs=" + outputs);
                 assertThat(restore.code()).as(restore.errors()).isZero();

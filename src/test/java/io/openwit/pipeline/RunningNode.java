@@ -2,6 +2,13 @@ package io.openwit.pipeline;
 
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.base.disk.FileSystemDisk;
+import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.MetastoreConfigException;
+import io.openwit.base.postgres.SqlWithParameters;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.wal.WalPosition;
+import io.openwit.wal.WalVerifier;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -9,12 +16,14 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// A real node as its clients and its operator see it: [NodeInJvm] for most tests, [NodeProcess] for those that are
 /// about a process.
@@ -107,13 +116,47 @@ public abstract sealed class RunningNode implements AutoCloseable permits NodeIn
                         .sum();
     }
 
-    /// Waits until this follower has processed the whole WAL.
-    public void awaitDone(String follower, Duration limit) {
-        // The delay lets the follower force its position too, which the lag does not wait for.
-        await().atMost(limit)
-                .pollDelay(Duration.ofMillis(1_200))
-                .pollInterval(Duration.ofMillis(100))
+    /// Waits until this follower has processed the whole WAL. A kill may still make the follower repeat batches.
+    public void awaitCaughtUp(String follower, Duration limit) {
+        await(follower + " has no backlog").atMost(limit)
                 .until(() -> metric("openwit_follower_lag_bytes{follower=\"" + follower + "\"}") == 0);
+    }
+
+    /// Waits until this follower has processed the whole WAL, and its position file says so. Other followers may still
+    /// be behind.
+    public void awaitDone(String follower, Duration limit) {
+        awaitCaughtUp(follower, limit);
+        // Later batches do not count, because a node may keep appending rows of its own.
+        long caughtUpNanos = new SystemClocks().wallNanos();
+        await(follower + " has stored its position").atMost(limit).ignoreException(NoSuchFileException.class)
+                .until(() -> wal().firstArrival(storedPosition(follower)).orElse(Long.MAX_VALUE) > caughtUpNanos);
+    }
+
+    /// As [#awaitDone] for the handoff or an output, and then until Postgres has the batches and that position. The
+    /// node must use an external Postgres.
+    public void awaitDoneInPostgres(String follower, Duration limit) throws IOException, MetastoreConfigException {
+        awaitDone(follower, limit);
+        awaitDone("metastore", limit);
+        long position = storedPosition(follower).bytes();
+        String sql = """
+                select from openwit_follower_positions done
+                join openwit_logs using (node, log_epoch) join openwit_nodes using (node, epoch)
+                where node = ? and follower = ? and done.position >= ?""";
+        try (MetadataDatabase postgres =
+                new MetadataDatabase(settings.get("metastore.postgres.connection_string"), 1)) {
+            await("Postgres has the position of " + follower).atMost(limit).ignoreException(IOException.class)
+                    .until(() -> postgres.ask(connection -> SqlWithParameters
+                            .of(connection, sql, settings.get("node.id"), follower, position)
+                            .first(_ -> true).isPresent()));
+        }
+    }
+
+    private WalPosition storedPosition(String follower) throws IOException {
+        return wal().followers().getOrDefault(follower, Optional.empty()).orElse(new WalPosition(0));
+    }
+
+    private WalVerifier wal() {
+        return new WalVerifier(new FileSystemDisk(), Path.of(settings.get("node.data_dir")));
     }
 
     /// What the node has logged in all its starts.

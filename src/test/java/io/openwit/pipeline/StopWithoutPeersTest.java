@@ -40,7 +40,7 @@ class StopWithoutPeersTest {
             settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + toStorage.port());
             settings.put("outputs", "[{name: a, otlp: {endpoint: 'http://127.0.0.1:" + toOutput.port() + "'}}]");
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
-                node.awaitDone("metastore", LIMIT);
+                node.awaitDoneInPostgres("handoff", LIMIT);
                 toStorage.hold();
                 toOutput.hold();
                 toPostgres.hold();

@@ -95,6 +95,11 @@ public final class CutProxy implements AutoCloseable {
         }
     }
 
+    /// Whether data has arrived that waits for [#release].
+    public boolean isHoldingData() {
+        return released.getNumberOfDependents() > 0;
+    }
+
     public void release() {
         released.complete(null);
     }
