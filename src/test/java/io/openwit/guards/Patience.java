@@ -10,6 +10,9 @@ import org.junit.platform.launcher.LauncherSessionListener;
 /// other quickly, because most conditions hold within milliseconds; the later ones are rare, because a poll may be a
 /// whole query.
 public final class Patience implements LauncherSessionListener {
+    /// Limits a wait that only guards against a hang.
+    public static final Duration HANG_LIMIT = Duration.ofMinutes(1);
+
     private static final long PAUSE_STEP_MILLIS = 10;
     private static final long MAX_PAUSE_MILLIS = 100;
 

@@ -1,5 +1,6 @@
 package io.openwit.pipeline;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -178,7 +179,7 @@ class BadInputTest {
 
         // The body is announced but never sent, so an answer shows that the node does not wait for it.
         try (Socket socket = new Socket("127.0.0.1", node.port("http"))) {
-            socket.setSoTimeout(20_000);
+            socket.setSoTimeout((int) HANG_LIMIT.toMillis());
             socket.getOutputStream()
                     .write(("POST /v1/logs HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-protobuf\r\n"
                             + "Content-Length: 1000000\r\n\r\n")

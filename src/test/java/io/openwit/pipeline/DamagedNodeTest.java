@@ -1,5 +1,6 @@
 package io.openwit.pipeline;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -55,7 +56,7 @@ class DamagedNodeTest {
                     : NodeInJvm.start(directory, "standalone", settings)) {
                 Sql sql = Sql.of(node);
                 int rest = (REQUESTS - 1) * ROWS;
-                await().atMost(Duration.ofSeconds(30))
+                await().atMost(HANG_LIMIT)
                         .ignoreExceptionsInstanceOf(IOException.class)
                         .until(() -> sql.number("select count(*) from logs"), count -> count >= rest);
                 assertThat(sql.number("select count(*) from logs")).isEqualTo(rest);
@@ -113,7 +114,7 @@ class DamagedNodeTest {
                     Files.move(hidden, note);
                 }
                 int rows = (start + 1) * ROWS;
-                await().atMost(Duration.ofSeconds(30))
+                await().atMost(HANG_LIMIT)
                         .untilAsserted(() -> assertThat(archivedRows(data)).isEqualTo(rows));
             }
             for (String lost : List.of("wal", "storage")) {

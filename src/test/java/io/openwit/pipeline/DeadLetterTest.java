@@ -1,5 +1,6 @@
 package io.openwit.pipeline;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,7 +8,6 @@ import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.flight.CallStatus;
@@ -40,13 +40,13 @@ class DeadLetterTest {
                 assertThat(Otlp.post(node, "logs", Otlp.logs("shop", 0, 30)).statusCode()).isEqualTo(200);
                 // The batch is not refused for good before the endpoint has accepted another one, because the endpoint
                 // itself may be at fault.
-                await().atMost(Duration.ofSeconds(30)).until(() -> {
+                await().atMost(HANG_LIMIT).until(() -> {
                     String alarms = node.errors();
                     return alarms.contains("alarm raised: batch-refused");
                 });
                 assertThat(letters(node)).containsExactly("there are no dead letters");
                 assertThat(Otlp.post(node, "logs", Otlp.logs("shop", 30, 10)).statusCode()).isEqualTo(200);
-                await().atMost(Duration.ofSeconds(30)).until(() -> letters(node), lines -> lines.size() == 2);
+                await().atMost(HANG_LIMIT).until(() -> letters(node), lines -> lines.size() == 2);
                 assertThat(letters(node).getLast()).contains("default", "logs", " 30 ", "no table for logs");
                 id = letters(node).getLast().split(" ")[0];
                 node.kill();
@@ -54,7 +54,7 @@ class DeadLetterTest {
             staysFailedWhileItsNoteIsDamaged(id, settings);
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 String url = node.url("admin", "").toString();
-                await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+                await().atMost(HANG_LIMIT).untilAsserted(() -> {
                     Ended batch = Ended.openwit(directory, "batch", id, "--url", url);
                     assertThat(batch.out()).contains("FAILED", "transfer", "no table for logs");
                 });
@@ -72,7 +72,7 @@ class DeadLetterTest {
 
                 assertThat(letters(node)).containsExactly("there are no dead letters");
                 assertThat(storage.received().getLast().texts()).hasSize(30);
-                await().atMost(Duration.ofSeconds(30))
+                await().atMost(HANG_LIMIT)
                         .until(() -> Ended.openwit(directory, "batch", id, "--url", url).out().contains("STORED"));
                 Ended unknown = Ended.openwit(directory, "deadletter", "redrive", id, "--url", url);
                 assertThat(unknown.code()).isEqualTo(1);
@@ -91,7 +91,7 @@ class DeadLetterTest {
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 String url = node.url("admin", "").toString();
                 assertThat(Otlp.post(node, "logs", Otlp.logs("shop", 0, 30)).statusCode()).isEqualTo(200);
-                await().atMost(Duration.ofSeconds(30)).until(() -> !storage.received().isEmpty());
+                await().atMost(HANG_LIMIT).until(() -> !storage.received().isEmpty());
                 String id = FakeStorage.idOf(storage.received().getFirst().metadata());
 
                 Ended unknown = Ended.openwit(directory, "deadletter", "set-aside", id + "0", "--url", url);
@@ -100,9 +100,9 @@ class DeadLetterTest {
                 Ended done = Ended.openwit(directory, "deadletter", "set-aside", id, "--url", url);
                 assertThat(done.code()).as(done.errors()).isZero();
 
-                node.awaitDone("handoff", Duration.ofSeconds(20));
+                node.awaitDone("handoff", HANG_LIMIT);
                 assertThat(letters(node).getLast()).startsWith(id).contains("set aside by an operator");
-                await().atMost(Duration.ofSeconds(30))
+                await().atMost(HANG_LIMIT)
                         .until(() -> Ended.openwit(directory, "batch", id, "--url", url).out(),
                                 out -> out.contains("FAILED"));
                 storage.react((batch, answers) -> answers.answer(batch));
@@ -124,7 +124,7 @@ class DeadLetterTest {
                     .contains(note.toString());
             assertThat(Ended.openwit(directory, "deadletter", "redrive", "--url", url).errors()).contains(id,
                     "is not sent");
-            await().atMost(Duration.ofSeconds(30))
+            await().atMost(HANG_LIMIT)
                     .until(() -> Ended.openwit(directory, "batch", id, "--url", url).out(),
                             out -> out.contains("FAILED"));
             node.kill();

@@ -1,5 +1,7 @@
 package io.openwit.pipeline;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
+
 import com.google.protobuf.ByteString;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceRequest;
@@ -19,7 +21,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 
 /// Small OTLP requests whose rows are numbered, and a client that posts them.
 public final class Otlp {
@@ -113,7 +114,7 @@ public final class Otlp {
     public static HttpResponse<byte[]> post(URI uri, String contentType, byte[] body, String... headers)
             throws IOException, InterruptedException {
         HttpRequest.Builder request = HttpRequest.newBuilder(uri)
-                .timeout(Duration.ofSeconds(30))
+                .timeout(HANG_LIMIT)
                 .POST(HttpRequest.BodyPublishers.ofByteArray(body));
         if (!contentType.isEmpty()) {
             request.header("Content-Type", contentType);

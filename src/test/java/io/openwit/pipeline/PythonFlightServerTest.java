@@ -1,5 +1,6 @@
 package io.openwit.pipeline;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -50,14 +51,14 @@ class PythonFlightServerTest {
                 assertThat(letters).isNotEmpty()
                         .allMatch(line -> line.contains("careless") && line.contains("no table for careless"));
                 String id = letters.getFirst().split(" ")[0];
-                await().atMost(Duration.ofSeconds(30))
+                await().atMost(HANG_LIMIT)
                         .until(() -> openwit("batch", id, "--url", url).out(), out -> out.contains("FAILED"));
 
                 // The node sends the letters again after a minute, without an operator.
                 Files.createFile(directory.resolve("stored.txt.repaired"));
 
                 await().atMost(Duration.ofSeconds(150)).until(() -> rows(stored, "careless") == REQUESTS * ROWS);
-                await().atMost(Duration.ofSeconds(30))
+                await().atMost(HANG_LIMIT)
                         .until(() -> openwit("batch", id, "--url", url).out(), out -> out.contains("STORED"));
                 assertThat(node.admin("/health/ready")).doesNotContain("dead-letters");
                 assertThat(rows(stored, "acme")).as("nothing comes twice").isEqualTo(REQUESTS * ROWS);

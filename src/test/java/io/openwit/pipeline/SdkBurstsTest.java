@@ -1,12 +1,12 @@
 package io.openwit.pipeline;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -94,7 +94,7 @@ class SdkBurstsTest {
                 said.add(client.get());
             }
         }
-        await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+        await().atMost(HANG_LIMIT).untilAsserted(() -> {
             Map<String, Integer> stored = Sql.of(node).linesByService();
             stored.keySet().retainAll(emitted.keySet());
             assertThat(stored).as("the SDKs said: %s", said).isEqualTo(emitted);

@@ -1,5 +1,6 @@
 package io.openwit.pipeline;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -130,7 +131,7 @@ class SdkFieldsTest {
                             Value.of("a"), Value.of(7), Value.of(new byte[] {1, 2}),
                             Value.of(KeyValue.of("k", Value.of(true))))))
                     .emit();
-            provider.forceFlush().join(30, SECONDS);
+            provider.forceFlush().join(HANG_LIMIT.toSeconds(), SECONDS);
         }
 
         List<JsonNode> rows = stored("select * from logs where service_name = '" + service + "' order by time", 2);
@@ -198,7 +199,7 @@ class SdkFieldsTest {
             span.addEvent("retry", Attributes.of(AttributeKey.stringKey("why"), "timeout"), EVENT.plusMillis(1));
             span.setStatus(StatusCode.ERROR, "too slow");
             span.end(EVENT.plusMillis(5));
-            provider.forceFlush().join(30, SECONDS);
+            provider.forceFlush().join(HANG_LIMIT.toSeconds(), SECONDS);
         }
 
         JsonNode row = stored("select * from traces where service_name = '" + service + "'", 1).getFirst();
@@ -271,7 +272,7 @@ class SdkFieldsTest {
             DoubleHistogram payload = meter.histogramBuilder("payload").build();
             payload.record(0);
             payload.record(4);
-            provider.forceFlush().join(30, SECONDS);
+            provider.forceFlush().join(HANG_LIMIT.toSeconds(), SECONDS);
         }
 
         // The SDK collects a second time at its shutdown, and then includes metrics about itself. The test uses the
@@ -363,7 +364,7 @@ class SdkFieldsTest {
 
     /// Waits until storage has exactly this many rows.
     private static List<JsonNode> stored(String sql, int rows) {
-        return await().atMost(Duration.ofSeconds(30))
+        return await().atMost(HANG_LIMIT)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> Sql.of(node).rows(sql), found -> found.size() == rows);
     }

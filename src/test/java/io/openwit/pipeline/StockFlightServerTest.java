@@ -1,5 +1,6 @@
 package io.openwit.pipeline;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,7 +10,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -57,7 +57,7 @@ class StockFlightServerTest {
                     }
                 }
 
-                await().atMost(Duration.ofSeconds(30)).until(() -> receiver.rows.size() == 3 * REQUESTS * ROWS);
+                await().atMost(HANG_LIMIT).until(() -> receiver.rows.size() == 3 * REQUESTS * ROWS);
                 assertThat(receiver.failures).isEmpty();
                 assertThat(receiver.batches).allSatisfy(id -> assertThat(id).startsWith("n1-"));
             }
@@ -82,8 +82,8 @@ class StockFlightServerTest {
                         node.startAgain();
                     }
                 }
-                await().atMost(Duration.ofSeconds(30)).until(() -> receiver.rows.size() == 2 * REQUESTS * ROWS);
-                node.awaitDone("handoff", Duration.ofSeconds(20));
+                await().atMost(HANG_LIMIT).until(() -> receiver.rows.size() == 2 * REQUESTS * ROWS);
+                node.awaitDone("handoff", HANG_LIMIT);
                 assertThat(node.admin("/health/ready")).doesNotContain("storage-unreachable");
             }
         }

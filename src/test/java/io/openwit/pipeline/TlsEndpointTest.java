@@ -1,12 +1,12 @@
 package io.openwit.pipeline;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.guards.Effort;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,7 @@ class TlsEndpointTest {
             settings.put("handoff.flight.tls", "true");
             try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
                 assertThat(Otlp.post(node, "logs", Otlp.logs("shop", 0, 20)).statusCode()).isEqualTo(200);
-                await().atMost(Duration.ofSeconds(30)).until(() -> node.errors().contains("storage-unreachable"));
+                await().atMost(HANG_LIMIT).until(() -> node.errors().contains("storage-unreachable"));
                 assertThat(storage.received()).isEmpty();
                 node.kill();
             }
@@ -41,7 +41,7 @@ class TlsEndpointTest {
             NodeProcess.How trusting = new NodeProcess.How(List.of(), flags, plain.classPath());
             try (NodeProcess node = NodeProcess.launch(trusting, directory, "standalone", settings)) {
                 node.awaitReady();
-                await().atMost(Duration.ofSeconds(30)).until(() -> !storage.received().isEmpty());
+                await().atMost(HANG_LIMIT).until(() -> !storage.received().isEmpty());
                 assertThat(storage.received().getFirst().texts()).hasSize(20);
             }
         }

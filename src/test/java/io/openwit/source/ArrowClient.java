@@ -1,5 +1,6 @@
 package io.openwit.source;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -75,7 +76,7 @@ public final class ArrowClient extends ClientCall.Listener<byte[]> {
 
     /// Waits for the next answer.
     public Answer answer() throws Exception {
-        byte[] message = answers.poll(20, SECONDS);
+        byte[] message = answers.poll(HANG_LIMIT.toSeconds(), SECONDS);
         assertThat(message).as("an answer").isNotNull();
         var all = UnknownFieldSet.parseFrom(message).asMap();
         assertThat(all).hasSize(1);
@@ -95,7 +96,7 @@ public final class ArrowClient extends ClientCall.Listener<byte[]> {
 
     /// Waits for the end of the stream.
     public Status status() throws Exception {
-        return end.get(20, SECONDS);
+        return end.get(HANG_LIMIT.toSeconds(), SECONDS);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.openwit.source;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static io.openwit.source.SourceFixture.TIME;
 import static io.openwit.source.SourceFixture.TOKEN;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -285,7 +286,7 @@ public class EachSourceTest {
                         new Metadata());
                 call.cancel("on purpose", null);
             }
-            assertThat(closed.await(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(closed.await(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         } finally {
             flood.shutdownNow();
         }

@@ -1,5 +1,6 @@
 package io.openwit.source;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -65,7 +66,7 @@ class LostAnswersTest {
         http.start();
         behind.node = batch -> {
             try {
-                assertThat(disk.await(30, TimeUnit.SECONDS)).isTrue();
+                assertThat(disk.await(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }
@@ -135,7 +136,7 @@ class LostAnswersTest {
 
     private Socket post(String headers) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), http.port());
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout((int) HANG_LIMIT.toMillis());
         socket.getOutputStream()
                 .write(("POST /v1/logs HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer " + SourceFixture.TOKEN
                         + "\r\nContent-Type: application/x-protobuf\r\nContent-Length: " + LOG.getSerializedSize()

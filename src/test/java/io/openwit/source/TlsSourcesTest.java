@@ -1,5 +1,6 @@
 package io.openwit.source;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -123,7 +124,7 @@ class TlsSourcesTest {
         CountDownLatch disk = new CountDownLatch(1);
         behind.node = batch -> {
             try {
-                assertThat(disk.await(30, TimeUnit.SECONDS)).isTrue();
+                assertThat(disk.await(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }
@@ -176,7 +177,7 @@ class TlsSourcesTest {
         byte[] body = SourceFixture.request(Signal.LOGS, 1);
         SSLSocket socket = (SSLSocket) client.context().getSocketFactory()
                 .createSocket(InetAddress.getLoopbackAddress(), http.port());
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout((int) HANG_LIMIT.toMillis());
         socket.setEnabledProtocols(new String[] {protocol});
         socket.getOutputStream().write(("POST /v1/logs HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer "
                 + SourceFixture.TOKEN + "\r\nContent-Type: application/x-protobuf\r\nContent-Length: " + body.length

@@ -1,11 +1,11 @@
 package io.openwit.base.fairness;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.model.TenantId;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -57,7 +57,7 @@ class TenantFairWaitQueueTest {
 
     private void joinAll() throws InterruptedException {
         for (Thread thread : threads) {
-            assertThat(thread.join(Duration.ofSeconds(20))).isTrue();
+            assertThat(thread.join(HANG_LIMIT)).isTrue();
         }
     }
 

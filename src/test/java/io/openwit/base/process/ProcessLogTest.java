@@ -1,5 +1,6 @@
 package io.openwit.base.process;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,7 +21,6 @@ import io.openwit.base.process.ProcessLog.LevelChange;
 import io.openwit.source.PlainBytes;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -109,14 +109,14 @@ class ProcessLogTest {
                 NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();
         try {
             call(channel, method);
-            assertThat(answered.await(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(answered.await(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
             // The server writes in order. So after this, it holds the rest of the first answer.
-            assertThat(call(channel, method).await(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(call(channel, method).await(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         } finally {
             channel.shutdownNow();
             // Ends when the connection has ended.
             server.shutdown();
-            await().atMost(Duration.ofSeconds(30)).until(server::isTerminated);
+            await().atMost(HANG_LIMIT).until(server::isTerminated);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.base.tls;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -105,7 +106,7 @@ class NodeCertificatesTest {
         pass();
 
         assertThat(shown(stranger)).isNotNull();
-        SSLSession session = clients.poll(20, TimeUnit.SECONDS);
+        SSLSession session = clients.poll(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS);
         assertThat(ServerTls.clientName(session)).contains("acme");
         assertThat(ServerTls.clientName(session)).as("the second time").contains("acme");
     }
@@ -118,7 +119,7 @@ class NodeCertificatesTest {
         open(certificates.server(files, ClientCertificates.DEMANDED));
 
         assertThat(shown(trusting(authority))).isNotNull();
-        assertThat(ServerTls.clientName(clients.poll(20, TimeUnit.SECONDS))).isEmpty();
+        assertThat(ServerTls.clientName(clients.poll(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS))).isEmpty();
         assertThat(ServerTls.clientName(null)).isEmpty();
     }
 
@@ -201,7 +202,7 @@ class NodeCertificatesTest {
         try (SSLSocket socket = (SSLSocket) client.context()
                 .getSocketFactory()
                 .createSocket(InetAddress.getLoopbackAddress(), listener.getLocalPort())) {
-            socket.setSoTimeout(30_000);
+            socket.setSoTimeout((int) HANG_LIMIT.toMillis());
             socket.startHandshake();
             socket.getInputStream().read();
             return Optional.empty();
@@ -258,7 +259,7 @@ class NodeCertificatesTest {
         SSLSocket socket = (SSLSocket) tls.context()
                 .getSocketFactory()
                 .createSocket(InetAddress.getLoopbackAddress(), listener.getLocalPort());
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout((int) HANG_LIMIT.toMillis());
         try {
             echo(socket);
             return socket;

@@ -1,5 +1,6 @@
 package io.openwit.source.grpc;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static io.openwit.source.ArrowClient.ACCEPTED;
 import static io.openwit.source.ArrowClient.REJECTED;
 import static io.openwit.source.ArrowClient.THROTTLED;
@@ -401,7 +402,7 @@ class ArrowApiServiceTest {
 
     private static void awaitLatch(CountDownLatch latch) {
         try {
-            assertThat(latch.await(20, SECONDS)).isTrue();
+            assertThat(latch.await(HANG_LIMIT.toSeconds(), SECONDS)).isTrue();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -1,5 +1,6 @@
 package io.openwit.source.grpc;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -90,14 +91,14 @@ class GrpcHealthServiceTest {
             }
         });
 
-        assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(ServingStatus.NOT_SERVING);
+        assertThat(told.poll(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(ServingStatus.NOT_SERVING);
         server.serving(true);
-        assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(ServingStatus.SERVING);
+        assertThat(told.poll(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(ServingStatus.SERVING);
         long before = System.nanoTime();
         server.close(Duration.ofMinutes(3));
         assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofMinutes(2));
-        assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(ServingStatus.NOT_SERVING);
-        assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(told.poll(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(ServingStatus.NOT_SERVING);
+        assertThat(told.poll(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
     }
 
     private ServingStatus check(String service) {

@@ -1,5 +1,6 @@
 package io.openwit.source.grpc;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static io.openwit.source.SourceFixture.BROKEN_TOKEN;
 import static io.openwit.source.SourceFixture.LOGS_TOKEN;
 import static io.openwit.source.SourceFixture.MAX_REQUEST_BYTES;
@@ -195,7 +196,8 @@ class OtlpGrpcServerTest {
                 },
                 headers("nobody's"));
 
-        assertThat(closed.get(20, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
+        assertThat(closed.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS).getCode())
+                .isEqualTo(Status.Code.UNAUTHENTICATED);
         assertThat(behind.refused("grpc", "unauthenticated")).isEqualTo(1);
     }
 
@@ -403,7 +405,8 @@ class OtlpGrpcServerTest {
                 headers(TOKEN));
         call.halfClose();
 
-        assertThat(closed.get(20, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+        assertThat(closed.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS).getCode())
+                .isEqualTo(Status.Code.INVALID_ARGUMENT);
     }
 
     @Test
@@ -468,7 +471,7 @@ class OtlpGrpcServerTest {
         call.sendMessage(SourceFixture.request(Signal.LOGS, 1));
         call.halfClose();
         call.request(1);
-        assertThat(reached.await(20, TimeUnit.SECONDS)).isTrue();
+        assertThat(reached.await(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
         call.cancel("the test goes away", null);
         assertThat(behind.gateway.admission().idle()).isFalse();
@@ -493,7 +496,7 @@ class OtlpGrpcServerTest {
                     headers(TOKEN));
             call.cancel("on purpose", null);
         }
-        assertThat(closed.await(20, TimeUnit.SECONDS)).isTrue();
+        assertThat(closed.await(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
         ManagedChannel other = channel();
         try {
@@ -507,7 +510,7 @@ class OtlpGrpcServerTest {
     @Test
     void bytesThatAreNoHttpCloseTheirConnectionAlone() throws Exception {
         try (Socket socket = new Socket("127.0.0.1", server.port())) {
-            socket.setSoTimeout(20_000);
+            socket.setSoTimeout((int) HANG_LIMIT.toMillis());
             socket.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(UTF_8));
             socket.getInputStream().readAllBytes();
         }
@@ -526,12 +529,12 @@ class OtlpGrpcServerTest {
         };
         CompletableFuture<byte[]> underWay = CompletableFuture.supplyAsync(
                 () -> export(Signal.LOGS, TOKEN, SourceFixture.request(Signal.LOGS, 1)), behind.virtualThreads);
-        assertThat(reached.await(20, TimeUnit.SECONDS)).isTrue();
+        assertThat(reached.await(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
         CompletableFuture<Void> closed = CompletableFuture.runAsync(
                 () -> {
                     try {
-                        server.close(Duration.ofMinutes(1));
+                        server.close(HANG_LIMIT.multipliedBy(2));
                     } catch (InterruptedException e) {
                         throw new AssertionError(e);
                     }
@@ -541,8 +544,8 @@ class OtlpGrpcServerTest {
         assertThat(closed).isNotDone();
         release.countDown();
 
-        assertThat(underWay.get(20, TimeUnit.SECONDS)).isEmpty();
-        closed.get(20, TimeUnit.SECONDS);
+        assertThat(underWay.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isEmpty();
+        closed.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS);
     }
 
     private static boolean accepts(int port) {

@@ -1,5 +1,6 @@
 package io.openwit.source.http;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -213,7 +214,7 @@ class HttpSyntaxTest {
 
     private static Socket connect(OtlpHttpServer source) throws IOException {
         Socket socket = new Socket("127.0.0.1", source.port());
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout((int) HANG_LIMIT.toMillis());
         return socket;
     }
 }

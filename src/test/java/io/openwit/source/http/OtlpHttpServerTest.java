@@ -1,5 +1,6 @@
 package io.openwit.source.http;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static io.openwit.source.SourceFixture.BROKEN_TOKEN;
 import static io.openwit.source.SourceFixture.LOGS_TOKEN;
 import static io.openwit.source.SourceFixture.TOKEN;
@@ -714,7 +715,7 @@ class OtlpHttpServerTest {
         assertThat(new String(refused.body(), UTF_8)).contains("\"retryDelay\":\"1.000000000s\"");
         assertThat(behind.refused("http", "overload")).isEqualTo(1);
         release.countDown();
-        CompletableFuture.allOf(waiting).get(20, TimeUnit.SECONDS);
+        CompletableFuture.allOf(waiting).get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS);
         assertThat(post(Signal.LOGS, PROTOBUF, new byte[0]).statusCode()).isEqualTo(200);
     }
 
@@ -776,10 +777,10 @@ class OtlpHttpServerTest {
         CompletableFuture.runAsync(
                 release::countDown,
                 CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS))
-                .get(20, TimeUnit.SECONDS);
+                .get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS);
 
-        assertThat(one.get(20, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
-        assertThat(two.get(20, TimeUnit.SECONDS)).isEqualTo(200);
+        assertThat(one.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS).statusCode()).isEqualTo(200);
+        assertThat(two.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(200);
         http2.connectionPool().evictAll();
         http2.dispatcher().executorService().shutdown();
     }
@@ -934,7 +935,7 @@ class OtlpHttpServerTest {
                 Signal.LOGS, PROTOBUF, BodyPublishers.ofByteArray(SourceFixture.request(Signal.LOGS, 1)), TOKEN)
                 .build();
         var underWay = client.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
-        assertThat(reached.await(20, TimeUnit.SECONDS)).isTrue();
+        assertThat(reached.await(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         try (Socket kept = connect()) {
             kept.getOutputStream().write(head(TOKEN, "Content-Length: 0\r\n"));
             assertThat(readHead(kept.getInputStream())).startsWith("HTTP/1.1 200");
@@ -943,7 +944,7 @@ class OtlpHttpServerTest {
             CompletableFuture<Void> closed = CompletableFuture.runAsync(
                     () -> {
                         try {
-                            server.close(Duration.ofMinutes(1));
+                            server.close(HANG_LIMIT.multipliedBy(2));
                         } catch (InterruptedException e) {
                             throw new AssertionError(e);
                         }
@@ -957,8 +958,8 @@ class OtlpHttpServerTest {
             assertThat(closed).isNotDone();
             release.countDown();
 
-            assertThat(underWay.get(20, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
-            closed.get(20, TimeUnit.SECONDS);
+            assertThat(underWay.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS).statusCode()).isEqualTo(200);
+            closed.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS);
         }
     }
 
@@ -1034,7 +1035,7 @@ class OtlpHttpServerTest {
 
     private Socket connect() throws IOException {
         Socket socket = new Socket("127.0.0.1", server.port());
-        socket.setSoTimeout(20_000);
+        socket.setSoTimeout((int) HANG_LIMIT.toMillis());
         return socket;
     }
 

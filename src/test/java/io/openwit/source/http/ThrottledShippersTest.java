@@ -1,5 +1,6 @@
 package io.openwit.source.http;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -110,7 +111,7 @@ class ThrottledShippersTest extends ProtocolFixture {
 
     private Socket postLikeRsyslog() throws IOException {
         Socket client = new Socket("127.0.0.1", server.port());
-        client.setSoTimeout(20_000);
+        client.setSoTimeout((int) HANG_LIMIT.toMillis());
         client.getOutputStream().write(json("POST /es/_bulk HTTP/1.1\r\nHost: h\r\nAccept: */*\r\nX-Auth-Token: "
                 + SourceFixture.TOKEN + "\r\nContent-Length: " + DOCUMENT.length() + "\r\n\r\n" + DOCUMENT));
         return client;

@@ -1,5 +1,6 @@
 package io.openwit.source.kafka;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -159,7 +160,7 @@ class CommitInvariantsTest {
         try {
             threads.start("kafka", source);
 
-            assertThat(fatal).succeedsWithin(Duration.ofSeconds(30)).asString().contains(COVERS_FIRST);
+            assertThat(fatal).succeedsWithin(HANG_LIMIT).asString().contains(COVERS_FIRST);
             assertThat(client.told).isEmpty();
         } finally {
             threads.endRemaining();

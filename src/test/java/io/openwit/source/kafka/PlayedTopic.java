@@ -1,5 +1,7 @@
 package io.openwit.source.kafka;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
+
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
 import io.openwit.base.disk.FileSystemDisk;
@@ -16,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A topic with a single record, which a source reads without a broker.
 public final class PlayedTopic extends PlayedClient {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
-
     private final KafkaPartition partition;
     private final byte[] value;
     private boolean assigned;
@@ -62,7 +62,7 @@ public final class PlayedTopic extends PlayedClient {
             long began = System.nanoTime();
             while (!topic.committed) {
                 source.step();
-                if (System.nanoTime() - began > LIMIT.toNanos()) {
+                if (System.nanoTime() - began > HANG_LIMIT.toNanos()) {
                     throw new AssertionError("the record is not committed: " + topic.partition);
                 }
             }

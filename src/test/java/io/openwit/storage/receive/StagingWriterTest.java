@@ -1,5 +1,6 @@
 package io.openwit.storage.receive;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static io.openwit.storage.StorageNodeTest.id;
 import static io.openwit.storage.StorageNodeTest.metadata;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -21,7 +22,6 @@ import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -140,7 +140,7 @@ class StagingWriterTest {
             stagingWriter.giveBack(all);
 
             for (Thread stream : streams) {
-                assertThat(stream.join(Duration.ofSeconds(20))).isTrue();
+                assertThat(stream.join(HANG_LIMIT)).isTrue();
             }
         }
         assertThat(order).hasSize(20);

@@ -1,5 +1,6 @@
 package io.openwit.wal.ingest;
 
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -176,7 +177,7 @@ class IngestNodeTest {
         assertThat(node.wal().follower("early", true).next()).isNull();
 
         disk.releaseForces();
-        writer.get(20, TimeUnit.SECONDS);
+        writer.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS);
 
         assertThat(call.outcome()).isEqualTo(accepted(2, 0));
         assertThat(frames("late")).hasSize(1);
@@ -262,7 +263,7 @@ class IngestNodeTest {
         long rows = 0;
         long duplicates = 0;
         for (CompletableFuture<Outcome> answer : answers) {
-            Outcome.Accepted accepted = (Outcome.Accepted) answer.get(20, TimeUnit.SECONDS);
+            Outcome.Accepted accepted = (Outcome.Accepted) answer.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS);
             rows += accepted.rows();
             duplicates += accepted.duplicates();
         }
@@ -342,7 +343,7 @@ class IngestNodeTest {
         assertThat(duplicate.outcome()).isNull();
 
         disk.releaseForces();
-        writer.get(20, TimeUnit.SECONDS);
+        writer.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS);
         assertThat(original.outcome()).isEqualTo(accepted(1, 0));
         node.writeLoop().step();
         assertThat(duplicate.outcome()).isEqualTo(accepted(0, 1));
@@ -368,7 +369,7 @@ class IngestNodeTest {
         assertThat(taken.outcome()).isNull();
 
         disk.releaseForces();
-        writer.get(20, TimeUnit.SECONDS);
+        writer.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS);
         node.writeLoop().step();
         assertThat(taken.outcome()).isEqualTo(accepted(1, 0));
         assertThat(late.outcome()).isEqualTo(accepted(1, 0));
@@ -586,7 +587,7 @@ class IngestNodeTest {
         Call second = new Call(TestBatches.of("b"));
         disk.failForces(FaultDisk.segments());
         disk.releaseForces();
-        writer.get(20, TimeUnit.SECONDS);
+        writer.get(HANG_LIMIT.toSeconds(), TimeUnit.SECONDS);
 
         assertThat(first.outcome()).isInstanceOf(Outcome.Unavailable.class);
         assertThat(second.outcome()).isInstanceOf(Outcome.Unavailable.class);

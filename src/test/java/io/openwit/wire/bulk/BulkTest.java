@@ -1,6 +1,7 @@
 package io.openwit.wire.bulk;
 
 import static io.openwit.base.model.Outcome.Refusal.MALFORMED;
+import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -142,7 +143,8 @@ class BulkTest {
         }
 
         for (int rows = 1; rows <= 20; rows++) {
-            assertThat(answers.get(rows - 1).get(20, SECONDS)).isEqualTo(new Accepted(rows, 0, 0, ""));
+            assertThat(answers.get(rows - 1).get(HANG_LIMIT.toSeconds(), SECONDS))
+                    .isEqualTo(new Accepted(rows, 0, 0, ""));
         }
     }
 
@@ -164,7 +166,7 @@ class BulkTest {
             answers.add(threads.submit(() -> client.consume(batch(1, 30_000))));
         }
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(20, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+            assertThat(answer.get(HANG_LIMIT.toSeconds(), SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
         }
 
         assertThat(most.get()).isBetween(30_000L, limit);
@@ -191,7 +193,7 @@ class BulkTest {
         assertThat(client.consume(batch(1, 900))).isInstanceOf(Throttled.class);
 
         never.countDown();
-        assertThat(first.get(20, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+        assertThat(first.get(HANG_LIMIT.toSeconds(), SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
     }
 
     @Test
@@ -216,7 +218,7 @@ class BulkTest {
         first.countDown();
 
         for (Thread sender : senders) {
-            assertThat(sender.join(Duration.ofSeconds(20))).isTrue();
+            assertThat(sender.join(HANG_LIMIT)).isTrue();
         }
         assertThat(taken).hasSize(20);
         assertThat(taken.subList(0, 3)).contains(new TenantId("other"));
@@ -237,7 +239,7 @@ class BulkTest {
         }
 
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(20, SECONDS)).isInstanceOf(Unavailable.class);
+            assertThat(answer.get(HANG_LIMIT.toSeconds(), SECONDS)).isInstanceOf(Unavailable.class);
         }
         never.countDown();
     }
@@ -261,7 +263,7 @@ class BulkTest {
 
         int refused = 0;
         for (Future<Outcome> answer : answers) {
-            Outcome outcome = answer.get(20, SECONDS);
+            Outcome outcome = answer.get(HANG_LIMIT.toSeconds(), SECONDS);
             refused += outcome instanceof Unavailable(String why, _) && why.contains("one batch at a time") ? 1 : 0;
         }
         assertThat(refused).isGreaterThan(10);
@@ -291,7 +293,7 @@ class BulkTest {
         first.close();
 
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(20, SECONDS)).isInstanceOf(Unavailable.class);
+            assertThat(answer.get(HANG_LIMIT.toSeconds(), SECONDS)).isInstanceOf(Unavailable.class);
         }
         // The alarm comes with the first attempt to connect after the pause.
         await().untilAsserted(() -> {
@@ -325,13 +327,13 @@ class BulkTest {
         }
         arrived.await();
 
-        Future<?> closing = threads.submit(() -> server.close(Duration.ofMinutes(1)));
+        Future<?> closing = threads.submit(() -> server.close(HANG_LIMIT.multipliedBy(2)));
         release.countDown();
 
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(20, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+            assertThat(answer.get(HANG_LIMIT.toSeconds(), SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
         }
-        closing.get(20, SECONDS);
+        closing.get(HANG_LIMIT.toSeconds(), SECONDS);
         // The client learns of it from the network, some time later.
         await().untilAsserted(() -> assertThat(client.connected()).isFalse());
     }
@@ -386,7 +388,7 @@ class BulkTest {
         await().until(() -> !idle.connected());
         assertThat(client.connected()).as("a batch has no answer yet").isTrue();
         release.countDown();
-        assertThat(answer.get(20, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+        assertThat(answer.get(HANG_LIMIT.toSeconds(), SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
         await().until(() -> !client.connected());
         assertThat(telemetry.audit().take()).hasSize(2).allSatisfy(line -> assertThat(line)
                 .contains("access_refused", "\"door\":\"bulk\"",
@@ -486,7 +488,7 @@ class BulkTest {
         release.countDown();
 
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(20, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+            assertThat(answer.get(HANG_LIMIT.toSeconds(), SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
         }
         await().until(() -> telemetry.metrics().bulkQueuedBytes.get() == 0);
     }
@@ -537,7 +539,7 @@ class BulkTest {
             answers.add(threads.submit(() -> client.consume(batch(1, 100))));
         }
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(20, SECONDS)).isInstanceOf(Unavailable.class);
+            assertThat(answer.get(HANG_LIMIT.toSeconds(), SECONDS)).isInstanceOf(Unavailable.class);
         }
 
         assertThat(client.isFailing()).isFalse();
@@ -559,7 +561,7 @@ class BulkTest {
 
         client.abandon("lost");
 
-        assertThat(answer.get(20, SECONDS)).isInstanceOf(Unavailable.class);
+        assertThat(answer.get(HANG_LIMIT.toSeconds(), SECONDS)).isInstanceOf(Unavailable.class);
         never.countDown();
     }
 
@@ -653,7 +655,7 @@ class BulkTest {
 
     private static void awaitLatch(CountDownLatch latch) {
         try {
-            latch.await(20, SECONDS);
+            latch.await(HANG_LIMIT.toSeconds(), SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -683,11 +685,11 @@ class BulkTest {
         }
 
         AppendResponse next() throws InterruptedException {
-            return responses.poll(20, SECONDS);
+            return responses.poll(HANG_LIMIT.toSeconds(), SECONDS);
         }
 
         Status end() throws InterruptedException {
-            return ends.poll(20, SECONDS);
+            return ends.poll(HANG_LIMIT.toSeconds(), SECONDS);
         }
 
         @Override
