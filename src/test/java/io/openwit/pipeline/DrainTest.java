@@ -77,8 +77,11 @@ class DrainTest {
 
     private void drainWithoutPostgres(RunningNode node, RunningNode control, PostgresProcess postgres)
             throws Exception {
-        // A node is empty only when Postgres has all its batches.
-        node.awaitDone("metastore", LIMIT);
+        // A node is empty only when the metastore has passed the WAL's end mark, for which it needs Postgres.
+        // A stop writes that mark at once; an idle node would write it after a second.
+        node.stop();
+        node.startAgain();
+        node.awaitDoneInPostgres("handoff", LIMIT);
         postgres.kill();
         assertThat(command(node, "drain").out()).contains("n1 is empty and may be stopped");
         assertThat(post(node, 20).statusCode()).isEqualTo(503);

@@ -123,7 +123,7 @@ public abstract sealed class RunningNode implements AutoCloseable permits NodeIn
     }
 
     /// Waits until this follower has processed the whole WAL, and its position file says so. Other followers may still
-    /// be behind.
+    /// be behind, and the WAL may still lack the end mark that follows an idle second.
     public void awaitDone(String follower, Duration limit) {
         awaitCaughtUp(follower, limit);
         // Later batches do not count, because a node may keep appending rows of its own.
