@@ -51,7 +51,7 @@ class EmbeddedStartTest {
             Ended listed = Ended.openwit(directory, "batch", "--url", node.url("admin", "").toString());
 
             assertThat(listed.out()).as(listed.errors())
-                    .matches("batch_id .*\nn1-\\S+ +default +logs +7 +0  [a-z].*\nn1-\\S+ +default +logs +10 .*\n");
+                    .matches("batch_id .*\nn1-\\S+ +default +logs +7 +0  [A-Z].*\nn1-\\S+ +default +logs +10 .*\n");
 
             // The page's arguments of psql are used with JDBC, so that the test needs no psql.
             String page = Files.readString(Path.of("docs/postgres.md"));
