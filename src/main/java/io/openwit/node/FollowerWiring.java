@@ -165,7 +165,8 @@ final class FollowerWiring {
                 frame -> storage.map(own -> own.followerOf(frame)).orElse(ReportedFollowerPosition.ALL_OUTPUTS),
                 deadLetters::failed, outputs.gaps(), wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
         outputs.observe(walEnd -> metastore
-                .recordOutputs(new MetastoreWriter.ChangedOutputs(outputs.started(), walEnd, positions.get(), outputs.gaps())));
+                .recordOutputs(new MetastoreWriter.ChangedOutputs(outputs.started(), walEnd, positions.get(),
+                        outputs.gaps())));
         all.add(new MetastoreService(
                 wiring, metastore, new PostgresEraser(metadata.database(), wal, toPostgres), metadata::isStarting));
         if (wiring.config().isIsolated()) {

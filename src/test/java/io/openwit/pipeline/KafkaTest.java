@@ -109,7 +109,8 @@ class KafkaTest {
                     node.awaitDone("handoff", LIMIT);
 
                     assertStoredOnce(Sql.of(node), 30, "with batch_size " + size);
-                    assertThat(Sql.of(node).number("select max(n) from (select count(*) n from logs group by batch_id)"))
+                    assertThat(
+                            Sql.of(node).number("select max(n) from (select count(*) n from logs group by batch_id)"))
                             .isEqualTo(7);
                 }
             }

@@ -104,7 +104,7 @@ class MutantsTest {
                 inClass("wal.Frame", "hasDuplicates", instead(code -> code.iconst_0().ireturn())));
         mustBeSeen("no letter", 4,
                 inClass("follower.handoff.DeadLetterWriter", "persist",
-                    instead(code -> code.loadConstant("").areturn())));
+                        instead(code -> code.loadConstant("").areturn())));
         List<String> asItIs = new ArrayList<>(
                 search(new MutantLoader(MutantsTest.class.getClassLoader(), "", ClassTransform.ACCEPT_ALL), 1,
                         SEEDS_WITHOUT_MISTAKE));

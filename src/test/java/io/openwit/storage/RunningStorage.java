@@ -187,8 +187,9 @@ public final class RunningStorage implements AutoCloseable {
         try (MissingBatchLookup lookup = new MissingBatchLookup(sender)) {
             TenantId tenant = new TenantId("acme");
             return lookup
-                    .findMissing(Stream.of(ids).map(id -> new FindMissingBatchesRpc.Wanted(BatchId.parse(id), day, tenant))
-                            .toList())
+                    .findMissing(
+                            Stream.of(ids).map(id -> new FindMissingBatchesRpc.Wanted(BatchId.parse(id), day, tenant))
+                                    .toList())
                     .orElseThrow()
                     .missing()
                     .stream()

@@ -70,7 +70,8 @@ class StorageInsideTest {
                 assertThat(storage.number("select count(distinct body) from logs")).isEqualTo(21);
                 storage.convertAll();
                 assertThat(storage.number("select count(*) from logs")).isEqualTo(21);
-                assertThat(EpochAnnouncer.fetchHighestEpoch(storage.inside(_ -> true, compression), FollowedWal.NODE, LIMIT))
+                assertThat(EpochAnnouncer.fetchHighestEpoch(storage.inside(_ -> true, compression), FollowedWal.NODE,
+                        LIMIT))
                         .hasValue(node.wal.epoch());
             }
         }

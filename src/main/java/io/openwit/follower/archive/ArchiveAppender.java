@@ -287,7 +287,8 @@ final class ArchiveAppender implements ArchiveRetention.Writer {
         state = new Closed();
         try {
             switch (before) {
-                case Closed _ -> {}
+                case Closed _ -> {
+                }
                 case BetweenDays between -> between.checkpointFile.close();
                 case Writing writing -> {
                     try (writing.day) {

@@ -78,7 +78,8 @@ public final class ArchiveReadAhead<T> implements ArchivedRows.Source {
     }
 
     private Task<T> withoutResult(ArchivedRows rows) {
-        return new Task<>(rows.readBy(source.detachedReader(rows)), CompletableFuture.completedFuture(Optional.empty()));
+        return new Task<>(rows.readBy(source.detachedReader(rows)),
+                CompletableFuture.completedFuture(Optional.empty()));
     }
 
     private Optional<T> examine(ArchivedRows rows) {

@@ -63,7 +63,8 @@ public final class LossWatchService implements FollowerService {
             MissingBatchLookup lookup = new MissingBatchLookup(sender.config());
             lookups.add(lookup);
             endpoints.add(
-                    new LossWatchStorageEndpoint(sender.to(), sender.handoff().follower()::doneBytes, lookup::findMissing));
+                    new LossWatchStorageEndpoint(sender.to(), sender.handoff().follower()::doneBytes,
+                            lookup::findMissing));
         }
         LocalArchiveDays archive = new LocalArchiveDays(
                 new ArchiveReader(disk, wiring.directory().resolve("archive")),

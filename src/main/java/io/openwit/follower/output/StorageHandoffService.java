@@ -155,7 +155,8 @@ public final class StorageHandoffService extends RecipientDeliveryService {
         List<FutureTask<OptionalLong>> asked = new ArrayList<>();
         for (NamedStorageEndpoint to : target.endpoints()) {
             HandoffConfig config = config(wiring, target, to, 1);
-            FutureTask<OptionalLong> ask = new FutureTask<>(() -> EpochAnnouncer.fetchHighestEpoch(config, node, EPOCH_TIMEOUT));
+            FutureTask<OptionalLong> ask =
+                    new FutureTask<>(() -> EpochAnnouncer.fetchHighestEpoch(config, node, EPOCH_TIMEOUT));
             wiring.virtualThreads().execute(ask);
             asked.add(ask);
         }

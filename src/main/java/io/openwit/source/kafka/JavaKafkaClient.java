@@ -102,7 +102,8 @@ final class JavaKafkaClient implements KafkaClient {
     /// Opens a consumer, which joins the group with its first poll.
     private KafkaConsumer<ByteBuffer, ByteBuffer> open() throws KafkaFailure {
         KafkaConsumer<ByteBuffer, ByteBuffer> opened =
-                callClient(() -> new KafkaConsumer<>(properties, new ByteBufferDeserializer(), new ByteBufferDeserializer()));
+                callClient(() -> new KafkaConsumer<>(properties, new ByteBufferDeserializer(),
+                        new ByteBufferDeserializer()));
         opened.subscribe(topics, new Rebalances());
         return opened;
     }
@@ -124,7 +125,8 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public List<String> topics(Duration limit) throws KafkaFailure {
-        return callClient(() -> consumer.listTopics(limit)).keySet().stream().filter(topics.asMatchPredicate()).toList();
+        return callClient(() -> consumer.listTopics(limit)).keySet().stream().filter(topics.asMatchPredicate())
+                .toList();
     }
 
     @Override

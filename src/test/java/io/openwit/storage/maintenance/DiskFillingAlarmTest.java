@@ -56,7 +56,8 @@ class DiskFillingAlarmTest {
     private void look(long afterNanos) {
         now += afterNanos;
         boolean before = isRaised();
-        alarm.update(new DiskFillingAlarm.Reading(stored, 0, volume - ofOthers - TenantSizeFormatter.sum(stored), false),
+        alarm.update(
+                new DiskFillingAlarm.Reading(stored, 0, volume - ofOthers - TenantSizeFormatter.sum(stored), false),
                 () -> {
                     Map<TenantId, Long> taken = growth;
                     growth = new HashMap<>();

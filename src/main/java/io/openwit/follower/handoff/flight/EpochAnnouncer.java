@@ -66,7 +66,8 @@ public final class EpochAnnouncer implements Runnable {
         try (FlightConnection connection = new FlightConnection(config)) {
             while (true) {
                 Status status =
-                        sendEpoch(connection, new SenderEpochAnnouncement(sender, epoch), others, ANSWER_TIMEOUT).status();
+                        sendEpoch(connection, new SenderEpochAnnouncement(sender, epoch), others, ANSWER_TIMEOUT)
+                                .status();
                 if (!isTransient(status)) {
                     return status;
                 }
@@ -78,7 +79,8 @@ public final class EpochAnnouncer implements Runnable {
     /// Asks for the highest epoch that the endpoint knows of a node.
     ///
     /// @return empty if the endpoint does not answer in time, or does not know the action
-    public static OptionalLong fetchHighestEpoch(HandoffConfig config, NodeId sender, Duration limit) throws InterruptedException {
+    public static OptionalLong fetchHighestEpoch(HandoffConfig config, NodeId sender, Duration limit)
+            throws InterruptedException {
         try (FlightConnection connection = new FlightConnection(config)) {
             Response answer = sendEpoch(connection, new SenderEpochAnnouncement(sender, 0), List.of(), limit);
             return answer.status().isOk()

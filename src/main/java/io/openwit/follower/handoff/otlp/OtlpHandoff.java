@@ -86,7 +86,8 @@ public final class OtlpHandoff implements HandoffProtocol {
             return outputTelemetry.began(signal, rows, bytes).andThen(reply -> lastNote = noteOn(reply, rows.rows()));
         };
         sender = new OtlpSender(
-                endpoint, client, pool, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, context.random, context::wakeHandoff, now);
+                endpoint, client, pool, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, context.random,
+                context::wakeHandoff, now);
         progress.forgetBefore(context.follower.durable());
     }
 

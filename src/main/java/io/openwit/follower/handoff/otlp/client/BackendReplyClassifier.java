@@ -140,7 +140,8 @@ final class BackendReplyClassifier {
         if (certificate.isPresent()) {
             // With TLS 1.3 a client writes its request before it learns that the server refuses its certificate.
             return failed(
-                    describeReply("TLS", certificate.get()), "check the scheme of endpoint, ca_path, cert_path and key_path",
+                    describeReply("TLS", certificate.get()),
+                    "check the scheme of endpoint, ca_path, cert_path and key_path",
                     false);
         }
         String detail = words;
@@ -151,7 +152,8 @@ final class BackendReplyClassifier {
             }
             detail = cause.getMessage() == null ? detail : FailureText.of(cause);
             if (cause instanceof ConnectException || cause instanceof NoRouteToHostException) {
-                return failed(describeReply("cannot connect", detail), "check endpoint, and that the backend runs", false);
+                return failed(describeReply("cannot connect", detail), "check endpoint, and that the backend runs",
+                        false);
             }
         }
         // A server of TLS may close without a word if a client has no certificate, or speaks plain text.
