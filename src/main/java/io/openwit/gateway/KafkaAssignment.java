@@ -16,7 +16,7 @@ public final class KafkaAssignment {
     private boolean isRevoked;
 
     /// @param end of the partition when it was assigned
-    /// @param maxInFlight no reader sends a record that is so many offsets behind an unsettled one
+    /// @param maxInFlight no reader sends a record that is so many offsets after an unsettled one
     public KafkaAssignment(long end, int maxInFlight) {
         inheritedEnd = end;
         this.maxInFlight = maxInFlight;
@@ -41,7 +41,7 @@ public final class KafkaAssignment {
     }
 
     /// Notes that rows of these records may be stored under another origin.
-    public synchronized void suspect(SourceRange records) {
+    public synchronized void markPossiblyStored(SourceRange records) {
         suspectEnd = Math.max(suspectEnd, records.last() + 1);
     }
 }

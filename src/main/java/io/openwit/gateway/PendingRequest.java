@@ -168,7 +168,7 @@ final class PendingRequest {
 
     private void complete(Outcome result) {
         if (mayBeStored && !(result instanceof Accepted)) {
-            assignment().suspect(records());
+            assignment().markPossiblyStored(records());
         }
         beforeAnswer.accept(result);
         namer.answered(result);

@@ -102,7 +102,7 @@ public final class RecordRun {
     }
 
     /// The end of the records from this one on that have consecutive offsets and were answered together.
-    public int endOfAlike(int record) {
+    public int endOfSameOutcome(int record) {
         int end = record + 1;
         while (end < size && outcomes[end] != null && outcomes[end] == outcomes[record]
                 && offsets[end] == offsets[end - 1] + 1) {

@@ -36,7 +36,7 @@ final class SnappyFrames {
         return new SnappyFramedInputStream(body, new LimitedPool(DefaultPoolFactory.getDefaultPool()));
     }
 
-    /// Rejects chunks that are larger than the format allows. The library asks for as much memory as a chunk claims.
+    /// Rejects chunks that are larger than the format allows. The library would buffer up to 16 MiB of one.
     private record LimitedPool(BufferPool pool) implements BufferPool {
         private static int checked(int bytes) {
             if (bytes > MAX_BUFFER_BYTES) {

@@ -204,6 +204,9 @@ public class RequestBodyCompressionTest {
         for (int type = 0; type < 2; type++) {
             byte[] claim = {(byte) type, (byte) 0xFF, (byte) 0xFF, (byte) 0xFF, 1, 2, 3, 4, 5};
             assertThatThrownBy(() -> decompressed(RequestBodyCompression.SNAPPY_FRAMED, joined(header, claim)))
+                    .isInstanceOf(CorruptBodyException.class);
+            byte[] withData = joined(header, Arrays.copyOf(claim, 256 << 10));
+            assertThatThrownBy(() -> decompressed(RequestBodyCompression.SNAPPY_FRAMED, withData))
                     .isInstanceOf(CorruptBodyException.class)
                     .hasMessageContaining("a chunk is too large");
         }

@@ -207,7 +207,7 @@ final class ArchiveCompaction {
         if (!disk.exists(dir)) {
             return;
         }
-        ArchiveDayCatalogue catalogue = PastDayCatalogueEditor.repair(disk, dir, damage);
+        ArchiveDayCatalogue catalogue = ClosedDayCatalogueEditor.repair(disk, dir, damage);
         removeLeftovers(dir, catalogue);
         nextFile = catalogue.nextFile();
         plan(dir, catalogue);
@@ -323,7 +323,7 @@ final class ArchiveCompaction {
         disk.syncDirectory(done.folder);
         ArchiveDayCatalogue.Listed first = done.sources.getFirst();
         List<Integer> numbers = done.sources.stream().map(source -> source.file).toList();
-        PastDayCatalogueEditor.append(disk, dayDir(), new Merged(
+        ClosedDayCatalogueEditor.append(disk, dayDir(), new Merged(
                 done.number,
                 first.key.tenant(),
                 first.key.signal(),

@@ -132,7 +132,7 @@ final class ArchiveDayWriter implements Closeable {
                     ? " is damaged or missing"
                     : " is damaged below its synced length of " + sureBytes + " bytes";
             damage.accept(path + what + "; it is rebuilt from the files of the day");
-            PastDayCatalogueEditor.rebuild(disk, dir, last, damage);
+            ClosedDayCatalogueEditor.rebuild(disk, dir, last, damage);
         }
         DiskFile catalogue = disk.exists(path) ? disk.open(path) : disk.create(path);
         ArchiveDayWriter day = new ArchiveDayWriter(config, disk, appender, date, dir, catalogue);

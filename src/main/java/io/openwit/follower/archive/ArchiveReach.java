@@ -72,7 +72,7 @@ final class ArchiveReach {
         }
         deletedBeforeNanos = reader.deletedBefore().orElse(Long.MIN_VALUE);
         oldestNanos = findOldest();
-        long evictedBefore = reader.timeAfter(EVICTED_BEFORE).orElse(Long.MIN_VALUE);
+        long evictedBefore = reader.latestMarkerNanos(EVICTED_BEFORE).orElse(Long.MIN_VALUE);
         telemetry.alarms().set(Alarm.ARCHIVE_REACH_SHORT, "", Optional.of(evictedBefore)
                 .filter(nanos -> nanos > keptFromNanos)
                 .map(nanos -> "the archive has evicted the rows that arrived before "

@@ -97,17 +97,17 @@ public final class ArchiveReader {
     ///
     /// The time is durable before a file is deleted. So a reader that asks after its work learns of all that it missed.
     public OptionalLong deletedBefore() throws IOException {
-        return timeAfter("(" + EXPIRED_BEFORE + "|" + EVICTED_BEFORE + ")");
+        return latestMarkerNanos("(" + EXPIRED_BEFORE + "|" + EVICTED_BEFORE + ")");
     }
 
     /// Whether the size limit was the cause of [#deletedBefore], so that the rows had not expired.
     public boolean hasEvicted() throws IOException {
-        OptionalLong evicted = timeAfter(EVICTED_BEFORE);
+        OptionalLong evicted = latestMarkerNanos(EVICTED_BEFORE);
         return evicted.isPresent() && evicted.equals(deletedBefore());
     }
 
     /// The latest time in the names that begin with this regular expression.
-    OptionalLong timeAfter(String prefix) throws IOException {
+    OptionalLong latestMarkerNanos(String prefix) throws IOException {
         return disk.listIfExists(dir).stream().filter(name -> name.matches(prefix + "[0-8]?\\d{1,18}"))
                 .mapToLong(name -> Long.parseLong(name.replaceFirst(prefix, ""))).max();
     }

@@ -183,7 +183,7 @@ final class ArchiveRetention {
 
     /// Evicts the oldest files of a day, or the whole day if a part of it does not free enough.
     private void evict(LocalDate day, LocalDate today) throws IOException {
-        long notUploadedFromNanos = bucket.oldestWaitingNanos(day);
+        long notUploadedFromNanos = bucket.notUploadedFromNanos(day);
         boolean isUploaded = notUploadedFromNanos == Long.MAX_VALUE;
         boolean mayDeleteDay = isUploaded && !day.equals(today);
         boolean isPartEnough = bytesToFree() < bytesByDay.getOrDefault(day, 0L);
@@ -225,7 +225,7 @@ final class ArchiveRetention {
         ArchiveDayCatalogue catalogue = closeAndRepair(day);
         reach.recordCutoff(ArchiveReader.EVICTED_BEFORE, cutoff.getAsLong());
         Evicted evicted = new Evicted(/* file= */ -1, cutoff.getAsLong());
-        PastDayCatalogueEditor.append(disk, directoryOf(day), evicted);
+        ClosedDayCatalogueEditor.append(disk, directoryOf(day), evicted);
         catalogue.add(evicted);
         deleteWithdrawnFiles(day, catalogue);
     }
@@ -292,12 +292,12 @@ final class ArchiveRetention {
 
     /// A file is *withdrawn* once the catalogue marks it as evicted, or as erased with its tenant.
     private void deleteWithdrawnFiles(LocalDate day, ArchiveDayCatalogue catalogue) throws IOException {
-        PastDayCatalogueEditor.deleteWithdrawnFiles(disk, directoryOf(day), catalogue);
+        ClosedDayCatalogueEditor.deleteWithdrawnFiles(disk, directoryOf(day), catalogue);
         bytesByDay.put(day, bytesOf(directoryOf(day), ""));
     }
 
     private ArchiveDayCatalogue repairCatalogue(Path dir) throws IOException {
-        return PastDayCatalogueEditor.repair(disk, dir, what -> alarms.raise(Alarm.ARCHIVE_DAMAGED, what));
+        return ClosedDayCatalogueEditor.repair(disk, dir, what -> alarms.raise(Alarm.ARCHIVE_DAMAGED, what));
     }
 
     private Path directoryOf(LocalDate day) {
@@ -328,7 +328,7 @@ final class ArchiveRetention {
         long firstSlot = SentFileName.slotOf(reach.emptyBeforeNanos());
         for (SentFileName name : SentRecordDirectory.names(disk, config.dir(), first)) {
             Path file = SentRecordDirectory.pathOf(config.dir(), name);
-            if (name.slot() < firstSlot && bucket.has(name, disk.size(file))) {
+            if (name.slot() < firstSlot && bucket.hasSentFile(name, disk.size(file))) {
                 disk.delete(file);
             }
         }

@@ -33,7 +33,8 @@ import java.util.random.RandomGenerator;
 ///
 /// - [ArchiveAppender] appends, commits and recovers. A commit is due about once a second. Each written stream costs a
 ///   force, so with thousands of streams commits are less frequent, and take a fifth of the time at most.
-/// - [ArchiveRetention] deletes expired days, and evicts files while the archive is too large.
+/// - [ArchiveRetention] deletes expired days, and evicts files while the archive is too large. It works in
+///   *pieces* of [ArchiveConfig#pieceBytes]. The archive is *full* if it is too large and nothing can be evicted.
 /// - [ArchiveGaps] skips a part of the WAL if the archive lags too far.
 /// - [ArchiveCompaction] compacts past days in small steps, while no batches are waiting.
 /// - [TenantArchiveFiles] erases a tenant.
@@ -53,16 +54,16 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     private static final long COMMIT_BYTES = 64L << 20;
 
     /// After a commit, the next one waits for this many times the duration of the last one.
-    private static final int COMMIT_PAUSE = 4;
+    private static final int COMMIT_PAUSE_FACTOR = 4;
 
     /// Unforced data is limited to this many times [#COMMIT_BYTES].
-    private static final int MOST_COMMIT_BYTES = 4;
+    private static final int MAX_UNCOMMITTED_FACTOR = 4;
 
     /// Retention runs at least this often.
-    private static final long RETENTION_NANOS = 600 * SECOND_NANOS;
+    private static final long RETENTION_INTERVAL_NANOS = 600 * SECOND_NANOS;
 
     /// While the archive is full, retention pauses for a second plus this many times the duration of its last run.
-    private static final int FULL_PAUSE = 10;
+    private static final int FULL_PAUSE_FACTOR = 10;
 
     private static final long DAY_NANOS = 86_400 * SECOND_NANOS;
     private static final Backoff COMPACTION_RETRY = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
@@ -108,12 +109,12 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         Bucket NONE = new Bucket() {};
 
         /// The earliest arrival of the day's batches that the bucket lacks; `Long.MAX_VALUE` if it has all.
-        default long oldestWaitingNanos(LocalDate day) throws IOException {
+        default long notUploadedFromNanos(LocalDate day) throws IOException {
             return Long.MAX_VALUE;
         }
 
         /// Whether the bucket has this much of a file of the sent record.
-        default boolean has(SentFileName name, long bytes) {
+        default boolean hasSentFile(SentFileName name, long bytes) {
             return true;
         }
 
@@ -167,7 +168,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     }
 
     /// Call this before the first step.
-    public void uploadsTo(Bucket copy) {
+    public void setBucket(Bucket copy) {
         bucket = copy;
     }
 
@@ -231,7 +232,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         if (appender.uncommittedBatches() > 0 && isCommitDue(now)) {
             appender.commit();
             long done = clocks.monotonicNanos();
-            nextCommitNanos = done + COMMIT_PAUSE * (done - now);
+            nextCommitNanos = done + COMMIT_PAUSE_FACTOR * (done - now);
         }
         // Compaction runs only when the archive has no backlog.
         boolean compacted = frames < FRAMES_PER_STEP && compacting.step();
@@ -261,7 +262,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     private boolean isCommitDue(long now) {
         boolean due = now - commitAtNanos >= 0 || appender.uncommittedBytes() >= COMMIT_BYTES;
         return due && now - nextCommitNanos >= 0
-                || appender.uncommittedBytes() >= MOST_COMMIT_BYTES * COMMIT_BYTES
+                || appender.uncommittedBytes() >= MAX_UNCOMMITTED_FACTOR * COMMIT_BYTES
                 || appender.uncommittedBytes() >= config.pieceBytes()
                 || appender.uncommittedBatches() >= FRAMES_PER_COMMIT
                 || gaps.isSkipDue();
@@ -271,7 +272,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     /// new day begins, and at regular intervals. It also runs when no batches arrive.
     private boolean isRetentionDue() {
         long now = follower.nowNanos();
-        return now - lastRetentionNanos >= (stall.isFull() ? fullPauseNanos : RETENTION_NANOS)
+        return now - lastRetentionNanos >= (stall.isFull() ? fullPauseNanos : RETENTION_INTERVAL_NANOS)
                 || Math.floorDiv(now, DAY_NANOS) != Math.floorDiv(lastRetentionNanos, DAY_NANOS)
                 || appender.grownBytes() >= config.pieceBytes()
                 || appender.grownBytes() > 0 && retention.bytes() + appender.grownBytes() > config.maxBytes();
@@ -289,7 +290,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         appender.recoverIfClosed();
         appender.resetGrownBytes();
         lastRetentionNanos = now;
-        fullPauseNanos = SECOND_NANOS + FULL_PAUSE * (clocks.monotonicNanos() - began);
+        fullPauseNanos = SECOND_NANOS + FULL_PAUSE_FACTOR * (clocks.monotonicNanos() - began);
         stall.updateFull(retention.bytes(), blockedReason);
         gaps.updateAlarm();
     }

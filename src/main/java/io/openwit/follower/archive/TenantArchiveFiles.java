@@ -58,7 +58,7 @@ public record TenantArchiveFiles(Disk disk, Path dir, TenantId tenant) {
         if (new ArchiveReader(disk, dir).presentDay().equals(Optional.of(date))) {
             withdrawFromPresentDay(date, folder, damage);
         } else {
-            withdraw(folder, PastDayCatalogueEditor.repair(disk, folder, damage));
+            withdraw(folder, ClosedDayCatalogueEditor.repair(disk, folder, damage));
         }
         disk.deleteTree(ArchiveDayPaths.folderOf(folder, tenant));
     }
@@ -86,7 +86,7 @@ public record TenantArchiveFiles(Disk disk, Path dir, TenantId tenant) {
 
     private void withdraw(Path folder, ArchiveDayCatalogue catalogue) throws IOException {
         if (!catalogue.filesOf(tenant).isEmpty()) {
-            PastDayCatalogueEditor.append(disk, folder, new TenantErased(tenant));
+            ClosedDayCatalogueEditor.append(disk, folder, new TenantErased(tenant));
         } else {
             // An earlier attempt may have written the entry, and failed before its force.
             try (DiskFile file = disk.open(folder.resolve(ArchiveCatalogueFormat.NAME))) {

@@ -58,7 +58,7 @@ final class AssignedPartitions {
         telemetry.metrics().kafkaPartitions.set(readers.size());
         telemetry.metrics().kafkaLag.remove(partition.topic(), Integer.toString(partition.number()));
         telemetry.alarms().clear(Alarm.KAFKA_PARTITION_STOPPED, partition.toString());
-        readable(partition);
+        clearUnreadableAlarm(partition);
         return reader;
     }
 
@@ -120,7 +120,7 @@ final class AssignedPartitions {
 
     private void resume(PartitionReadState reader) {
         try {
-            long from = reader.toRead();
+            long from = reader.resumeOffset();
             client.resume(reader.partition(), from);
             // Marked as resumed only after the seek, because records that come before it have to be read again.
             reader.resumed(from, clocks.monotonicNanos());
@@ -134,7 +134,7 @@ final class AssignedPartitions {
         KafkaPartition partition = reader.partition();
         client.pause(partition);
         reader.stop("on_error: stop: " + reason, clocks.wallNanos());
-        readable(partition);
+        clearUnreadableAlarm(partition);
         telemetry.alarms().raise(Alarm.KAFKA_PARTITION_STOPPED, partition.toString(), partition + " offset " + offset
                 + ": " + reason
                 + "; the partition is stopped, because on_error is stop: restart the node when the record can be read,"
@@ -150,7 +150,7 @@ final class AssignedPartitions {
         unreadable.put(partition, partition + " cannot be read: " + why);
         telemetry.alarms()
                 .raise(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString(),
-                        partition + " cannot be read at offset " + reader.toRead()
+                        partition + " cannot be read at offset " + reader.resumeOffset()
                                 + ", and is tried again: " + why);
     }
 
@@ -163,12 +163,12 @@ final class AssignedPartitions {
                     && reader.damagedBatch() == null
                     && now - reader.resumedNanos() >= QUIET_NANOS
                     && client.readsAgain(partition)) {
-                readable(partition);
+                clearUnreadableAlarm(partition);
             }
         }
     }
 
-    void readable(KafkaPartition partition) {
+    void clearUnreadableAlarm(KafkaPartition partition) {
         if (!unreadable.isEmpty() && unreadable.remove(partition) != null) {
             telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString());
         }
@@ -186,7 +186,8 @@ final class AssignedPartitions {
     void updateLagMetric(PartitionReadState reader, OptionalLong end) {
         String[] labels = {reader.partition().topic(), Integer.toString(reader.partition().number())};
         end.ifPresentOrElse(
-                its -> telemetry.metrics().kafkaLag.labelValues(labels).set(Math.max(0, its - reader.next())),
+                its -> telemetry.metrics().kafkaLag.labelValues(labels)
+                        .set(Math.max(0, its - reader.firstUnsettledOffset())),
                 () -> telemetry.metrics().kafkaLag.remove(labels));
     }
 }

@@ -39,7 +39,7 @@ final class DamagedKafkaBatchRefetcher {
         } else if (reader.damaged() < MAX_TRIES) {
             partitions.unreadable(reader, why);
         } else if (reader.rule().stopsOnError()) {
-            partitions.stop(reader, reader.next(), "damaged at the broker: " + why);
+            partitions.stop(reader, reader.firstUnsettledOffset(), "damaged at the broker: " + why);
         } else {
             skip(reader, batch, why);
         }
@@ -48,7 +48,8 @@ final class DamagedKafkaBatchRefetcher {
     private void skip(PartitionReadState reader, long batch, String why) {
         try {
             Range range = requireNonNull(client.ranges(List.of(reader.partition())).get(reader.partition()));
-            DamagedKafkaBatchEndFinder damaged = new DamagedKafkaBatchEndFinder(batch, why, reader.next(), range.end());
+            DamagedKafkaBatchEndFinder damaged =
+                    new DamagedKafkaBatchEndFinder(batch, why, reader.firstUnsettledOffset(), range.end());
             reader.search(damaged);
             probeNext(reader, damaged);
         } catch (KafkaFailure e) {
@@ -82,7 +83,7 @@ final class DamagedKafkaBatchRefetcher {
     private void probeNext(PartitionReadState reader, DamagedKafkaBatchEndFinder damaged) {
         if (damaged.isFound()) {
             reader.lose(damaged);
-            partitions.readable(reader.partition());
+            partitions.clearUnreadableAlarm(reader.partition());
             lost.add(reader.partition(), damaged.first(), damaged.end() - 1, "damaged at the broker: " + damaged.why());
         }
         partitions.pause(reader, Duration.ZERO, "it skips a damaged batch");

@@ -89,7 +89,7 @@ final class FetchLimiter {
 
     /// Its limits are lower than those of [#isFull], because each resume costs a fetch.
     private boolean hasRoom(PartitionReadState reader) {
-        if (reader.isTooFar(reader.toRead())) {
+        if (reader.isTooFar(reader.resumeOffset())) {
             return false;
         }
         return bytes < maxBytes / 4 || bytes < maxBytes && !isThrottled(reader)

@@ -80,7 +80,7 @@ final class JavaKafkaClient implements KafkaClient {
     /// What the last poll of [#consumer] has brought and the receiver has not got yet.
     private final SequencedMap<KafkaPartition, Polled> polled = new LinkedHashMap<>();
 
-    /// @param next the offset behind the records
+    /// @param next the offset after the records
     private record Polled(Iterator<ConsumerRecord<ByteBuffer, ByteBuffer>> records, long next) {}
 
     /// Set when the client can never read again; each further poll throws it.
@@ -375,10 +375,10 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
+    public void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait) throws KafkaFailure {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         progress.forEach(
-                (partition, its) -> offsets.put(toKafka(partition), new OffsetAndMetadata(its.next(), its.behind())));
+                (partition, its) -> offsets.put(toKafka(partition), new OffsetAndMetadata(its.next(), its.metadata())));
         try {
             if (wait) {
                 consumer.commitSync(offsets, ANSWER_LIMIT);
@@ -404,9 +404,9 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions)
+    public Map<KafkaPartition, PartitionProgress> committed(Collection<KafkaPartition> partitions)
             throws KafkaFailure {
-        Map<KafkaPartition, CommittedPartitionProgress> committed = new HashMap<>();
+        Map<KafkaPartition, PartitionProgress> committed = new HashMap<>();
         callClient(() -> consumer.committed(toKafka(partitions), ANSWER_LIMIT)).forEach((partition, next) -> {
             if (next != null) {
                 committed.put(own(partition), progress(next));
@@ -475,8 +475,8 @@ final class JavaKafkaClient implements KafkaClient {
         queries.close();
     }
 
-    private static CommittedPartitionProgress progress(OffsetAndMetadata next) {
-        return new CommittedPartitionProgress(next.offset(), next.metadata());
+    private static PartitionProgress progress(OffsetAndMetadata next) {
+        return new PartitionProgress(next.offset(), next.metadata());
     }
 
     private static KafkaPartition own(TopicPartition partition) {

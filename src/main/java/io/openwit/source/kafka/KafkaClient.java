@@ -59,25 +59,25 @@ public interface KafkaClient extends AutoCloseable {
     ///
     /// @param wait whether to return only when the broker has confirmed it; otherwise a later poll calls
     ///     [Receiver#onCommit] or [Receiver#onCommitFailed]
-    void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure;
+    void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait) throws KafkaFailure;
 
     /// Asks for the progress that was committed last. One request asks for all partitions, as it may wait behind a
     /// fetch that the broker holds back.
     ///
     /// @return without the partitions of which nothing was ever committed
-    Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions)
+    Map<KafkaPartition, PartitionProgress> committed(Collection<KafkaPartition> partitions)
             throws KafkaFailure;
 
     /// Asks which records of each partition this client may read. One request, as in [#committed].
     ///
     /// With `isolation.level: read_committed`, the default, a range ends where the oldest open transaction begins: at
-    /// the last stable offset. The partition goes on behind it, up to the high watermark, and the group may have
+    /// the last stable offset. The partition goes on after it, up to the high watermark, and the group may have
     /// committed an offset there.
     Map<KafkaPartition, Range> ranges(Collection<KafkaPartition> partitions) throws KafkaFailure;
 
     /// Asks where each partition ends, whatever the isolation level. One request, as in [#committed].
     ///
-    /// @return for each partition the offset behind its last replicated record
+    /// @return for each partition the offset after its last replicated record
     /// @throws KafkaFailure the leader of a partition gives no answer
     Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) throws KafkaFailure;
 
@@ -128,7 +128,7 @@ public interface KafkaClient extends AutoCloseable {
         void onPartitionsRevoked(Collection<KafkaPartition> partitions, boolean lost);
 
         /// The broker has confirmed a commit.
-        void onCommit(KafkaPartition partition, CommittedPartitionProgress progress);
+        void onCommit(KafkaPartition partition, PartitionProgress progress);
 
         /// A commit has failed.
         void onCommitFailed(KafkaFailure why);

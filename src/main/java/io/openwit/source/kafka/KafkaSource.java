@@ -20,8 +20,10 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the partitions that the group assigns to this node, and commits an offset only when its rows are in the WAL.
-/// Stepped by one thread.
+/// Reads the partitions that the group assigns to this node, and commits an offset only when its record is
+/// *settled*: its rows are in the WAL, it is a dead letter, or it is empty. Stepped by one thread.
+///
+/// A *run* is one request with records of one partition, tenant and signal.
 ///
 /// A step polls while the [FetchLimiter] has room. The [RunSubmitter] passes the records to the gateway in runs, and
 /// settles them. Records are settled in any order, but committed in the order of their offsets. A record that is read
@@ -46,7 +48,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private static final int FEW_BYTES = 256 << 10;
 
     /// Limits the wait for the records in flight when the node stops or loses partitions.
-    private static final Duration END_LIMIT = Duration.ofSeconds(10);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
     /// Limits the wait for dead letters in a rebalance, because the whole group waits for it.
     private static final Duration DEAD_LETTERS_LIMIT = Duration.ofSeconds(2);
@@ -69,7 +71,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private final RunSubmitter runs;
     private final OffsetCommitter commits;
     private final RecreatedTopicWatch recreatedTopics;
-    private final StalledPartitionWatch watch;
+    private final StalledPartitionWatch stalledPartitions;
 
     private final long lingerNanos;
 
@@ -121,7 +123,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
         nextStatusNanos = clocks.monotonicNanos();
         recreatedTopics = new RecreatedTopicWatch(client, partitions, startOffsets, knownTopics, lost, nextStatusNanos);
-        watch = new StalledPartitionWatch(client, partitions, telemetry);
+        stalledPartitions = new StalledPartitionWatch(client, partitions, telemetry);
         status = new KafkaStatus(client.name(), null, List.of());
     }
 
@@ -146,7 +148,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             damagedBatches.step();
             startOffsets.initPositions(partitions::begin);
             commits.checkTimeout(now);
-            if (commits.isDue(now)) {
+            if (commits.takeDue(now)) {
                 commits.commit(partitions.all(), false);
                 partitions.clearReadableAlarms();
             }
@@ -170,11 +172,11 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     private void pollAndSubmit(long now) throws KafkaFailure {
         runs.settleAnswers();
-        if (!limiter.pauseAndResume(now, runs::evict)) {
+        if (!limiter.pauseAndResume(now, runs::dropUnsentRuns)) {
             runs.submitDue(true);
             telemetry.loopTimes().enter(State.BLOCKED);
             runs.awaitAnswer(IDLE_POLL);
-            watch.saturated();
+            stalledPartitions.saturated();
             return;
         }
         boolean wasCollecting = isCollecting;
@@ -230,9 +232,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private void publishStatus(long now) {
         if (now - nextStatusNanos >= 0) {
             nextStatusNanos = now + STATUS_NANOS;
-            watch.check(now);
+            stalledPartitions.check(now);
             List<PartitionStatus> all = new ArrayList<>(startOffsets.statuses());
-            partitions.all().forEach(reader -> all.add(reader.status(watch.end(reader.partition()))));
+            partitions.all().forEach(reader -> all.add(reader.status(stalledPartitions.end(reader.partition()))));
             String failure = brokers.failure() == null ? partitions.failure() : brokers.failure();
             status = new KafkaStatus(client.name(), failure, all);
         }
@@ -261,12 +263,12 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             startOffsets.seekBack(reader, record.offset());
             return;
         }
-        partitions.readable(reader.partition());
+        partitions.clearUnreadableAlarm(reader.partition());
         reader.fetched(record.offset());
         switch (reader.stateOf(record.offset())) {
             case SETTLED, IN_FLIGHT -> {
             }
-            case WAITING -> runs.add(reader, record);
+            case TO_REFETCH -> runs.add(reader, record);
             case NEW -> {
                 if (reader.isTooFar(record.offset())) {
                     partitions.pause(reader, Duration.ZERO, "too many records wait behind an unsettled one");
@@ -296,7 +298,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     public void onPartitionAssigned(KafkaPartition partition) {
         rebalanced = true;
         startOffsets.add(partition);
-        watch.assigned(partition);
+        stalledPartitions.assigned(partition);
     }
 
     @Override
@@ -304,11 +306,11 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         rebalanced = true;
         // The next owner may have another WAL, so it must not read a record that this node is still storing.
         runs.awaitAnswers(gone.stream().map(partitions::find).filter(Objects::nonNull).toList(),
-                lost ? Duration.ZERO : END_LIMIT);
+                lost ? Duration.ZERO : DRAIN_TIMEOUT);
         rejectedRecords.flush(DEAD_LETTERS_LIMIT);
         gone.forEach(startOffsets::remove);
         recreatedTopics.forget(gone);
-        watch.revoked(gone);
+        stalledPartitions.revoked(gone);
         List<PartitionReadState> readers = gone.stream().map(partitions::remove).filter(Objects::nonNull).toList();
         readers.forEach(startOffsets::onRemoved);
         LOG.log(Level.INFO, "partitions revoked: {0}", gone);
@@ -330,7 +332,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void onCommit(KafkaPartition partition, CommittedPartitionProgress progress) {
+    public void onCommit(KafkaPartition partition, PartitionProgress progress) {
         PartitionReadState reader = partitions.find(partition);
         if (reader != null) {
             commits.onConfirmed(reader, progress);
@@ -377,10 +379,10 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// the gateway is closed.
     @Override
     public void close() {
-        long end = clocks.monotonicNanos() + END_LIMIT.toNanos();
-        partitions.pauseAll(END_LIMIT, "the node is stopping");
+        long end = clocks.monotonicNanos() + DRAIN_TIMEOUT.toNanos();
+        partitions.pauseAll(DRAIN_TIMEOUT, "the node is stopping");
         try {
-            runs.awaitAnswers(partitions.all(), END_LIMIT);
+            runs.awaitAnswers(partitions.all(), DRAIN_TIMEOUT);
             rejectedRecords.flush(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
             throwIfBroken();
             commitLast(end);
@@ -390,7 +392,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             // The partitions are removed first, so that [#onPartitionsRevoked] does not commit them a second time.
             List.copyOf(partitions.all()).forEach(reader -> partitions.remove(reader.partition()));
             runs.close();
-            watch.close();
+            stalledPartitions.close();
             client.close();
         }
     }

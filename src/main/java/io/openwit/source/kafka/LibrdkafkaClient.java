@@ -335,7 +335,7 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
-    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
+    public void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait) throws KafkaFailure {
         if (wait && !awaitJoin(progress.keySet(), ANSWER_LIMIT_MILLIS)) {
             throw new KafkaFailure("commit: the group's coordinator does not answer", null,
                     KafkaFailure.Kind.REBALANCE);
@@ -363,7 +363,7 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
-    public Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions)
+    public Map<KafkaPartition, PartitionProgress> committed(Collection<KafkaPartition> partitions)
             throws KafkaFailure {
         return query(client, library.committed, partitions, Librdkafka.OFFSET_INVALID, "committed offsets").stream()
                 .filter(element -> element.offset() >= 0)

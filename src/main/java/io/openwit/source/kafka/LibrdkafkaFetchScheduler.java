@@ -48,7 +48,7 @@ final class LibrdkafkaFetchScheduler implements AutoCloseable {
     /// The polls without records since the turns began.
     private int emptyPolls;
 
-    /// @param position the offset behind the last record
+    /// @param position the offset after the last record
     private record Served(long position, long round) {}
 
     /// @param arena outlives this object

@@ -24,7 +24,7 @@ final class LibrdkafkaPartitionList implements AutoCloseable {
     private final Librdkafka library;
 
     /// @param error of this partition, or [Librdkafka#NO_ERROR]
-    record Element(KafkaPartition partition, CommittedPartitionProgress progress, int error) {
+    record Element(KafkaPartition partition, PartitionProgress progress, int error) {
         long offset() {
             return progress.next();
         }
@@ -32,23 +32,23 @@ final class LibrdkafkaPartitionList implements AutoCloseable {
 
     /// A list in which all partitions have this offset.
     LibrdkafkaPartitionList(Librdkafka library, Collection<KafkaPartition> partitions, long offset) {
-        this(library, partitions, _ -> new CommittedPartitionProgress(offset, ""));
+        this(library, partitions, _ -> new PartitionProgress(offset, ""));
     }
 
     LibrdkafkaPartitionList(Librdkafka library, Collection<KafkaPartition> partitions,
-            Function<KafkaPartition, CommittedPartitionProgress> progress) {
+            Function<KafkaPartition, PartitionProgress> progress) {
         this.library = library;
         handle = (MemorySegment) library.newList.call(partitions.size());
         partitions.forEach(partition -> add(partition, progress.apply(partition)));
     }
 
-    private void add(KafkaPartition partition, CommittedPartitionProgress progress) {
+    private void add(KafkaPartition partition, PartitionProgress progress) {
         try (Arena call = Arena.ofConfined()) {
             MemorySegment element = Librdkafka.at(
                     (MemorySegment) library.addToList.call(
                             handle, call.allocateFrom(partition.topic()), partition.number()),
                     Librdkafka.ELEMENT_BYTES);
-            MemorySegment text = MemorySegment.ofArray(progress.behind().getBytes(US_ASCII));
+            MemorySegment text = MemorySegment.ofArray(progress.metadata().getBytes(US_ASCII));
             element.set(JAVA_LONG, Librdkafka.ELEMENT_OFFSET, progress.next());
             element.set(ADDRESS, Librdkafka.ELEMENT_METADATA, copy(text));
             element.set(JAVA_LONG, Librdkafka.ELEMENT_METADATA_BYTES, text.byteSize());
@@ -90,7 +90,7 @@ final class LibrdkafkaPartitionList implements AutoCloseable {
         String behind = new String(text.toArray(JAVA_BYTE), US_ASCII);
         return new Element(
                 partition,
-                new CommittedPartitionProgress(at.get(JAVA_LONG, Librdkafka.ELEMENT_OFFSET), behind),
+                new PartitionProgress(at.get(JAVA_LONG, Librdkafka.ELEMENT_OFFSET), behind),
                 at.get(JAVA_INT, Librdkafka.ELEMENT_ERROR));
     }
 

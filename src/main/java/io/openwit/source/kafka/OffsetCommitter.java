@@ -14,7 +14,7 @@ final class OffsetCommitter {
     /// Limits one commit. Brokers write a commit as one batch, and accept no batch above 1 MB (`message.max.bytes`).
     private static final int MAX_CHARS = 512 << 10;
 
-    /// Room for what a partition has besides its text: the names of topic and group, and numbers.
+    /// Room for what a partition has besides its metadata: the names of topic and group, and numbers.
     private static final int PARTITION_CHARS = 500;
 
     /// If the broker confirms nothing for this long, an alarm is raised.
@@ -28,13 +28,12 @@ final class OffsetCommitter {
     private final Telemetry telemetry;
     private long nextNanos;
 
-    /// When the oldest unconfirmed commit was sent. Valid only while [#awaited].
+    /// When the oldest unconfirmed commit was sent. Valid only while [#hasUnconfirmedCommit].
     private long sentNanos;
 
-    private boolean awaited;
+    private boolean hasUnconfirmedCommit;
 
-    /// Set when the brokers refuse texts as long as those of [CommittedPartitionProgress]. Later commits have only the
-    /// offsets.
+    /// Set when the brokers refuse the metadata of a commit as too long. Later commits have only the offsets.
     private boolean isOffsetOnly;
 
     /// Why the last failed commit failed.
@@ -49,7 +48,7 @@ final class OffsetCommitter {
     }
 
     /// Returns whether the next commit is due. If so, it also schedules the one after it.
-    boolean isDue(long now) {
+    boolean takeDue(long now) {
         if (now - nextNanos < 0) {
             return false;
         }
@@ -68,15 +67,15 @@ final class OffsetCommitter {
     /// @param wait whether to return only when the broker has confirmed it
     /// @throws Invariant.Broken a partition's progress fails [PartitionReadState#checkCommit], and is not sent
     void commit(Collection<PartitionReadState> readers, boolean wait) throws KafkaFailure {
-        Map<PartitionReadState, CommittedPartitionProgress> chunk = new HashMap<>();
+        Map<PartitionReadState, PartitionProgress> chunk = new HashMap<>();
         int chars = 0;
         for (PartitionReadState reader : readers) {
-            CommittedPartitionProgress progress = isOffsetOnly ? reader.progress().offsetOnly() : reader.progress();
+            PartitionProgress progress = isOffsetOnly ? reader.progress().offsetOnly() : reader.progress();
             if (progress.equals(reader.committed())) {
                 continue;
             }
             reader.checkCommit(progress);
-            int partitionChars = PARTITION_CHARS + progress.behind().length();
+            int partitionChars = PARTITION_CHARS + progress.metadata().length();
             if (chars + partitionChars > MAX_CHARS) {
                 send(chunk, wait);
                 chunk.clear();
@@ -92,12 +91,12 @@ final class OffsetCommitter {
         }
     }
 
-    private void send(Map<PartitionReadState, CommittedPartitionProgress> readers, boolean wait) throws KafkaFailure {
-        if (!awaited) {
-            awaited = true;
+    private void send(Map<PartitionReadState, PartitionProgress> readers, boolean wait) throws KafkaFailure {
+        if (!hasUnconfirmedCommit) {
+            hasUnconfirmedCommit = true;
             sentNanos = clocks.monotonicNanos();
         }
-        Map<KafkaPartition, CommittedPartitionProgress> offsets = new HashMap<>();
+        Map<KafkaPartition, PartitionProgress> offsets = new HashMap<>();
         readers.forEach((reader, progress) -> offsets.put(reader.partition(), progress));
         try {
             client.commit(offsets, wait);
@@ -116,16 +115,16 @@ final class OffsetCommitter {
     }
 
     /// Notes that the broker has confirmed the progress of a partition.
-    void onConfirmed(PartitionReadState reader, CommittedPartitionProgress progress) {
+    void onConfirmed(PartitionReadState reader, PartitionProgress progress) {
         reader.committed(progress);
-        if (awaited) {
+        if (hasUnconfirmedCommit) {
             telemetry.metrics().kafkaCommitSeconds.observe((clocks.monotonicNanos() - sentNanos) / 1e9);
             clearAwaited();
         }
     }
 
     private void clearAwaited() {
-        awaited = false;
+        hasUnconfirmedCommit = false;
         telemetry.alarms().clear(Alarm.KAFKA_COMMITS_FAIL);
     }
 
@@ -136,7 +135,7 @@ final class OffsetCommitter {
 
     /// Raises the alarm when nothing has been confirmed for too long.
     void checkTimeout(long now) {
-        if (awaited && now - sentNanos >= CONFIRM_LIMIT_NANOS) {
+        if (hasUnconfirmedCommit && now - sentNanos >= CONFIRM_LIMIT_NANOS) {
             telemetry.alarms().raise(Alarm.KAFKA_COMMITS_FAIL,
                     "Kafka has confirmed no offset for a minute or longer: " + failure
                             + "; records are still read, but a restart reads them again");

@@ -40,10 +40,10 @@ final class PartitionReadState {
 
     /// The offsets that the [RejectedRecordWriter] holds, whose limit bounds their number. With [#runs], they give
     /// [#checkCommit] an account beside [#offsets].
-    private final Set<Long> unanswered = new HashSet<>();
+    private final Set<Long> pendingDeadLetters = new HashSet<>();
 
     /// The offset of the last commit that [#checkCommit] passed.
-    private long checked = Long.MIN_VALUE;
+    private long lastCheckedOffset = Long.MIN_VALUE;
 
     /// The lowest offset that the client may bring next.
     private long position;
@@ -71,7 +71,7 @@ final class PartitionReadState {
     private boolean hasFetched;
 
     /// The progress that the group knows; null if it has to be committed.
-    private @Nullable CommittedPartitionProgress committed;
+    private @Nullable PartitionProgress committed;
 
     /// The offset to commit when the partition paused last. If it resumes and pauses again at the same record, the
     /// status shows one long pause.
@@ -86,8 +86,8 @@ final class PartitionReadState {
     /// @param isCommitted whether the group knows that progress; otherwise it is committed at once, or a restart would
     ///     begin elsewhere
     PartitionReadState(KafkaPartition partition, TopicMapping rule, long begin, long end,
-            CommittedPartitionProgress known, boolean isCommitted) {
-        assignment = new KafkaAssignment(end, CommittedPartitionProgress.MAX_AHEAD);
+            PartitionProgress known, boolean isCommitted) {
+        assignment = new KafkaAssignment(end, PartitionProgress.MAX_AHEAD);
         this.partition = partition;
         this.rule = rule;
         offsets = new SettledOffsetTracker(begin, known);
@@ -126,11 +126,11 @@ final class PartitionReadState {
 
     /// Distinguishes topics of the same name. Null until the group or the brokers have given the id.
     @Nullable
-    TopicId topic() {
+    TopicId topicId() {
         return topic;
     }
 
-    void topic(TopicId its) {
+    void topicId(TopicId its) {
         topic = its;
     }
 
@@ -188,17 +188,17 @@ final class PartitionReadState {
     }
 
     /// Notes that the writer of dead letters has got a record.
-    void submitted(long offset) {
+    void markDeadLetterPending(long offset) {
         inFlight(offset);
-        unanswered.add(offset);
+        pendingDeadLetters.add(offset);
     }
 
-    /// Ends what [#submitted] began. The caller sets the record's next state.
-    void answered(long offset) {
-        unanswered.remove(offset);
+    /// Ends what [#markDeadLetterPending] began. The caller sets the record's next state.
+    void clearDeadLetterPending(long offset) {
+        pendingDeadLetters.remove(offset);
     }
 
-    void settled(long offset) {
+    void markSettled(long offset) {
         if (!errors.isEmpty()) {
             errors.remove(offset);
         }
@@ -206,7 +206,7 @@ final class PartitionReadState {
     }
 
     /// Settles consecutive records that are in flight.
-    void settled(long first, long last) {
+    void markSettled(long first, long last) {
         errors.keySet().removeIf(offset -> offset >= first && offset <= last);
         offsets.settle(first, last);
     }
@@ -239,7 +239,7 @@ final class PartitionReadState {
     /// Notes that our own code has failed on a record, or on another record in the same batch.
     ///
     /// @return how often it has failed
-    int failed(long offset) {
+    int countInternalError(long offset) {
         return errors.merge(offset, 1, Integer::sum);
     }
 
@@ -250,7 +250,7 @@ final class PartitionReadState {
 
     /// Notes that the record has to be read again.
     void refetch(long offset) {
-        offsets.set(offset, State.WAITING);
+        offsets.set(offset, State.TO_REFETCH);
     }
 
     /// Whether a record has to wait until an earlier one is settled.
@@ -280,14 +280,14 @@ final class PartitionReadState {
 
     private void pause(String why, long wallNanos) {
         paused = true;
-        heldUp(runs.isRefused() && resumeNanos != NEVER ? pausedWhy : why, wallNanos);
+        setWaitReason(runs.isRefused() && resumeNanos != NEVER ? pausedWhy : why, wallNanos);
     }
 
     /// Makes the status show why the first unsettled record waits.
-    void heldUp(String why, long wallNanos) {
+    void setWaitReason(String why, long wallNanos) {
         pausedWhy = why;
-        if (pausedAt != next()) {
-            pausedAt = next();
+        if (pausedAt != firstUnsettledOffset()) {
+            pausedAt = firstUnsettledOffset();
             pausedSinceNanos = wallNanos;
         }
     }
@@ -297,11 +297,11 @@ final class PartitionReadState {
     }
 
     /// The offset at which to continue after a pause.
-    long toRead() {
+    long resumeOffset() {
         return damaged == null ? offsets.toRead() : damaged.probe();
     }
 
-    /// @param from as returned by [#toRead]
+    /// @param from as returned by [#resumeOffset]
     void resumed(long from, long now) {
         position = from;
         resumedNanos = now;
@@ -316,7 +316,7 @@ final class PartitionReadState {
     // --- commits
 
     /// The first record that is not settled.
-    long next() {
+    long firstUnsettledOffset() {
         return offsets.next();
     }
 
@@ -325,41 +325,43 @@ final class PartitionReadState {
     }
 
     /// The range from the first to the last unsettled record, up to the end that was last seen.
-    Optional<Range> unread() {
-        return next() < end ? Optional.of(new Range(next(), progress().lastOpen(end) + 1)) : Optional.empty();
+    Optional<Range> unsettledRange() {
+        return firstUnsettledOffset() < end
+                ? Optional.of(new Range(firstUnsettledOffset(), progress().lastUnsettledBefore(end) + 1))
+                : Optional.empty();
     }
 
     /// The progress to commit.
-    CommittedPartitionProgress progress() {
-        return offsets.progress().in(topic);
+    PartitionProgress progress() {
+        return offsets.progress().withTopicId(topic);
     }
 
     /// Checks that a commit covers no record that is in flight, waits to be read again, or has not been read.
     ///
     /// The checks use only what this reader has done, and nothing that the brokers say. After a rebalance, a reset of
     /// offsets, a truncation or a recreated topic, the partition has a new reader, so none of these can break them.
-    void checkCommit(CommittedPartitionProgress progress) {
+    void checkCommit(PartitionProgress progress) {
         long next = progress.next();
         BitSet settled = progress.settled();
         LongConsumer checkOpen = offset -> {
             boolean isCovered = offset < next || offset - next < settled.length() && settled.get((int) (offset - next));
             Invariant.check(!isCovered, "a Kafka commit at %d covers offset %d, which is in flight", next, offset);
         };
-        unanswered.forEach(checkOpen::accept);
+        pendingDeadLetters.forEach(checkOpen::accept);
         runs.forEachOffset(checkOpen);
         long toRead = offsets.toRead();
         Invariant.check(next <= toRead, "a Kafka commit at %d covers offset %d, which is still to read", next, toRead);
-        Invariant.check(next >= checked, "a Kafka commit went back from %d to %d", checked, next);
-        checked = next;
+        Invariant.check(next >= lastCheckedOffset, "a Kafka commit went back from %d to %d", lastCheckedOffset, next);
+        lastCheckedOffset = next;
     }
 
     /// The progress that the group knows; null if it has to be committed, because a restart would begin elsewhere.
     @Nullable
-    CommittedPartitionProgress committed() {
+    PartitionProgress committed() {
         return committed;
     }
 
-    void committed(CommittedPartitionProgress progress) {
+    void committed(PartitionProgress progress) {
         committed = progress;
     }
 
@@ -367,12 +369,12 @@ final class PartitionReadState {
     ///
     /// @param end of the partition, if it is known
     PartitionStatus status(OptionalLong end) {
-        boolean heldUp = paused || runs.isRefused() || offsets.isOpen() && pausedAt == next();
+        boolean heldUp = paused || runs.isRefused() || offsets.hasUnsettled() && pausedAt == firstUnsettledOffset();
         return new PartitionStatus(
                 partition,
                 rule.toString(),
                 Optional.ofNullable(stream).map(TopicMapping.Stream::tenant),
-                runs.isRefused() ? next() : offsets.toRead(),
+                runs.isRefused() ? firstUnsettledOffset() : offsets.toRead(),
                 committed == null ? -1 : committed.next(),
                 end,
                 heldUp

@@ -98,14 +98,15 @@ final class RecreatedTopicWatch {
         readAnew.addAll(startOffsets.takeReadAnew());
         readAnewBefore = Set.copyOf(readAnew);
         asked = new HashMap<>();
-        partitions.all().forEach(reader -> reader.unread().ifPresent(range -> asked.put(reader.partition(), range)));
+        partitions.all()
+                .forEach(reader -> reader.unsettledRange().ifPresent(range -> asked.put(reader.partition(), range)));
         answer = client.topicIds(topics);
     }
 
     private void compareIds(Map<String, TopicId> theirs) throws KafkaFailure {
         readAnew.addAll(startOffsets.takeReadAnew());
         compareWithLastRun(theirs);
-        Map<KafkaPartition, CommittedPartitionProgress> restarted = new HashMap<>();
+        Map<KafkaPartition, PartitionProgress> restarted = new HashMap<>();
         for (KafkaPartition partition : assigned()) {
             TopicId id = theirs.get(partition.topic());
             if (id == null) {
@@ -125,12 +126,12 @@ final class RecreatedTopicWatch {
                 its = new Known(id, its.now);
                 if (!readAnew.remove(partition) && !isElsewhere) {
                     restart(partition, known.get(partition));
-                    restarted.put(partition, new CommittedPartitionProgress(0, "").in(id));
+                    restarted.put(partition, new PartitionProgress(0, "").withTopicId(id));
                 }
             }
             ids.put(partition, its);
             if (reader != null) {
-                reader.topic(its.now);
+                reader.topicId(its.now);
             }
         }
         known = asked;
@@ -148,7 +149,7 @@ final class RecreatedTopicWatch {
                 .forEach((topic, readers) -> {
                     TopicId id = theirs.get(topic);
                     if (id != null && knownTopics.update(topic, id)
-                            && readers.stream().noneMatch(reader -> id.equals(reader.topic()))) {
+                            && readers.stream().noneMatch(reader -> id.equals(reader.topicId()))) {
                         lost.addUnknown(topic, "was deleted and created again while this node did not read it");
                         readers.stream().map(PartitionReadState::partition).filter(startOffsets::hasSkipped)
                                 .forEach(partition -> restart(partition, null));
@@ -167,7 +168,7 @@ final class RecreatedTopicWatch {
     /// committed. Null if the brokers contradict that id for the first time, because a broker may lag behind.
     private @Nullable Known lastKnown(KafkaPartition partition, @Nullable PartitionReadState reader, TopicId id) {
         Known its = ids.get(partition);
-        TopicId committedId = reader == null ? null : reader.topic();
+        TopicId committedId = reader == null ? null : reader.topicId();
         if (committedId == null || its != null && (committedId.equals(its.now) || committedId.equals(its.before))) {
             return its == null ? new Known(id, null) : its;
         }

@@ -78,7 +78,7 @@ final class RejectedRecordWriter {
         }
         if (reader.rule().stopsOnError()) {
             reader.refetch(offset);
-            if (reader.next() == offset) {
+            if (reader.firstUnsettledOffset() == offset) {
                 partitions.stop(reader, offset, reason);
             } else {
                 // The operator may move the group past this record, so all earlier records have to be settled first.
@@ -95,7 +95,7 @@ final class RejectedRecordWriter {
         // After a failure of our own, some rows may be stored. Only the unchanged record is recognised as their retry.
         InputDeadLetter deadLetter =
                 reader.hasFailed(offset) ? asSent : KafkaDeadLetterConverter.redacted(asSent, gateway);
-        reader.submitted(offset);
+        reader.markDeadLetterPending(offset);
         waiting.add(new Waiting(reader, offset, deadLetter));
         waitingBytes += deadLetter.payload().bytes();
     }
@@ -160,9 +160,9 @@ final class RejectedRecordWriter {
                         + " of them";
         for (int i = 0; i < done.records.size(); i++) {
             Waiting each = done.records.get(i);
-            each.reader.answered(each.offset);
+            each.reader.clearDeadLetterPending(each.offset);
             if (kept.get(i)) {
-                each.reader.settled(each.offset);
+                each.reader.markSettled(each.offset);
                 telemetry.metrics().kafkaRecords.labelValues(each.reader.partition().topic(), "dead_letter").inc();
             } else {
                 putOff(each, trouble);
@@ -182,7 +182,7 @@ final class RejectedRecordWriter {
 
     private boolean isOver(KafkaPartition partition, long offset) {
         PartitionReadState reader = partitions.find(partition);
-        boolean isOver = reader == null || reader.next() > offset;
+        boolean isOver = reader == null || reader.firstUnsettledOffset() > offset;
         if (isOver) {
             telemetry.alarms().clear(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString());
         }

@@ -47,7 +47,7 @@ final class RunSubmitter {
     private static final Duration MIN_SESSION = Duration.ofSeconds(6);
 
     /// Its client fetches on until it learns that, which takes less than this.
-    private static final Duration NOTICE_LIMIT = Duration.ofSeconds(30);
+    private static final Duration LOSS_DETECTION_LIMIT = Duration.ofSeconds(30);
 
     private final Gateway gateway;
     private final AssignedPartitions partitions;
@@ -59,7 +59,7 @@ final class RunSubmitter {
     private final Wakeup answered = new Wakeup();
     private volatile boolean expectsAnswers = true;
 
-    /// The partitions that hold runs, including those that have been revoked or placed anew.
+    /// The partitions that hold runs, including those that have been revoked or given a new start offset.
     private final Set<PartitionReadState> holders = new LinkedHashSet<>();
 
     /// The internal error that was logged last. All records of a batch have the same one.
@@ -90,7 +90,7 @@ final class RunSubmitter {
             ByteBuffer value = record.value();
             if (value == null || !value.hasRemaining()) {
                 metrics.kafkaRecords.labelValues(reader.partition().topic(), "empty").inc();
-                reader.settled(record.offset());
+                reader.markSettled(record.offset());
             } else {
                 add(reader, record, value);
             }
@@ -171,12 +171,12 @@ final class RunSubmitter {
     void submitDue(boolean withOpen) {
         long now = clocks.monotonicNanos();
         if (now - submittedNanos >= MIN_SESSION.toNanos()) {
-            suspectUntilNanos = now + NOTICE_LIMIT.toNanos();
+            suspectUntilNanos = now + LOSS_DETECTION_LIMIT.toNanos();
         }
         submittedNanos = now;
         for (PartitionReadState reader : holders) {
             if (partitions.find(reader.partition()) != reader) {
-                evict(reader);
+                dropUnsentRuns(reader);
             } else if (withOpen && !reader.runs().isRefused()) {
                 reader.runs().queueOpen();
             }
@@ -192,7 +192,7 @@ final class RunSubmitter {
     private void submit(PartitionReadState reader, FetchedRun run) {
         ExportRequest request = run.request(reader.rule(), gateway);
         if (submittedNanos - suspectUntilNanos < 0) {
-            reader.assignment().suspect(Objects.requireNonNull(request.record()));
+            reader.assignment().markPossiblyStored(Objects.requireNonNull(request.record()));
         }
         gateway.submit(request, run.records()).outcome().thenAccept(outcome -> {
             request.trace().end(outcome);
@@ -203,7 +203,7 @@ final class RunSubmitter {
     }
 
     /// Drops the runs of a partition that are not in flight. Their records are fetched again.
-    void evict(PartitionReadState reader) {
+    void dropUnsentRuns(PartitionReadState reader) {
         for (FetchedRun run : reader.runs().takeUnsent()) {
             run.forEachOffset(reader::refetch);
             release(reader, run);
@@ -254,8 +254,8 @@ final class RunSubmitter {
             Outcome outcome = records.outcome(i, ofRun);
             switch (outcome) {
                 case Accepted _ -> {
-                    end = records.endOfAlike(i);
-                    reader.settled(records.offset(i), records.offset(end - 1));
+                    end = records.endOfSameOutcome(i);
+                    reader.markSettled(records.offset(i), records.offset(end - 1));
                     accepted += end - i;
                 }
                 case Rejected(_, String why) -> rejectedRecords.add(reader, run.record(i), why);
@@ -283,12 +283,12 @@ final class RunSubmitter {
             metrics.kafkaPauses.labelValues(reader.partition().topic()).inc();
         }
         reader.runs().retry(run, clocks.monotonicNanos() + pause.toNanos(), isThrottled);
-        reader.heldUp(why, clocks.wallNanos());
+        reader.setWaitReason(why, clocks.wallNanos());
     }
 
     /// Tries a record again on which our own code has failed. After [#MAX_TRIES] the record counts as rejected.
     private void onError(PartitionReadState reader, KafkaRecord record, Throwable error) {
-        int tries = reader.failed(record.offset());
+        int tries = reader.countInternalError(record.offset());
         if (tries == 1 && error != loggedError) {
             loggedError = error;
             String what = "internal error, record not accepted: " + reader.partition() + " offset " + record.offset();
@@ -309,7 +309,7 @@ final class RunSubmitter {
 
     /// Frees all runs, also those that the gateway answers later.
     void close() {
-        holders.forEach(this::evict);
+        holders.forEach(this::dropUnsentRuns);
         metrics.kafkaHeldBytes.set(0);
         isClosed = true;
         dropAnswers();

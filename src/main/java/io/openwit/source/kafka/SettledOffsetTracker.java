@@ -13,7 +13,7 @@ final class SettledOffsetTracker {
         /// The record is on its way to the WAL, or to the dead letters.
         IN_FLIGHT,
         /// The record has to be fetched again.
-        WAITING,
+        TO_REFETCH,
         /// The record is in the WAL or in the dead letters, or it was empty.
         SETTLED
     }
@@ -24,14 +24,14 @@ final class SettledOffsetTracker {
     /// The offset after the last record that came.
     private long end;
 
-    /// The first offset of [#open], or [#end] if no record is open.
+    /// The first offset of [#unsettled], or [#end] if no record is open.
     private long next;
 
     /// The offset of bit 0 in the sets below; not after [#next].
     private long base;
 
     /// The records that have come and are not settled.
-    private BitSet open = new BitSet();
+    private BitSet unsettled = new BitSet();
 
     private BitSet toReadAgain = new BitSet();
 
@@ -40,7 +40,7 @@ final class SettledOffsetTracker {
 
     /// @param begin first offset to read; not before the offset of `known`
     /// @param known progress of the group when the partition was assigned
-    SettledOffsetTracker(long begin, CommittedPartitionProgress known) {
+    SettledOffsetTracker(long begin, PartitionProgress known) {
         end = begin;
         base = known.next();
         next = base;
@@ -59,18 +59,18 @@ final class SettledOffsetTracker {
     }
 
     /// Whether a record that came is not settled yet.
-    boolean isOpen() {
-        return !open.isEmpty();
+    boolean hasUnsettled() {
+        return !unsettled.isEmpty();
     }
 
-    /// Whether a record is so far behind the first unsettled one that a commit could not tell that it is settled.
+    /// Whether a record is so far after the first unsettled one that a commit could not tell that it is settled.
     boolean isTooFar(long offset) {
-        return isOpen() && offset - next >= CommittedPartitionProgress.MAX_AHEAD;
+        return hasUnsettled() && offset - next >= PartitionProgress.MAX_AHEAD;
     }
 
     /// The progress to commit.
-    CommittedPartitionProgress progress() {
-        return CommittedPartitionProgress.of(next, fromNext(settled));
+    PartitionProgress progress() {
+        return PartitionProgress.of(next, fromNext(settled));
     }
 
     /// Notes that a record has come, for the first time or again.
@@ -84,22 +84,22 @@ final class SettledOffsetTracker {
         if (offset >= end) {
             return State.NEW;
         }
-        if (!has(open, offset)) {
+        if (!has(unsettled, offset)) {
             return State.SETTLED;
         }
-        return has(toReadAgain, offset) ? State.WAITING : State.IN_FLIGHT;
+        return has(toReadAgain, offset) ? State.TO_REFETCH : State.IN_FLIGHT;
     }
 
     /// Sets the state of a record. A new record is added after all others; the caller has checked [#isTooFar].
     void set(long offset, State state) {
-        if (offset == end && state == State.IN_FLIGHT && isOpen() && !has(settled, offset)) {
-            open.set(index(end++)); // the usual case, which moves nothing else
+        if (offset == end && state == State.IN_FLIGHT && hasUnsettled() && !has(settled, offset)) {
+            unsettled.set(index(end++)); // the usual case, which moves nothing else
             return;
         }
-        if (offset < end && !has(open, offset) && !has(settled, offset)) {
+        if (offset < end && !has(unsettled, offset) && !has(settled, offset)) {
             throw new IllegalArgumentException("offset " + offset + " is settled, or never came");
         }
-        if (!isOpen()) {
+        if (!hasUnsettled()) {
             moveNext(offset);
         }
         mark(Math.toIntExact(offset - base), state);
@@ -109,10 +109,10 @@ final class SettledOffsetTracker {
 
     /// Settles the records from `first` to `last`, which are all in flight.
     void settle(long first, long last) {
-        if (first < next || open.nextClearBit(index(first)) <= index(last)) {
+        if (first < next || unsettled.nextClearBit(index(first)) <= index(last)) {
             throw new IllegalArgumentException("an offset from " + first + " to " + last + " is not in flight");
         }
-        open.clear(index(first), index(last) + 1);
+        unsettled.clear(index(first), index(last) + 1);
         settled.set(index(first), index(last) + 1);
         advance();
     }
@@ -131,8 +131,8 @@ final class SettledOffsetTracker {
     }
 
     private void mark(int index, State state) {
-        open.set(index, state != State.SETTLED);
-        toReadAgain.set(index, state == State.WAITING);
+        unsettled.set(index, state != State.SETTLED);
+        toReadAgain.set(index, state == State.TO_REFETCH);
         settled.set(index, state == State.SETTLED);
     }
 
@@ -146,16 +146,16 @@ final class SettledOffsetTracker {
 
     /// Moves [#next] to the first record that is not settled.
     private void advance() {
-        while (!isOpen() && has(settled, end)) {
+        while (!hasUnsettled() && has(settled, end)) {
             end++;
         }
-        moveNext(isOpen() ? base + open.nextSetBit(index(next)) : end);
+        moveNext(hasUnsettled() ? base + unsettled.nextSetBit(index(next)) : end);
     }
 
     private void moveNext(long offset) {
         next = offset;
         if (next - base >= SHIFT_OFFSETS) {
-            open = fromNext(open);
+            unsettled = fromNext(unsettled);
             toReadAgain = fromNext(toReadAgain);
             settled = fromNext(settled);
             base = next;

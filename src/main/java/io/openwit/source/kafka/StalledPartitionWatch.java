@@ -203,10 +203,11 @@ final class StalledPartitionWatch {
         }
         boolean hasNewEnd = hasFetchedEnd || (surveyNanos == now && metadata.ends().containsKey(partition));
         // In a backlog of many partitions, each waits for its turn to be fetched.
-        boolean awaitsTurn = isSaturated && hasNewEnd && !reader.paused() && reader.next() == reader.position();
-        if (reader.next() != evidence.next || awaitsTurn
-                || (hasNewEnd && reader.next() >= end(partition).orElseThrow())) {
-            evidence.next = reader.next();
+        boolean awaitsTurn =
+                isSaturated && hasNewEnd && !reader.paused() && reader.firstUnsettledOffset() == reader.position();
+        if (reader.firstUnsettledOffset() != evidence.next || awaitsTurn
+                || (hasNewEnd && reader.firstUnsettledOffset() >= end(partition).orElseThrow())) {
+            evidence.next = reader.firstUnsettledOffset();
             evidence.readNanos = now;
         }
         if (hasNewEnd) {

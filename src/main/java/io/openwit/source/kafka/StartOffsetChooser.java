@@ -27,10 +27,10 @@ final class StartOffsetChooser {
     private static final Logger LOG = Logger.getLogger(StartOffsetChooser.class.getName());
 
     /// Progress of a partition whose committed offset has to be looked up.
-    private static final CommittedPartitionProgress NOT_KNOWN = new CommittedPartitionProgress(-1, "");
+    private static final PartitionProgress NOT_KNOWN = new PartitionProgress(-1, "");
 
     /// Progress of a partition that is read from its first record, whatever the group has committed.
-    private static final CommittedPartitionProgress BEGINNING = new CommittedPartitionProgress(-2, "");
+    private static final PartitionProgress BEGINNING = new PartitionProgress(-2, "");
 
     /// The text of a commit that says where a partition ended when the group began with `auto_offset_reset: latest`.
     private static final String AT_LATEST = "openwit:latest";
@@ -52,7 +52,7 @@ final class StartOffsetChooser {
     private final Telemetry telemetry;
 
     /// Assigned partitions that the node does not read yet, with the progress known of each.
-    private final Map<KafkaPartition, CommittedPartitionProgress> unplaced = new TreeMap<>();
+    private final Map<KafkaPartition, PartitionProgress> unplaced = new TreeMap<>();
 
     /// Records that were not settled when the node stopped reading a partition. They are lost if its topic is
     /// recreated.
@@ -97,7 +97,7 @@ final class StartOffsetChooser {
     }
 
     /// Adds a partition whose next record the broker does not have.
-    void add(KafkaPartition partition, CommittedPartitionProgress known) {
+    void add(KafkaPartition partition, PartitionProgress known) {
         unplaced.put(partition, known);
     }
 
@@ -105,7 +105,7 @@ final class StartOffsetChooser {
     void onRemoved(PartitionReadState reader) {
         skipped.remove(reader.partition());
         if (reader.committed() != null) {
-            reader.unread().ifPresent(range -> unread.put(reader.partition(), range));
+            reader.unsettledRange().ifPresent(range -> unread.put(reader.partition(), range));
         }
     }
 
@@ -116,12 +116,12 @@ final class StartOffsetChooser {
         LOG.log(Level.WARNING, "the brokers have lost the end of a partition: {0} read again from={1}", new Object[] {
             partition, Long.toString(offset)
         });
-        long unsettled = Math.max(offset, reader.next());
+        long unsettled = Math.max(offset, reader.firstUnsettledOffset());
         if (unsettled < reader.position()) {
             String why = "the brokers have lost the partition's end; some of these records may be stored nevertheless";
             lost.add(partition, unsettled, reader.position() - 1, why);
         }
-        unplaced.put(partition, new CommittedPartitionProgress(offset, "").in(reader.topic()));
+        unplaced.put(partition, new PartitionProgress(offset, "").withTopicId(reader.topicId()));
     }
 
     /// Reads a partition of a recreated topic from its beginning, whatever the group has committed.
@@ -164,7 +164,7 @@ final class StartOffsetChooser {
         return unplaced.entrySet().stream().map(entry -> status(entry.getKey(), entry.getValue())).toList();
     }
 
-    private PartitionStatus status(KafkaPartition partition, CommittedPartitionProgress known) {
+    private PartitionStatus status(KafkaPartition partition, PartitionProgress known) {
         Optional<TopicMapping> rule = ruleOf(partition);
         return new PartitionStatus(
                 partition,
@@ -191,14 +191,14 @@ final class StartOffsetChooser {
         }
         long began = clocks.monotonicNanos();
         try {
-            Map<KafkaPartition, CommittedPartitionProgress> committed =
+            Map<KafkaPartition, PartitionProgress> committed =
                     findCommitted(due.stream().filter(partition -> known(partition).equals(NOT_KNOWN)).toList());
             Map<KafkaPartition, Range> ranges = client.ranges(due);
-            // An open transaction hides the records behind it, so only the high watermark tells whether a partition has
+            // An open transaction hides the records after it, so only the high watermark tells whether a partition has
             // shrunk.
             Map<KafkaPartition, Long> ends = client.highWatermarks(due.stream()
                     .filter(each -> {
-                        CommittedPartitionProgress known = committed.getOrDefault(each, known(each));
+                        PartitionProgress known = committed.getOrDefault(each, known(each));
                         return known.end() > requireNonNull(ranges.get(each)).end();
                     })
                     .toList());
@@ -222,9 +222,9 @@ final class StartOffsetChooser {
     }
 
     /// Asks for the group's offsets. A partition without one is read from its beginning.
-    private Map<KafkaPartition, CommittedPartitionProgress> findCommitted(List<KafkaPartition> asked)
+    private Map<KafkaPartition, PartitionProgress> findCommitted(List<KafkaPartition> asked)
             throws KafkaFailure {
-        Map<KafkaPartition, CommittedPartitionProgress> committed = new HashMap<>(client.committed(asked));
+        Map<KafkaPartition, PartitionProgress> committed = new HashMap<>(client.committed(asked));
         Set<String> checked = new HashSet<>();
         for (KafkaPartition partition : asked) {
             if (!fromEarliest && !committed.containsKey(partition) && checked.add(partition.topic())) {
@@ -239,24 +239,24 @@ final class StartOffsetChooser {
     /// partition without an offset was added later, and has no history to skip.
     ///
     /// @return the group's offsets in the topic
-    private Map<KafkaPartition, CommittedPartitionProgress> commitEndOffsets(String topic) throws KafkaFailure {
+    private Map<KafkaPartition, PartitionProgress> commitEndOffsets(String topic) throws KafkaFailure {
         List<KafkaPartition> all = IntStream.range(0, client.partitionCount(topic))
                 .mapToObj(number -> new KafkaPartition(topic, number)).toList();
-        Map<KafkaPartition, CommittedPartitionProgress> known = client.committed(all);
+        Map<KafkaPartition, PartitionProgress> known = client.committed(all);
         if (!known.isEmpty()) {
             return known;
         }
-        // Asks again after the ends, so that no end is behind a record that another member has begun to read.
+        // Asks again after the ends, so that no end is after a record that another member has begun to read.
         Map<KafkaPartition, Range> ranges = client.ranges(all);
-        Map<KafkaPartition, CommittedPartitionProgress> offsets = new HashMap<>(client.committed(all));
+        Map<KafkaPartition, PartitionProgress> offsets = new HashMap<>(client.committed(all));
         if (offsets.isEmpty()) {
-            ranges.forEach((each, range) -> offsets.put(each, new CommittedPartitionProgress(range.end(), AT_LATEST)));
+            ranges.forEach((each, range) -> offsets.put(each, new PartitionProgress(range.end(), AT_LATEST)));
             client.commit(offsets, true);
         }
         return offsets;
     }
 
-    private CommittedPartitionProgress known(KafkaPartition partition) {
+    private PartitionProgress known(KafkaPartition partition) {
         return unplaced.getOrDefault(partition, NOT_KNOWN);
     }
 
@@ -283,13 +283,13 @@ final class StartOffsetChooser {
     /// reported.
     ///
     /// @param range records that this client may read
-    /// @param end the high watermark, which may be behind that range
+    /// @param end the high watermark, which may be after that range
     private PartitionReadState begin(KafkaPartition partition, Range range, long end,
-            @Nullable CommittedPartitionProgress committed)
+            @Nullable PartitionProgress committed)
             throws KafkaFailure {
-        CommittedPartitionProgress known = committed == null ? known(partition) : committed;
+        PartitionProgress known = committed == null ? known(partition) : committed;
         boolean fromFirst = fromEarliest || known.next() < 0;
-        boolean isKnown = known.next() >= 0 && !known.behind().equals(AT_LATEST);
+        boolean isKnown = known.next() >= 0 && !known.metadata().equals(AT_LATEST);
         long wanted = known.next();
         // The broker lacks records that are settled already, so their offsets belong to other records, or soon will.
         boolean hasShrunk = known.end() > end;
@@ -311,11 +311,11 @@ final class StartOffsetChooser {
             lost.add(partition, end, known.end() - 1, "the topic was created again, or the broker has lost its end");
         } else if (isKnown && wanted < range.first()) {
             String why = "the broker deleted them before they were read; its retention is too short";
-            lost.add(partition, wanted, known.lastOpen(begin), why);
+            lost.add(partition, wanted, known.lastUnsettledBefore(begin), why);
         }
         LOG.log(Level.INFO, "partition assigned: {0} from={1}", new Object[] {partition, begin});
         boolean holds = isKnown && !hasShrunk;
-        CommittedPartitionProgress progress = holds ? known : new CommittedPartitionProgress(begin, "");
+        PartitionProgress progress = holds ? known : new PartitionProgress(begin, "");
         return new PartitionReadState(
                 partition, ruleOf(partition).orElseThrow(), begin, end, progress, holds && committed != null);
     }

@@ -188,7 +188,7 @@ class ArchiveGapTest {
         archive.close();
         ArchiveConfig config = SmallArchives.lagging(dir, 1, MAX_LAG, OnLag.GAP);
         archive = new ArchiveWriter(config, follower, disk, clocks, random, telemetry);
-        archive.uploadsTo(SmallArchives.BUCKET_THAT_IS_DOWN);
+        archive.setBucket(SmallArchives.BUCKET_THAT_IS_DOWN);
         append(1);
         run();
         disk.fillUp(name -> name.contains(".json"));

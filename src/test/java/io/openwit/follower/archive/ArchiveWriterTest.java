@@ -389,7 +389,7 @@ class ArchiveWriterTest {
     void batchesOverTheSizeLimitAreSkippedUntilTheBucketHasTheOldestFiles() throws Exception {
         archive.close();
         archive = archive(SmallArchives.lagging(dir, 1, 64 << 10, ArchiveConfig.OnLag.GAP), new FileSystemDisk());
-        archive.uploadsTo(SmallArchives.BUCKET_THAT_IS_DOWN);
+        archive.setBucket(SmallArchives.BUCKET_THAT_IS_DOWN);
         wal.append(TestBatches.logs(ACME, "first"));
         drain();
         assertThat(telemetry.alarms().standing().get("archive-full")).contains("archive.retention.max_bytes is 1");
@@ -401,7 +401,7 @@ class ArchiveWriterTest {
         List<ArchiveGap> gaps = new ArchiveReader(new FileSystemDisk(), dir).gaps();
         assertThat(gaps).isNotEmpty();
 
-        archive.uploadsTo(ArchiveWriter.Bucket.NONE);
+        archive.setBucket(ArchiveWriter.Bucket.NONE);
         clocks.advanceMillis(2_000);
         wal.append(TestBatches.logs(ACME, "uploaded"));
         drain();
@@ -415,7 +415,7 @@ class ArchiveWriterTest {
     void aDayThatIsOverNeverHoldsUpTheNextHoweverFullItIs() throws Exception {
         archive.close();
         archive = archive(SmallArchives.keeping(dir, 7, 1), new FileSystemDisk());
-        archive.uploadsTo(SmallArchives.BUCKET_THAT_IS_DOWN);
+        archive.setBucket(SmallArchives.BUCKET_THAT_IS_DOWN);
         wal.append(TestBatches.logs(ACME, "first"));
         drain();
         assertThat(telemetry.alarms().standing()).containsKey("archive-full");

@@ -11,7 +11,7 @@ public final class SmallArchives {
     /// Has no batch of any day, so the archive can evict nothing.
     static final ArchiveWriter.Bucket BUCKET_THAT_IS_DOWN = new ArchiveWriter.Bucket() {
         @Override
-        public long oldestWaitingNanos(LocalDate day) {
+        public long notUploadedFromNanos(LocalDate day) {
             return Long.MIN_VALUE;
         }
     };

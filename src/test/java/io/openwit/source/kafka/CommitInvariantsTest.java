@@ -35,7 +35,7 @@ class CommitInvariantsTest {
     private final SourceFixture fixture = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
     private final PartitionReadState reader =
-            new PartitionReadState(PARTITION, RULE, 0, 0, new CommittedPartitionProgress(0, ""), true);
+            new PartitionReadState(PARTITION, RULE, 0, 0, new PartitionProgress(0, ""), true);
 
     @AfterEach
     void close() {
@@ -60,19 +60,19 @@ class CommitInvariantsTest {
     @Test
     void aRecordThatWaitsOrWasNeverReadIsNotCommitted() {
         assertStopped("offset 0, which is still to read",
-                () -> reader.checkCommit(new CommittedPartitionProgress(1, "")));
+                () -> reader.checkCommit(new PartitionProgress(1, "")));
         reader.refetch(0);
-        reader.settled(1);
+        reader.markSettled(1);
         assertStopped("offset 0, which is still to read",
-                () -> reader.checkCommit(new CommittedPartitionProgress(2, "")));
+                () -> reader.checkCommit(new PartitionProgress(2, "")));
     }
 
     @Test
     void theCommitsOfOneReaderDoNotGoBack() {
-        reader.settled(0);
+        reader.markSettled(0);
         reader.checkCommit(reader.progress());
 
-        assertStopped("went back from 1 to 0", () -> reader.checkCommit(new CommittedPartitionProgress(0, "")));
+        assertStopped("went back from 1 to 0", () -> reader.checkCommit(new PartitionProgress(0, "")));
     }
 
     @Test
@@ -106,11 +106,12 @@ class CommitInvariantsTest {
             source.onPartitionAssigned(PARTITION);
             source.step();
             PartitionReadState old = readerOf(source);
-            old.submitted(old.next());
+            old.markDeadLetterPending(old.firstUnsettledOffset());
 
             source.onPartitionsRevoked(List.of(PARTITION), false);
 
-            assertThat(client.committed.get(PARTITION).next()).isEqualTo(old.next()).isBetween(begin, begin + 10);
+            assertThat(client.committed.get(PARTITION).next()).isEqualTo(old.firstUnsettledOffset()).isBetween(begin,
+                    begin + 10);
         }
         source.close();
     }
@@ -120,8 +121,8 @@ class CommitInvariantsTest {
     }
 
     private static void settleTooEarly(PartitionReadState reader, long offset) {
-        reader.submitted(offset);
-        reader.settled(offset);
+        reader.markDeadLetterPending(offset);
+        reader.markSettled(offset);
     }
 
     private KafkaSource source() throws IOException {

@@ -35,7 +35,7 @@ public final class CommitRun extends PlayedClient {
     private boolean assigned;
     private boolean paused;
     private int position;
-    private CommittedPartitionProgress reached = new CommittedPartitionProgress(0, "");
+    private PartitionProgress reached = new PartitionProgress(0, "");
     private String violation = "";
 
     private record Played(KafkaPartition partition, long offset, ByteBuffer value) implements KafkaRecord {
@@ -129,7 +129,7 @@ public final class CommitRun extends PlayedClient {
     }
 
     @Override
-    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) {
+    public void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait) {
         reached = progress.getOrDefault(PARTITION, reached);
         int next = (int) reached.next();
         BitSet settled = new BitSet();

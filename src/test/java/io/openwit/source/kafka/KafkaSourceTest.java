@@ -1060,10 +1060,10 @@ abstract class KafkaSourceTest {
         AtomicBoolean fails = new AtomicBoolean(true);
         around = inner -> new TroubledClient(inner) {
             @Override
-            public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait)
+            public void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait)
                     throws KafkaFailure {
                 super.commit(
-                        fails.get() ? Map.of(new KafkaPartition("nowhere", 0), new CommittedPartitionProgress(1, ""))
+                        fails.get() ? Map.of(new KafkaPartition("nowhere", 0), new PartitionProgress(1, ""))
                                 : progress,
                         wait);
             }
@@ -1137,7 +1137,7 @@ abstract class KafkaSourceTest {
         CountDownLatch isBack = new CountDownLatch(1);
         around = inner -> new TroubledClient(inner) {
             @Override
-            public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait)
+            public void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait)
                     throws KafkaFailure {
                 if (isBack.getCount() == 0) {
                     super.commit(progress, wait);
@@ -2164,12 +2164,12 @@ abstract class KafkaSourceTest {
         AtomicInteger tooLong = new AtomicInteger();
         around = inner -> new TroubledClient(inner) {
             @Override
-            public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait)
+            public void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait)
                     throws KafkaFailure {
-                Map<KafkaPartition, CommittedPartitionProgress> told = new HashMap<>(progress);
+                Map<KafkaPartition, PartitionProgress> told = new HashMap<>(progress);
                 told.replaceAll(
-                        (_, sent) -> sent.behind().isEmpty() ? sent
-                                : new CommittedPartitionProgress(sent.next(), "x".repeat(5_000)));
+                        (_, sent) -> sent.metadata().isEmpty() ? sent
+                                : new PartitionProgress(sent.next(), "x".repeat(5_000)));
                 tooLong.addAndGet(told.equals(progress) ? 0 : 1);
                 super.commit(told, wait);
             }

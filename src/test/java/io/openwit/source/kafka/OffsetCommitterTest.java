@@ -29,12 +29,12 @@ class OffsetCommitterTest {
     private static PartitionReadState heldUp(int number, int settled) {
         PartitionReadState reader =
                 new PartitionReadState(new KafkaPartition("otlp_logs", number), RULE, 0, 0,
-                        new CommittedPartitionProgress(0, ""), true);
+                        new PartitionProgress(0, ""), true);
         reader.fetched(0);
         reader.refetch(0);
         for (int offset = 1; offset <= settled; offset++) {
             reader.fetched(offset);
-            reader.settled(offset);
+            reader.markSettled(offset);
         }
         return reader;
     }
@@ -55,8 +55,8 @@ class OffsetCommitterTest {
         PartitionReadState reader = heldUp(0, 5);
         commits.commit(List.of(reader), true);
 
-        assertThat(client.committed).containsEntry(reader.partition(), new CommittedPartitionProgress(0, ""));
-        assertThat(reader.committed()).isEqualTo(new CommittedPartitionProgress(0, ""));
+        assertThat(client.committed).containsEntry(reader.partition(), new PartitionProgress(0, ""));
+        assertThat(reader.committed()).isEqualTo(new PartitionProgress(0, ""));
     }
 
     /// A broker writes a commit as one batch, whose size is limited.
@@ -65,13 +65,13 @@ class OffsetCommitterTest {
     void manyPartitionsWithLongTextsAreSeveralCommits() throws KafkaFailure {
         List<PartitionReadState> readers = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
-            readers.add(heldUp(i, CommittedPartitionProgress.MAX_AHEAD - 1));
+            readers.add(heldUp(i, PartitionProgress.MAX_AHEAD - 1));
         }
         commits.commit(readers, true);
 
         assertThat(client.committed).hasSize(300);
         assertThat(client.told).hasSizeBetween(2, 4).allSatisfy(
-                commit -> assertThat(commit.values().stream().mapToInt(each -> each.behind().length()).sum())
+                commit -> assertThat(commit.values().stream().mapToInt(each -> each.metadata().length()).sum())
                         .isLessThan(600_000));
         commits.commit(readers, true);
         assertThat(client.told).as("what is known is not told again").hasSizeLessThan(5);

@@ -9,7 +9,7 @@ class PartitionReadStateTest {
     private final PartitionReadState reader = new PartitionReadState(
             new KafkaPartition("otlp_logs", 0),
             new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, true), 0, 0,
-            new CommittedPartitionProgress(0, ""),
+            new PartitionProgress(0, ""),
             true);
 
     private String whyItPauses() {
@@ -31,11 +31,11 @@ class PartitionReadStateTest {
         reader.fetched(0);
         reader.refetch(0);
         reader.pauseUntil(1_000, "the node is busy", 0);
-        reader.resumed(reader.toRead(), 1_000);
+        reader.resumed(reader.resumeOffset(), 1_000);
 
         assertThat(whyItPauses()).isEqualTo("the node is busy");
         reader.fetched(0);
-        reader.settled(0);
+        reader.markSettled(0);
         assertThat(reader.status(OptionalLong.empty()).pause()).isEmpty();
     }
 

@@ -13,10 +13,10 @@ import java.util.concurrent.CompletableFuture;
 /// A fake client without a broker, which records all calls.
 class PlayedClient implements KafkaClient {
     /// The commits, in order.
-    final List<Map<KafkaPartition, CommittedPartitionProgress>> told = new ArrayList<>();
+    final List<Map<KafkaPartition, PartitionProgress>> told = new ArrayList<>();
 
     /// The committed state of the group.
-    final Map<KafkaPartition, CommittedPartitionProgress> committed = new HashMap<>();
+    final Map<KafkaPartition, PartitionProgress> committed = new HashMap<>();
 
     /// The range of records in every partition.
     Range range = new Range(0, Long.MAX_VALUE);
@@ -78,8 +78,8 @@ class PlayedClient implements KafkaClient {
     public void resume(KafkaPartition partition, long offset) {}
 
     @Override
-    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
-        if (progress.values().stream().anyMatch(each -> each.behind().length() > maxChars)) {
+    public void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait) throws KafkaFailure {
+        if (progress.values().stream().anyMatch(each -> each.metadata().length() > maxChars)) {
             throw new KafkaFailure("too long", null, KafkaFailure.Kind.TOO_LONG);
         }
         told.add(progress);
@@ -87,8 +87,8 @@ class PlayedClient implements KafkaClient {
     }
 
     @Override
-    public Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions) {
-        Map<KafkaPartition, CommittedPartitionProgress> asked = new HashMap<>(committed);
+    public Map<KafkaPartition, PartitionProgress> committed(Collection<KafkaPartition> partitions) {
+        Map<KafkaPartition, PartitionProgress> asked = new HashMap<>(committed);
         asked.keySet().retainAll(partitions);
         return asked;
     }

@@ -92,8 +92,8 @@ public final class PlayedTopic extends PlayedClient {
     }
 
     @Override
-    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) {
-        CommittedPartitionProgress reached = progress.get(partition);
+    public void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait) {
+        PartitionProgress reached = progress.get(partition);
         committed = committed || reached != null && reached.next() == 1;
     }
 }

@@ -54,7 +54,7 @@ class RecreatedTopicWatchTest {
     }
 
     private void begin() {
-        client.committed.put(PARTITION, new CommittedPartitionProgress(100, ""));
+        client.committed.put(PARTITION, new PartitionProgress(100, ""));
         client.range = new Range(10, 200);
         startOffsets.add(PARTITION);
     }
@@ -78,7 +78,7 @@ class RecreatedTopicWatchTest {
     private long toRead() {
         initPositions();
         PartitionReadState reader = partitions.find(PARTITION);
-        return reader == null ? -1 : reader.toRead();
+        return reader == null ? -1 : reader.resumeOffset();
     }
 
     @Test
@@ -93,7 +93,7 @@ class RecreatedTopicWatchTest {
 
         assertThat(client.told.getLast()).as("for whoever gets it next")
                 .isEqualTo(
-                        Map.of(PARTITION, new CommittedPartitionProgress(0, "").in(new TopicId("cluster", "other"))));
+                        Map.of(PARTITION, new PartitionProgress(0, "").withTopicId(new TopicId("cluster", "other"))));
         assertThat(toRead()).isEqualTo(10);
         assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
                 .contains("offsets 100 to 119 are lost");
@@ -170,7 +170,7 @@ class RecreatedTopicWatchTest {
     @Test
     void aBrokerThatIsBehindDoesNotOutweighTheGroup() throws Exception {
         begin();
-        client.committed.put(PARTITION, new CommittedPartitionProgress(100, "").in(new TopicId("cluster", "other")));
+        client.committed.put(PARTITION, new PartitionProgress(100, "").withTopicId(new TopicId("cluster", "other")));
         initPositions();
         say("one");
         say("other");
@@ -183,7 +183,7 @@ class RecreatedTopicWatchTest {
     @Test
     void theGroupTellsOfWhichTopicItsOffsetIs() throws Exception {
         begin();
-        client.committed.put(PARTITION, new CommittedPartitionProgress(100, "").in(new TopicId("cluster", "one")));
+        client.committed.put(PARTITION, new PartitionProgress(100, "").withTopicId(new TopicId("cluster", "one")));
         initPositions();
         assertThat(toRead()).isEqualTo(100);
         say("other");
@@ -205,7 +205,7 @@ class RecreatedTopicWatchTest {
     }
 
     /// Reads the topic `one`, and restarts the node. The brokers then have this commit; null for none.
-    private void restartWith(@Nullable CommittedPartitionProgress committed) throws KafkaFailure {
+    private void restartWith(@Nullable PartitionProgress committed) throws KafkaFailure {
         begin();
         initPositions();
         say("one");
@@ -233,7 +233,7 @@ class RecreatedTopicWatchTest {
 
     @Test
     void aRecreationThatAnotherMemberHasSeenRaisesNoAlarm() throws Exception {
-        restartWith(new CommittedPartitionProgress(50, "").in(new TopicId("cluster", "other")));
+        restartWith(new PartitionProgress(50, "").withTopicId(new TopicId("cluster", "other")));
         say("other");
 
         assertThat(toRead()).isEqualTo(50);

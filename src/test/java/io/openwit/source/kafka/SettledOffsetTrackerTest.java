@@ -13,18 +13,18 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class SettledOffsetTrackerTest {
-    private static final List<State> STATES = List.of(State.IN_FLIGHT, State.WAITING, State.SETTLED);
+    private static final List<State> STATES = List.of(State.IN_FLIGHT, State.TO_REFETCH, State.SETTLED);
 
-    private final SettledOffsetTracker offsets = new SettledOffsetTracker(0, new CommittedPartitionProgress(0, ""));
+    private final SettledOffsetTracker offsets = new SettledOffsetTracker(0, new PartitionProgress(0, ""));
 
     @Test
     void recordsThatWaitAndAreSettledOutOfOrderTakeLittleMemory() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        int records = CommittedPartitionProgress.MAX_AHEAD;
+        int records = PartitionProgress.MAX_AHEAD;
         long before = threads.getCurrentThreadAllocatedBytes();
 
         for (int offset = 0; offset < records; offset++) {
-            offsets.set(offset, State.WAITING);
+            offsets.set(offset, State.TO_REFETCH);
         }
         offsets.set(records - 1, State.SETTLED);
         for (int offset = 0; offset < records - 1; offset++) {
@@ -44,9 +44,9 @@ class SettledOffsetTrackerTest {
         assertThat(offsets.isTooFar(far)).isTrue();
 
         offsets.set(0, State.SETTLED);
-        offsets.set(2 * far, State.WAITING);
+        offsets.set(2 * far, State.TO_REFETCH);
 
-        assertThat(offsets.progress()).isEqualTo(new CommittedPartitionProgress(2 * far, ""));
+        assertThat(offsets.progress()).isEqualTo(new PartitionProgress(2 * far, ""));
         assertThat(offsets.toRead()).isEqualTo(2 * far);
     }
 
@@ -84,11 +84,11 @@ class SettledOffsetTrackerTest {
             settled.set((int) (offset - next), state == State.SETTLED);
         });
         long toRead = model.keySet().stream().filter(each -> isReadAgain(model.get(each))).findFirst().orElse(end);
-        assertThat(offsets.progress()).isEqualTo(CommittedPartitionProgress.of(next, settled));
+        assertThat(offsets.progress()).isEqualTo(PartitionProgress.of(next, settled));
         assertThat(offsets.toRead()).isEqualTo(toRead);
     }
 
     private static boolean isReadAgain(State state) {
-        return state == State.WAITING;
+        return state == State.TO_REFETCH;
     }
 }

@@ -53,7 +53,7 @@ class StalledPartitionWatchTest {
     private final AssignedPartitions partitions = new AssignedPartitions(client, source.clocks, source.telemetry);
     private final StalledPartitionWatch watch = new StalledPartitionWatch(client, partitions, source.telemetry);
     private final PartitionReadState reader =
-            new PartitionReadState(OWN, RULE, 100, 100, new CommittedPartitionProgress(100, ""), true);
+            new PartitionReadState(OWN, RULE, 100, 100, new PartitionProgress(100, ""), true);
     private long now = source.clocks.monotonicNanos();
     private boolean hangs;
     private List<String> topics = List.of("lines");
@@ -229,7 +229,7 @@ class StalledPartitionWatchTest {
     void aRecreatedTopicDoesNotShowTheLagOfTheOldOne() {
         hangs = true;
         partitions.remove(OWN);
-        partitions.begin(new PartitionReadState(OWN, RULE, 0, 0, new CommittedPartitionProgress(0, ""), true));
+        partitions.begin(new PartitionReadState(OWN, RULE, 0, 0, new PartitionProgress(0, ""), true));
         pass(1);
 
         assertThat(lags()).isEmpty();

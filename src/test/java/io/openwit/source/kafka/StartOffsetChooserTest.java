@@ -34,7 +34,7 @@ class StartOffsetChooserTest {
     private PartitionReadState begin(Range range) {
         BitSet settled = new BitSet();
         settled.set(1, 101);
-        client.committed.put(PARTITION, CommittedPartitionProgress.of(100, settled));
+        client.committed.put(PARTITION, PartitionProgress.of(100, settled));
         client.range = range;
         startOffsets.add(PARTITION);
         List<PartitionReadState> begun = new ArrayList<>();
@@ -61,7 +61,7 @@ class StartOffsetChooserTest {
     void aPartitionThatEndsBeforeWhatWasSettledIsReadFromItsBeginning() {
         PartitionReadState reader = begin(new Range(0, 150));
 
-        assertThat(reader.toRead()).isZero();
+        assertThat(reader.resumeOffset()).isZero();
         assertThat(stateWhenItComes(reader, 101)).isEqualTo(State.NEW);
         assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
                 .contains("offsets 150 to 200 are lost");

@@ -110,12 +110,12 @@ class TroubledClient implements KafkaClient {
     }
 
     @Override
-    public void commit(Map<KafkaPartition, CommittedPartitionProgress> progress, boolean wait) throws KafkaFailure {
+    public void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait) throws KafkaFailure {
         inner.commit(progress, wait);
     }
 
     @Override
-    public Map<KafkaPartition, CommittedPartitionProgress> committed(Collection<KafkaPartition> partitions)
+    public Map<KafkaPartition, PartitionProgress> committed(Collection<KafkaPartition> partitions)
             throws KafkaFailure {
         return inner.committed(partitions);
     }

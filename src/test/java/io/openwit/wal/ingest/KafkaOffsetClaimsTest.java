@@ -27,7 +27,7 @@ class KafkaOffsetClaimsTest {
 
     @Test
     void aClaimWithManyGapsHoldsAndNoOlderOneIsForgotten() {
-        BatchHeader withGaps = batch(2, LongStream.range(1, 50).map(each -> 2 * each).toArray());
+        BatchHeader withGaps = batch(2, LongStream.range(1, 300).map(each -> 2 * each).toArray());
         claims.claim(batch(1, 0));
 
         claims.claim(withGaps);
@@ -35,6 +35,15 @@ class KafkaOffsetClaimsTest {
 
         assertThat(claims.isClaimedByAnother(withGaps)).isFalse();
         assertThat(claims.isClaimedByAnother(batch(2, 0))).isTrue();
+    }
+
+    @Test
+    void claimsOfManyBatchesInFlightDoNotDisplaceEachOther() {
+        claims.claim(batch(1, LongStream.range(0, 100).toArray()));
+
+        LongStream.range(0, 50).forEach(each -> claims.claim(batch(2, 2 * each)));
+
+        assertThat(claims.isClaimedByAnother(batch(2, 0))).isFalse();
     }
 
     private static BatchHeader batch(int gateway, long... offsets) {

@@ -202,7 +202,7 @@ public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
 
     /// Thread-safe.
     @Override
-    public long oldestWaitingNanos(LocalDate day) throws IOException {
+    public long notUploadedFromNanos(LocalDate day) throws IOException {
         ArchiveCatalogueTailReader tail = new ArchiveCatalogueTailReader(archive, day, marks.of(day));
         tail.refresh();
         if (tail.isDamaged()) {
@@ -213,7 +213,7 @@ public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
 
     /// Thread-safe.
     @Override
-    public boolean has(SentFileName name, long bytes) {
+    public boolean hasSentFile(SentFileName name, long bytes) {
         return sentRecord.has(name, bytes);
     }
 

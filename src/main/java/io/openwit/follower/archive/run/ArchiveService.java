@@ -126,7 +126,7 @@ public final class ArchiveService implements FollowerService {
                 new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect),
                 wiring.clocks(),
                 wiring.random(), wiring.telemetry());
-        archive.uploadsTo(own);
+        archive.setBucket(own);
         return own;
     }
 

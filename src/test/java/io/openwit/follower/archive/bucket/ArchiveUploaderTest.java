@@ -537,7 +537,7 @@ class ArchiveUploaderTest {
                 new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), clocks,
                 random,
                 telemetry);
-        archive.uploadsTo(uploader);
+        archive.setBucket(uploader);
     }
 
     private BatchId append(TenantId tenant, String... texts) {

@@ -7,7 +7,7 @@ import io.openwit.source.kafka.SettledOffsetTracker.State;
 import java.util.BitSet;
 import org.junit.jupiter.api.Test;
 
-class CommittedPartitionProgressTest {
+class PartitionProgressTest {
     private static final int MAX_TEXT = 4_096;
 
     private static SettledOffsetTracker settle(SettledOffsetTracker offsets, long first, long last) {
@@ -21,13 +21,13 @@ class CommittedPartitionProgressTest {
     }
 
     private static SettledOffsetTracker offsets(long begin) {
-        return new SettledOffsetTracker(begin, new CommittedPartitionProgress(begin, ""));
+        return new SettledOffsetTracker(begin, new PartitionProgress(begin, ""));
     }
 
     @Test
     void theNextConsumerKnowsTheSettledOffsetsBehindAnUnsettledOne() {
         SettledOffsetTracker offsets = offsets(100);
-        offsets.set(100, State.WAITING);
+        offsets.set(100, State.TO_REFETCH);
         settle(offsets, 101, 105);
         offsets.set(106, State.IN_FLIGHT);
         settle(offsets, 107, 107);
@@ -49,7 +49,7 @@ class CommittedPartitionProgressTest {
     @Test
     void settledOffsetsStayKnownWhenEarlierRecordsAreGone() {
         SettledOffsetTracker offsets = offsets(100);
-        offsets.set(100, State.WAITING);
+        offsets.set(100, State.TO_REFETCH);
         settle(offsets, 101, 105);
 
         SettledOffsetTracker others = new SettledOffsetTracker(103, offsets.progress());
@@ -60,31 +60,31 @@ class CommittedPartitionProgressTest {
     @Test
     void theTextIsNeverLongerThanBrokersKeep() {
         SettledOffsetTracker offsets = offsets(1L << 40);
-        offsets.set(1L << 40, State.WAITING);
+        offsets.set(1L << 40, State.TO_REFETCH);
         long offset = (1L << 40) + 1;
         while (!offsets.isTooFar(offset)) {
             settle(offsets, offset, offset);
             offset++;
         }
 
-        assertThat(offset).isEqualTo((1L << 40) + CommittedPartitionProgress.MAX_AHEAD);
+        assertThat(offset).isEqualTo((1L << 40) + PartitionProgress.MAX_AHEAD);
         TopicId topic = new TopicId("4L6g3nShT-eMCtK--X86sw", "lr3mTc1BRNeVvEdYwqgGtA");
-        CommittedPartitionProgress told = offsets.progress().in(topic);
-        assertThat(told.behind()).hasSizeBetween(MAX_TEXT / 2, MAX_TEXT);
+        PartitionProgress told = offsets.progress().withTopicId(topic);
+        assertThat(told.metadata()).hasSizeBetween(MAX_TEXT / 2, MAX_TEXT);
         assertThat(told.settled()).isEqualTo(offsets.progress().settled());
         assertThat(told.topic()).isEqualTo(topic);
-        assertThat(offsets.progress().settled().cardinality()).isEqualTo(CommittedPartitionProgress.MAX_AHEAD - 1);
+        assertThat(offsets.progress().settled().cardinality()).isEqualTo(PartitionProgress.MAX_AHEAD - 1);
     }
 
     /// MirrorMaker changes the offset but not the metadata.
     @Test
     void aTextThatBelongsToAnotherOffsetSaysNothing() {
         SettledOffsetTracker offsets = offsets(100);
-        offsets.set(100, State.WAITING);
+        offsets.set(100, State.TO_REFETCH);
         settle(offsets, 101, 105);
 
         TopicId topic = new TopicId("cluster", "topic");
-        CommittedPartitionProgress copied = new CommittedPartitionProgress(90, offsets.progress().in(topic).behind());
+        PartitionProgress copied = new PartitionProgress(90, offsets.progress().withTopicId(topic).metadata());
         assertThat(copied.settled()).isEqualTo(new BitSet());
         assertThat(copied.topic()).isEqualTo(topic);
     }
@@ -92,8 +92,8 @@ class CommittedPartitionProgressTest {
     @Test
     void aTextOfSomebodyElseSaysNothing() {
         for (String text : new String[] {"", "x", "openwit1:AQ", "openwit1:0:???", "openwit2:0:AQ"}) {
-            assertThat(new CommittedPartitionProgress(0, text).settled()).isEqualTo(new BitSet());
-            assertThat(new CommittedPartitionProgress(0, text).topic()).isNull();
+            assertThat(new PartitionProgress(0, text).settled()).isEqualTo(new BitSet());
+            assertThat(new PartitionProgress(0, text).topic()).isNull();
         }
     }
 }

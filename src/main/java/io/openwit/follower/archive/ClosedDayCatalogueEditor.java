@@ -21,10 +21,10 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Changes the catalogue of a day that no [ArchiveDayWriter] has open. Used by the archive's thread.
-final class PastDayCatalogueEditor {
-    private static final Logger LOG = Logger.getLogger(PastDayCatalogueEditor.class.getName());
+final class ClosedDayCatalogueEditor {
+    private static final Logger LOG = Logger.getLogger(ClosedDayCatalogueEditor.class.getName());
 
-    private PastDayCatalogueEditor() {}
+    private ClosedDayCatalogueEditor() {}
 
     /// Reads a catalogue, after it has truncated a torn last entry, or rebuilt a damaged catalogue.
     ///
