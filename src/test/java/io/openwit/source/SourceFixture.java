@@ -68,6 +68,8 @@ import java.util.function.IntConsumer;
 
 /// A real gateway behind the source under test, with a fake ingest node that answers as the test requires.
 public final class SourceFixture implements AutoCloseable {
+    private static final ThreadLocal<ReadableSpan> BEING_SEALED = new ThreadLocal<>();
+
     /// A token of tenant `acme` for all signals.
     public static final String TOKEN = "acme-token";
 
@@ -126,24 +128,24 @@ public final class SourceFixture implements AutoCloseable {
     private final List<Thread> workers = new ArrayList<>();
     private volatile boolean stopped;
 
-    /// Detects the sealing of a batch by the end of its span.
+    /// Detects the sealing of a batch by the start of its span. The SDK catches what a processor throws, so
+    /// [SystemTime] calls [#sealing] when the gateway reads the time for the span's end.
     private final class SealedBatches implements SpanProcessor {
         @Override
-        public void onStart(Context context, ReadWriteSpan span) {}
+        public void onStart(Context context, ReadWriteSpan span) {
+            if (span.getName().equals(Stage.BATCH.label())) {
+                BEING_SEALED.set(span);
+            }
+        }
 
         @Override
         public boolean isStartRequired() {
-            return false;
+            return true;
         }
 
         @Override
         public void onEnd(ReadableSpan span) {
             spanEnded.accept(span);
-            Long rows =
-                    span.getName().equals(Stage.BATCH.label()) ? span.getAttribute(AttributeKey.longKey("rows")) : null;
-            if (rows != null) {
-                sealing.accept(rows.intValue());
-            }
         }
 
         @Override
@@ -152,9 +154,14 @@ public final class SourceFixture implements AutoCloseable {
         }
     }
 
-    private record SystemTime() implements Clocks {
+    private final class SystemTime implements Clocks {
         @Override
         public long wallNanos() {
+            if (BEING_SEALED.get() instanceof ReadableSpan span
+                    && span.getAttribute(AttributeKey.longKey("rows")) instanceof Long rows) {
+                BEING_SEALED.remove();
+                sealing.accept(rows.intValue());
+            }
             return System.currentTimeMillis() * 1_000_000;
         }
 
