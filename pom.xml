@@ -300,7 +300,7 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
@@ -319,6 +319,7 @@
         </configuration>
       </plugin>
       <plugin>
+        <!-- Surefire 3.7 and exec-maven-plugin 3.8 need Maven 3.9, and Debian 12 has 3.8. -->
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
         <configuration>
           <argLine>${jvm.flags} ${tests.jit} -Xmx2g -XX:+ExitOnOutOfMemoryError</argLine>
@@ -400,7 +401,7 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <id>lib</id>
@@ -430,7 +431,7 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version>
         <configuration>
           <outputDirectory>${lib.directory}</outputDirectory>
           <excludes><exclude>postgres/any-user-${native.other}.so</exclude></excludes>
@@ -462,7 +463,7 @@
       <!-- Writes target/openwit-VERSION.tar.gz. `./openwit` skips this, as it runs the jars in target/lib. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId>
-        <version>3.7.1</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>package</id>
