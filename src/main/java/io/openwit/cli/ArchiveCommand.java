@@ -134,7 +134,7 @@ final class ArchiveCommand extends CommandGroup {
 
         private void noteDamage(String damage) {
             isWhole = false;
-            tell("damaged: " + damage);
+            printError("damaged: " + damage);
         }
     }
 

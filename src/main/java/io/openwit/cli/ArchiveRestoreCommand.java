@@ -149,7 +149,7 @@ final class ArchiveRestoreCommand extends Subcommand {
                     : toStorage(config(), open(selection, bar, resources), selection, report);
             String same = times.absolute(selection);
             if (!hasEverything && output.isPresent() && !rowOptions.isGiven() && !gaps && !same.isEmpty()) {
-                tell("to send only the rest, repeat the command with" + same + "; other times begin it again");
+                printError("to send only the rest, repeat the command with" + same + "; other times begin it again");
             }
             return hasEverything ? ExitCode.DONE : ExitCode.FAILED;
         } catch (IOException e) {
@@ -177,8 +177,8 @@ final class ArchiveRestoreCommand extends Subcommand {
     }
 
     private void printMissing(RestoreResult result) {
-        result.missing().forEach(line -> tell("missing: " + line));
-        result.notAsked().ifPresent(line -> say("note: " + line));
+        result.missing().forEach(line -> printError("missing: " + line));
+        result.notAsked().ifPresent(line -> printLine("note: " + line));
     }
 
     // --- to an output
@@ -212,9 +212,9 @@ final class ArchiveRestoreCommand extends Subcommand {
             }
         }
         printMissing(result.restored());
-        result.gaps().staying().forEach(line -> tell("gap stays: " + line));
+        result.gaps().staying().forEach(line -> printError("gap stays: " + line));
         if (result.gaps().recorded() > 0) {
-            say("gaps: " + result.gaps().filled() + " of " + result.gaps().recorded() + " filled");
+            printLine("gaps: " + result.gaps().filled() + " of " + result.gaps().recorded() + " filled");
         }
         return result.isComplete() && isFound;
     }
@@ -228,8 +228,8 @@ final class ArchiveRestoreCommand extends Subcommand {
         // The configuration may have only the output's entry, so it does not show that there is no cluster.
         if (request.filter().trace().isPresent()
                 || request.isOfSingleRows() && outputOptions.configuration.isCluster()) {
-            say("note: this directory has the rows of one node. In a cluster, the other nodes have the rest, also of"
-                    + " one trace: run the command on each, or give archive.url in place of the directory");
+            printLine("note: this directory has the rows of one node. In a cluster, the other nodes have the rest,"
+                    + " also of one trace: run the command on each, or give archive.url in place of the directory");
         }
     }
 
@@ -238,7 +238,7 @@ final class ArchiveRestoreCommand extends Subcommand {
             @Override
             public Resend begin(Optional<ResendCheckpoint> answered, int recordedGaps) {
                 if (!isDryRun && !request.isLeftOut()) {
-                    say(plan(request, recordedGaps));
+                    printLine(plan(request, recordedGaps));
                 }
                 return answered.isPresent() ? report.resume(answered.get()) : report.begin(null);
             }
@@ -295,7 +295,7 @@ final class ArchiveRestoreCommand extends Subcommand {
                 ResendTarget.storage(config, clocks).checked(), clocks)
                 .toStorage(address, disk, state == null ? usual : state, report::resume);
         shares.forEach((node, filter) -> filter.leftOut()
-                .forEach(line -> say("left out" + (node.isEmpty() ? "" : " of " + node) + ": " + line)));
+                .forEach(line -> printLine("left out" + (node.isEmpty() ? "" : " of " + node) + ": " + line)));
         report.printSum(result.counts(), true);
         printMissing(result);
         return result.isComplete() && shares.values().stream().noneMatch(RestoreBatchFilter::hasLeftOutUnknown);

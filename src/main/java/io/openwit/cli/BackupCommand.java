@@ -85,8 +85,8 @@ final class BackupCommand extends Subcommand {
     private int copy(ProgressBar bar) throws IOException, ConfigException {
         Backup backup = new Backup(new FileSystemDisk(), new SystemClocks(), acceptsDamage, maxOpenFiles(), bar::show);
         Backup.Summary done = backup.run(dataDirectory(), directory);
-        done.damages().forEach(damage -> tell("damaged in the node, and so in the backup: " + damage));
-        say("backup as of " + done.began() + " is complete: " + done.files() + " files, "
+        done.damages().forEach(damage -> printError("damaged in the node, and so in the backup: " + damage));
+        printLine("backup as of " + done.began() + " is complete: " + done.files() + " files, "
                 + done.bytesCopied() + " bytes copied, " + done.bytesKept() + " bytes kept");
         return ExitCode.DONE;
     }
@@ -94,8 +94,8 @@ final class BackupCommand extends Subcommand {
     private int verify(ProgressBar bar) throws IOException {
         bar.expect(() -> bytesIn(directory.resolve(".").toFile()));
         BackupVerificationResult check = BackupVerificationResult.of(new FileSystemDisk(), directory, bar::show);
-        check.damages().forEach(damage -> tell("damaged: " + damage));
-        say("backup as of " + check.began() + ": " + check.files() + " files, " + check.bytes() + " bytes, "
+        check.damages().forEach(damage -> printError("damaged: " + damage));
+        printLine("backup as of " + check.began() + ": " + check.files() + " files, " + check.bytes() + " bytes, "
                 + (check.damages().isEmpty()
                         ? "every checksum is right"
                         : check.damages().size() + " damaged; delete those files, and run the backup again"));

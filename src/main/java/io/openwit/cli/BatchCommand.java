@@ -41,10 +41,11 @@ final class BatchCommand extends AdminClientCommand {
     }
 
     private void list(Listing newest) {
-        say(COLUMNS.formatted("batch_id", "tenant", "signal", "rows", "duplicates", "state"));
+        printLine(COLUMNS.formatted("batch_id", "tenant", "signal", "rows", "duplicates", "state"));
         for (Listed batch : newest.batches()) {
-            say(COLUMNS.formatted(batch.batchId(), batch.tenant(), batch.signal(), batch.rows(), batch.duplicates(),
-                    batch.state()));
+            printLine(
+                    COLUMNS.formatted(batch.batchId(), batch.tenant(), batch.signal(), batch.rows(), batch.duplicates(),
+                            batch.state()));
         }
     }
 

@@ -87,7 +87,7 @@ final class BenchCommand extends Subcommand {
         }
 
         final void progress(String what) {
-            tell("bench: " + what + " ...");
+            printError("bench: " + what + " ...");
         }
 
         final void print(BenchTable table) {

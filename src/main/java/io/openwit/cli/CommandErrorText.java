@@ -1,7 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.base.keys.ConfigException;
-import io.openwit.base.keys.ConfigMistake;
+import io.openwit.base.keys.ConfigError;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.process.CommandException;
 import java.util.List;
@@ -38,12 +38,12 @@ final class CommandErrorText {
 
     private CommandErrorText() {}
 
-    /// A mistake in the configuration, with the page of its key.
-    static String of(ConfigMistake mistake) {
-        return withPage(mistake.text(), pageOf(mistake.key()));
+    /// An error in the configuration, with the page of its key.
+    static String of(ConfigError error) {
+        return withPage(error.text(), pageOf(error.key()));
     }
 
-    /// The first mistake and the number of the others, with the page of the first.
+    /// The first error and the number of the others, with the page of the first.
     static String of(ConfigException e) {
         return withPage(String.valueOf(e.getMessage()), pageOf(e.withKeys().getFirst().key()));
     }

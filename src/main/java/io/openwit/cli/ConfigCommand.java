@@ -36,15 +36,15 @@ final class ConfigCommand extends CommandGroup {
             try {
                 Config config =
                         CrossKeyChecks.read(Optional.of(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
-                CrossKeyChecks.warnings(config, Instant.now()).forEach(this::tell);
+                CrossKeyChecks.warnings(config, Instant.now()).forEach(this::printError);
                 MemoryPlan.ofStart(config);
                 long written = config.settings().stream()
                         .filter(setting -> !setting.origin().equals(Config.DEFAULT))
                         .count();
-                say(file + ": no mistakes, " + written + " keys");
+                printLine(file + ": no mistakes, " + written + " keys");
                 return ExitCode.DONE;
             } catch (ConfigException e) {
-                e.withKeys().stream().map(CommandErrorText::of).forEach(this::tell);
+                e.withKeys().stream().map(CommandErrorText::of).forEach(this::printError);
                 return ExitCode.USAGE;
             }
         }
@@ -69,7 +69,7 @@ final class ConfigCommand extends CommandGroup {
                 String value = setting.shown();
                 String line = setting.name() + ": " + (value.isEmpty() ? "\"\"" : value);
                 String gap = " ".repeat(Math.max(2, ORIGIN_COLUMN - line.length()));
-                say(line + gap + "# " + setting.origin());
+                printLine(line + gap + "# " + setting.origin());
             }
             return ExitCode.DONE;
         }

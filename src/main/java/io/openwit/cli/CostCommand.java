@@ -98,14 +98,14 @@ final class CostCommand extends Subcommand {
             case JSON -> out().println(AdminPageJson.compact(report));
         }
         out().flush();
-        report.missing().forEach(line -> tell("missing: " + line));
+        report.missing().forEach(line -> printError("missing: " + line));
         return report.missing().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     private CostReport run(CostScan scan, ProgressBar bar) throws IOException {
         BacklogPool pool = BacklogThreads.ofCommand();
         if (scan.rowsToRead() > pool.threads() * LONG_SCAN_ROWS) {
-            tell(String.format(Locale.ROOT, "reading %,d rows twice; --sample gives estimates within seconds",
+            printError(String.format(Locale.ROOT, "reading %,d rows twice; --sample gives estimates within seconds",
                     scan.rowsToRead()));
         }
         bar.expect(() -> 2 * scan.rowsToRead());

@@ -123,7 +123,7 @@ final class DeadletterCommand extends CommandGroup {
             String chosen = String.join("\n", requireNonNullElse(ids, List.<String>of()));
             RedriveResult result = admin.post(narrowed(PATH + "/redrive", '?'), chosen, RedriveResult.class);
             result.reasons().forEach(err()::println);
-            say(result.stored() + " stored, " + result.refused() + " refused");
+            printLine(result.stored() + " stored, " + result.refused() + " refused");
             // A `partial_success` leaves no dead letter, but a reason.
             return result.refused() == 0 && result.reasons().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
@@ -142,7 +142,7 @@ final class DeadletterCommand extends CommandGroup {
         int run(AdminClient admin) throws CommandException, InterruptedException {
             DeadLetterPages.Moved moved =
                     admin.post(narrowed(PATH + "/set-aside", '?'), id, DeadLetterPages.Moved.class);
-            moved.letters().orElse(List.of(id)).forEach(deadLetter -> say(deadLetter + " is a dead letter"));
+            moved.letters().orElse(List.of(id)).forEach(deadLetter -> printLine(deadLetter + " is a dead letter"));
             return ExitCode.DONE;
         }
     }

@@ -109,7 +109,7 @@ final class DemoCommand extends Subcommand {
     }
 
     private KafkaBrokerProcess startBroker(Path directory) throws IOException, InterruptedException {
-        say("starting a Kafka broker …");
+        printLine("starting a Kafka broker …");
         return new KafkaBrokerProcess(Files.createDirectory(directory), "");
     }
 
@@ -124,7 +124,7 @@ final class DemoCommand extends Subcommand {
                 signal.exitWith(ExitCode.DONE);
                 if (serve) {
                     demo.printProcesses();
-                    say("\nthe cluster keeps running with light traffic; Ctrl-C ends it");
+                    printLine("\nthe cluster keeps running with light traffic; Ctrl-C ends it");
                     sendUntilInterrupted(nodes.sources());
                 }
                 return ExitCode.DONE;
@@ -186,9 +186,9 @@ final class DemoCommand extends Subcommand {
 
     private void serve(NodeRuntime node) {
         String url = "http://" + node.ports().get("admin");
-        say("\nthe node keeps running with light traffic; Ctrl-C ends it");
-        say("in a terminal: ./openwit top" + (url.equals(AdminClient.DEFAULT_URL) ? "" : " --url " + url));
-        say("console: " + url + "/");
+        printLine("\nthe node keeps running with light traffic; Ctrl-C ends it");
+        printLine("in a terminal: ./openwit top" + (url.equals(AdminClient.DEFAULT_URL) ? "" : " --url " + url));
+        printLine("console: " + url + "/");
         sendUntilInterrupted(node.ports());
     }
 
@@ -196,13 +196,13 @@ final class DemoCommand extends Subcommand {
         try (ShopTraffic traffic = new ShopTraffic(ports, new SystemClocks())) {
             traffic.run();
         } catch (InterruptedException _) {
-            say("stopping …");
+            printLine("stopping …");
         }
     }
 
     private void cleanUp(Path directory) throws IOException {
         if (keep) {
-            say("kept: " + directory);
+            printLine("kept: " + directory);
             return;
         }
         BenchDirectory.remove(directory);

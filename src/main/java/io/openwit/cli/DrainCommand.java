@@ -33,13 +33,13 @@ import picocli.CommandLine.Parameters;
             "Leave an ingest node running for 5 minutes, so that clients' retries of its rows are recognised."
         })
 class DrainCommand extends AdminClientCommand {
-    /// Looks may fail, because the node that is asked may be restarted meanwhile.
+    /// Polls may fail, because the node that is asked may be restarted meanwhile.
     private static final NodeProgressPoller POLLING = new NodeProgressPoller(Duration.ofMillis(500), 60);
 
-    /// Looks between two lines about the progress.
-    private static final int LOOKS_PER_LINE = 20;
+    /// Polls between two lines about the progress.
+    private static final int POLLS_PER_LINE = 20;
 
-    /// Looks after which a node should have noticed the command.
+    /// Polls after which a node should have noticed the command.
     private static final int MAX_UNNOTICED = 60;
 
     @Parameters(paramLabel = "NODE", arity = "0..1", description = "Its node.id. Default: the node at --url.")
@@ -59,8 +59,8 @@ class DrainCommand extends AdminClientCommand {
             String chosen = node == null ? "" : node;
             Members first = admin.post(ClusterCommand.PATH + (drains() ? "/drain" : "/undrain"), chosen, Members.class);
             String name = chosen.isEmpty() ? String.valueOf(first.node()) : chosen;
-            POLLING.until(first, () -> admin.get(ClusterCommand.PATH, Members.class), (page, looks) -> {
-                boolean isOver = isOver(admin, page, name, looks);
+            POLLING.until(first, () -> admin.get(ClusterCommand.PATH, Members.class), (page, polls) -> {
+                boolean isOver = isOver(admin, page, name, polls);
                 if (!isOver && drains() && bar.isShown()) {
                     backlogRows(admin, name, name.equals(page.node())).ifPresentOrElse(bar::showLeft, () -> bar.add(0));
                 }
@@ -71,7 +71,7 @@ class DrainCommand extends AdminClientCommand {
     }
 
     /// Also tells the operator how far the node has come.
-    private boolean isOver(AdminClient admin, Members page, String name, int looks)
+    private boolean isOver(AdminClient admin, Members page, String name, int polls)
             throws CommandException, InterruptedException {
         ClusterPage.Shown member = page.members().stream().filter(of -> name.equals(of.node())).findAny().orElse(null);
         if (member == null || !member.alive()) {
@@ -81,28 +81,28 @@ class DrainCommand extends AdminClientCommand {
                 throw CommandException.failed(name + " does not answer, and has not reported that it is drained, so"
                         + " its disk may have undelivered rows. It drains when it is back; then run this again");
             }
-            say(name + " is not running, and takes " + (drains() ? "no work" : "work") + " when it starts");
+            printLine(name + " is not running, and takes " + (drains() ? "no work" : "work") + " when it starts");
             return true;
         }
         if (drains() && member.state().equals("drained")) {
-            say(name + " is empty and may be stopped");
-            say(leftBehind(admin, member));
+            printLine(name + " is empty and may be stopped");
+            printLine(leftBehind(admin, member));
             return true;
         }
         boolean isDraining = member.state().startsWith("drain");
         if (!drains() && !isDraining) {
-            say(name + " takes work again");
+            printLine(name + " takes work again");
             return true;
         }
         isNoticed |= isDraining == drains();
         if (drains() && !isDraining && isNoticed) {
             throw CommandException.failed(name + " takes work again, because of another `undrain`");
         }
-        if (!isNoticed && looks >= MAX_UNNOTICED) {
+        if (!isNoticed && polls >= MAX_UNNOTICED) {
             throw CommandException.failed(name + " has not noticed the command yet; `openwit cluster` shows its state");
         }
-        if (looks % LOOKS_PER_LINE == 0 && drains()) {
-            say(name + " is draining, and still has work"
+        if (polls % POLLS_PER_LINE == 0 && drains()) {
+            printLine(name + " is draining, and still has work"
                     + member.waitsFor().map(names -> ": rows for " + String.join(", ", names)).orElse(""));
         }
         return false;

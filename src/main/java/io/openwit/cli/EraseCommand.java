@@ -86,24 +86,24 @@ final class EraseCommand extends AdminClientCommand {
     }
 
     private void showPlan(ErasureNodeCoverage scope) {
-        say("Tenant " + name + " has:");
+        printLine("Tenant " + name + " has:");
         boolean isKnown = false;
         for (NodeErasureClient node : scope.nodes()) {
             for (Map.Entry<?, ?> place : node.plan().places().entrySet()) {
                 if (place.getValue() != null) {
-                    say("  " + node.name() + ": " + place.getKey() + ": " + place.getValue());
+                    printLine("  " + node.name() + ": " + place.getKey() + ": " + place.getValue());
                     isKnown = true;
                 }
             }
             for (String why : node.plan().turnedOff()) {
-                say("  " + node.name() + ": out of reach: " + why);
+                printLine("  " + node.name() + ": out of reach: " + why);
                 isKnown = true;
             }
         }
         if (!isKnown) {
-            say("  nothing, unless its rows are only in a WAL. Check the name: upper and lower case differ.");
+            printLine("  nothing, unless its rows are only in a WAL. Check the name: upper and lower case differ.");
         }
-        scope.missing().forEach((other, why) -> say("  " + other + ": out of reach: " + why));
+        scope.missing().forEach((other, why) -> printLine("  " + other + ": out of reach: " + why));
     }
 
     private void confirm() throws CommandException {
@@ -195,15 +195,15 @@ final class EraseCommand extends AdminClientCommand {
 
     private int report(ErasureNodeCoverage scope) throws CommandException {
         List<NodeErasureClient> nodes = scope.nodes();
-        nodes.forEach(node -> node.report().forEach(line -> say(node.name() + ": " + line)));
-        scope.missing().forEach((other, why) -> say(other + ": NOT ERASED: " + why));
+        nodes.forEach(node -> node.report().forEach(line -> printLine(node.name() + ": " + line)));
+        scope.missing().forEach((other, why) -> printLine(other + ": NOT ERASED: " + why));
         List<String> beyond = new ArrayList<>(without);
         nodes.stream()
                 .flatMap(node -> node.plan().outputs().stream())
                 .distinct()
                 .forEach(output -> beyond.add("the backend of output " + output));
         beyond.addAll(List.of("backups", "Kafka topics", "the tenant's name in logs, the audit file and metadata"));
-        say("This command does not erase: " + String.join(", ", beyond) + ".");
+        printLine("This command does not erase: " + String.join(", ", beyond) + ".");
         if (!scope.missing().isEmpty()) {
             throw CommandException.failed("tenant " + name + " is not erased on "
                     + String.join(", ", scope.missing().keySet()) + ": run the command again when it can reach them,"
@@ -213,7 +213,7 @@ final class EraseCommand extends AdminClientCommand {
             throw CommandException.failed("tenant " + name + " is not erased yet; a node that has the order goes on by"
                     + " itself, and `openwit erase --tenant " + name + " --status` shows how far it has come");
         }
-        say("Tenant " + name + " is erased on "
+        printLine("Tenant " + name + " is erased on "
                 + nodes.stream().map(NodeErasureClient::name).collect(Collectors.joining(", ")) + ".");
         return ExitCode.DONE;
     }

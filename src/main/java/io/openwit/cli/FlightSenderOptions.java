@@ -41,7 +41,7 @@ final class FlightSenderOptions {
     private Compression compression;
 
     /// @param endpoints that the command sends to at the same time; they share the memory for batches in flight
-    /// @throws CommandException a TLS file has a mistake
+    /// @throws CommandException a TLS file has an error
     HandoffConfig to(FlightEndpoint endpoint, int endpoints) throws CommandException {
         return to(endpoint, endpoints, Optional.empty());
     }

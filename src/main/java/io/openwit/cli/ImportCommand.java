@@ -95,7 +95,7 @@ final class ImportCommand extends Subcommand {
                 ProgressBar bar = openBar("importing", ProgressBar.Unit.BYTES)) {
             bar.expect(() -> inputs.stream().mapToLong(ImportInput::bytes).sum());
             ImportUploader upload = new ImportUploader(sender, url, owner, clocks, this::warn);
-            Thread onSignal = Thread.ofPlatform().unstarted(() -> say("interrupted; " + upload.summary()));
+            Thread onSignal = Thread.ofPlatform().unstarted(() -> printLine("interrupted; " + upload.summary()));
             Runtime.getRuntime().addShutdownHook(onSignal);
             try {
                 boolean isWhole = true;
@@ -105,7 +105,7 @@ final class ImportCommand extends Subcommand {
                 return isWhole && !upload.hasRejected() ? ExitCode.DONE : ExitCode.FAILED;
             } finally {
                 Runtime.getRuntime().removeShutdownHook(onSignal);
-                say(upload.summary());
+                printLine(upload.summary());
             }
         }
     }
@@ -155,7 +155,7 @@ final class ImportCommand extends Subcommand {
             ImportFileReader.run(counting(in, bar), itsName, input.written(), options, upload);
             return true;
         } catch (IOException e) {
-            tell("openwit: " + input.label() + ": " + FailureText.of(e));
+            printError("openwit: " + input.label() + ": " + FailureText.of(e));
             return false;
         }
     }

@@ -33,8 +33,8 @@ final class LakeCommand extends CommandGroup {
 
         private static final String PATH = "/api/lake/import";
         private static final NodeProgressPoller POLLING = new NodeProgressPoller(Duration.ofMillis(250), 0);
-        /// Looks between two lines about the progress.
-        private static final int LOOKS_PER_LINE = 40;
+        /// Polls between two lines about the progress.
+        private static final int POLLS_PER_LINE = 40;
 
         /// Whether the last page has named a failure.
         private boolean isWaiting;
@@ -44,23 +44,23 @@ final class LakeCommand extends CommandGroup {
             State page = admin.post(PATH, "", State.class);
             try (ProgressBar bar = openBar("importing", Unit.BYTES)) {
                 page = POLLING.until(
-                        page, () -> admin.get(PATH + "/state", State.class), (seen, looks) -> isOver(seen, looks, bar));
+                        page, () -> admin.get(PATH + "/state", State.class), (seen, polls) -> isOver(seen, polls, bar));
             }
             return report(page);
         }
 
-        private boolean isOver(State page, int looks, ProgressBar bar) {
+        private boolean isOver(State page, int polls, ProgressBar bar) {
             if (!page.running()) {
                 return true;
             }
             if (page.failure() != null && !isWaiting) {
-                say("the import waits, and tries again: " + page.failure());
+                printLine("the import waits, and tries again: " + page.failure());
             }
             isWaiting = page.failure() != null;
             if (bar.isShown()) {
                 bar.showLeft(page.bytesLeft());
-            } else if (looks % LOOKS_PER_LINE == 0) {
-                say("importing: files moved: " + page.files() + ", left: " + page.filesLeft());
+            } else if (polls % POLLS_PER_LINE == 0) {
+                printLine("importing: files moved: " + page.files() + ", left: " + page.filesLeft());
             }
             return false;
         }
@@ -69,7 +69,7 @@ final class LakeCommand extends CommandGroup {
             if (!page.finished()) {
                 throw CommandException.failed("the node was restarted, which ends an import: run this command again");
             }
-            say(String.format(Locale.ROOT, "moved into the lake: files: %,d, bytes: %,d, new rows: %,d",
+            printLine(String.format(Locale.ROOT, "moved into the lake: files: %,d, bytes: %,d, new rows: %,d",
                     page.files(), page.bytes(), page.rows()));
             List<String> faults = new ArrayList<>();
             page.refused().forEach(reason -> faults.add("stays on the disk: " + reason));
@@ -83,7 +83,7 @@ final class LakeCommand extends CommandGroup {
             if (!faults.isEmpty()) {
                 return ExitCode.FAILED;
             }
-            say("this node has no more files to import; other engines see the rows after the next commit");
+            printLine("this node has no more files to import; other engines see the rows after the next commit");
             return ExitCode.DONE;
         }
     }
@@ -104,22 +104,22 @@ final class LakeCommand extends CommandGroup {
         int run(AdminClient admin) throws CommandException, InterruptedException {
             LakeRepairPage page = admin.post("/api/lake/repair", "", LakeRepairPage.class);
             if (page.repaired()) {
-                say("Postgres or the catalog was older than the lake: " + page.finding().orElse(""));
+                printLine("Postgres or the catalog was older than the lake: " + page.finding().orElse(""));
                 page.registered().orElse(List.of())
-                        .forEach(table -> say("the catalog has the newest version of " + table + " again"));
-                say("repaired: files in the tables: " + page.tableFiles().orElse(0L) + ", files for the next commit: "
-                        + page.keptFiles().orElse(0L) + "; all nodes go on");
+                        .forEach(table -> printLine("the catalog has the newest version of " + table + " again"));
+                printLine("repaired: files in the tables: " + page.tableFiles().orElse(0L)
+                        + ", files for the next commit: " + page.keptFiles().orElse(0L) + "; all nodes go on");
             } else {
-                say("the lake needs no repair, and nothing was changed");
+                printLine("the lake needs no repair, and nothing was changed");
             }
             if (page.restoreFrom() instanceof String time) {
-                say("the tables lack rows; files whose record in Postgres is lost: " + page.lostFiles());
-                say("run this for the DATA_DIR of each ingest node; no row is stored twice:");
+                printLine("the tables lack rows; files whose record in Postgres is lost: " + page.lostFiles());
+                printLine("run this for the DATA_DIR of each ingest node; no row is stored twice:");
                 // Without --all, an endpoint gets only its own batches, and those of the others stay lost.
-                say("  openwit archive restore DATA_DIR --from " + time
+                printLine("  openwit archive restore DATA_DIR --from " + time
                         + " --endpoint grpc://HOST:FLIGHT_PORT --all");
             } else {
-                say("the lake has lost no rows, so no archive needs to be restored");
+                printLine("the lake has lost no rows, so no archive needs to be restored");
             }
             return ExitCode.DONE;
         }

@@ -178,7 +178,7 @@ public final class Main implements Runnable {
     private static int badUsage(ParameterException e, String[] arguments) {
         CommandLine line = e.getCommandLine();
         String name = line.getCommandSpec().qualifiedName();
-        return say(line, ExitCode.USAGE, oneLine(CommandErrorText.ofUsage(e)) + " (" + name + " --help)");
+        return printError(line, ExitCode.USAGE, oneLine(CommandErrorText.ofUsage(e)) + " (" + name + " --help)");
     }
 
     private int failed(Exception e, CommandLine line, ParseResult parsed) {
@@ -186,16 +186,16 @@ public final class Main implements Runnable {
             ProcessLog.printStackTrace(line.getErr(), e);
         }
         return switch (e) {
-            case CommandException known -> say(line, known.exitCode(),
+            case CommandException known -> printError(line, known.exitCode(),
                     oneLine(CommandErrorText.of(known, line.getCommandSpec().qualifiedName())));
-            case ConfigException known -> say(line, ExitCode.USAGE, oneLine(CommandErrorText.of(known)));
-            case InterruptedException _ -> say(line, ExitCode.FAILED, "interrupted");
-            default -> say(line, ExitCode.FAILED, NativeLoadFailureExplainer.explain(e)
+            case ConfigException known -> printError(line, ExitCode.USAGE, oneLine(CommandErrorText.of(known)));
+            case InterruptedException _ -> printError(line, ExitCode.FAILED, "interrupted");
+            default -> printError(line, ExitCode.FAILED, NativeLoadFailureExplainer.explain(e)
                     .orElseGet(() -> oneLine(FailureText.of(e)) + (verbose ? "" : " (--verbose shows where)")));
         };
     }
 
-    private static int say(CommandLine line, int exitCode, String message) {
+    private static int printError(CommandLine line, int exitCode, String message) {
         ProcessLog.printLastError(line.getErr(), message);
         return exitCode;
     }

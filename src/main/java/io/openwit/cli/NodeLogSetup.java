@@ -15,7 +15,7 @@ import java.util.logging.Level;
 final class NodeLogSetup {
     private NodeLogSetup() {}
 
-    /// Takes the format from `--set` or the environment, so that it holds for a mistake in the command line too.
+    /// Takes the format from `--set` or the environment, so that it holds for an error in the command line too.
     static void beforeConfiguration(List<String> arguments) {
         if (given(ProcessSettings.LOG_FORMAT, arguments).filter(LogFormat.JSON.name()::equalsIgnoreCase).isPresent()) {
             ProcessLog.writeJson(

@@ -111,7 +111,7 @@ final class NormalizeCommand extends Subcommand {
                 explain(result, accepted, reached, err());
                 if (encoding == RequestEncoding.NDJSON
                         && result.reasons().stream().anyMatch(reason -> reason.contains("JSON"))) {
-                    tell("the lines were read as JSON; --text reads them as text");
+                    printError("the lines were read as JSON; --text reads them as text");
                 }
                 yield ExitCode.DONE;
             }

@@ -103,19 +103,19 @@ final class RowFetchOptions {
     private static Map<Signal, Condition> conditions(String text, ArchiveSelection part, Subcommand command)
             throws CommandException {
         Map<Signal, Condition> conditions = new EnumMap<>(Signal.class);
-        SequencedMap<Signal, String> mistakes = new LinkedHashMap<>();
+        SequencedMap<Signal, String> errors = new LinkedHashMap<>();
         for (Signal signal : part.signal().map(List::of).orElse(List.of(Signal.values()))) {
             try {
                 conditions.put(signal, Condition.parse(signal, text));
             } catch (IllegalArgumentException e) {
-                mistakes.put(signal, String.valueOf(e.getMessage()));
+                errors.put(signal, String.valueOf(e.getMessage()));
             }
         }
         if (conditions.isEmpty()) {
-            throw CommandException.usage("--where has a mistake: " + mistakes.firstEntry().getValue());
+            throw CommandException.usage("--where has a mistake: " + errors.firstEntry().getValue());
         }
-        if (!mistakes.isEmpty()) {
-            command.say("--where applies only to " + conditions.keySet().stream().map(Signal::label).toList());
+        if (!errors.isEmpty()) {
+            command.printLine("--where applies only to " + conditions.keySet().stream().map(Signal::label).toList());
         }
         return conditions;
     }
@@ -125,16 +125,16 @@ final class RowFetchOptions {
     /// @return false if it has not found the trace
     boolean print(Subcommand command, Request request, OutputRestoreScope.Found found, ScannedArchive archive) {
         boolean isBucket = archive instanceof ScannedArchive.InBucket;
-        command.say((request.isDryRun() ? "would send " : "found ") + found.rows() + " rows, " + found.bytes()
+        command.printLine((request.isDryRun() ? "would send " : "found ") + found.rows() + " rows, " + found.bytes()
                 + " bytes, for output " + request.output().name()
                 + (leftOut ? "; " + found.sentBefore() + " rows were already sent" : ""));
-        found.rejected().forEach(rows -> command.tell("not confirmed: " + rows + " are dead letters, or were in"
+        found.rejected().forEach(rows -> command.printError("not confirmed: " + rows + " are dead letters, or were in"
                 + " requests of which the backend has rejected a part. When the backend accepts such rows, redrive"
                 + " those that `deadletter ls` shows. Otherwise --left-out --rejected sends them all again, also those"
                 + " that the backend had taken or that a redrive has sent"));
-        found.ahead().stream().reduce(ArrivalTimes.Range::plus).ifPresent(rows -> command.say(
+        found.ahead().stream().reduce(ArrivalTimes.Range::plus).ifPresent(rows -> command.printLine(
                 "not sent: " + rows + ", because the output has not processed them yet; repeat the command later"));
-        found.unknown().forEach(rows -> command.tell(isBucket
+        found.unknown().forEach(rows -> command.printError(isBucket
                 ? "missing: the bucket has no record yet of what the output has sent of " + rows + "; they are not"
                         + " sent, because the output may still have them in its backlog. Repeat the command when it has"
                         + " caught up, or give the node's data directory, which knows the backlog"
@@ -143,11 +143,11 @@ final class RowFetchOptions {
         long now = new SystemClocks().wallNanos();
         if (isBucket && request.part().toArrivalNanos() > now - archive.delay().toNanos()
                 && request.part().touches(ArchiveSelection.dayOf(now))) {
-            command.say("not sent: rows that a node has not uploaded yet, normally those of the last minute;"
+            command.printLine("not sent: rows that a node has not uploaded yet, normally those of the last minute;"
                     + " repeat the command later");
         }
         if (trace != null && !found.hasMatches()) {
-            command.tell("missing: the archive has no matching row of this trace in that time range");
+            command.printError("missing: the archive has no matching row of this trace in that time range");
             return false;
         }
         return true;

@@ -97,7 +97,7 @@ public final class RunCommand extends Subcommand {
         JvmFlagChecker.check();
         if (printHeap) {
             MemoryPlan plan = plan();
-            say(String.join(" ", jvmFlags(plan)) + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
+            printLine(String.join(" ", jvmFlags(plan)) + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
             return ExitCode.DONE;
         }
         if (HeapSizeRestart.isProvisional()) {
@@ -130,7 +130,7 @@ public final class RunCommand extends Subcommand {
             NodeRuntime node = new NodeRuntime(config, ExitCode::poisoned);
             try {
                 node.start();
-                say(node.readyLine());
+                printLine(node.readyLine());
                 mentionMissingCache(config);
                 signal.await();
             } catch (ForeignWalException | BackupRefusedException e) {
@@ -164,7 +164,7 @@ public final class RunCommand extends Subcommand {
         }
     }
 
-    /// @throws ConfigException the configuration has a mistake, or is incomplete without a file that is a pipe
+    /// @throws ConfigException the configuration has an error, or is incomplete without a file that is a pipe
     private MemoryPlan plan() throws CommandException, ConfigException {
         // A pipe can be read only once, and the node has to read it.
         return MemoryPlan.ofStart(read(Optional.ofNullable(file).filter(Files::isRegularFile)));
@@ -209,7 +209,7 @@ public final class RunCommand extends Subcommand {
         return List.of(NativeLibraryDirectory.own(DataDirectory.temporary(data)));
     }
 
-    /// Also sets the log up, so that a mistake of the configuration is reported in the configured format.
+    /// Also sets the log up, so that an error of the configuration is reported in the configured format.
     private Config read(Optional<Path> source) throws ConfigException {
         Map<String, String> variables = ignoresEnvironment ? Map.of() : System.getenv();
         ConfigOverrides overrides =

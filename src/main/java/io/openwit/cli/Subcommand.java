@@ -25,19 +25,19 @@ abstract class Subcommand implements Callable<Integer> {
     }
 
     /// Prints a line at once.
-    final void say(String line) {
+    final void printLine(String line) {
         out().println(line);
         out().flush();
     }
 
     /// Prints a line on standard error at once.
-    final void tell(String line) {
+    final void printError(String line) {
         err().println(line);
         err().flush();
     }
 
     final void warn(String line) {
-        tell("openwit: warning: " + line);
+        printError("openwit: warning: " + line);
     }
 
     final ProgressBar openBar(String verb, ProgressBar.Unit unit) {

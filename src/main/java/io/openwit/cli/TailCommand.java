@@ -84,13 +84,13 @@ final class TailCommand extends AdminClientCommand {
             try {
                 TailPage.Rows page = admin.get(path, TailPage.Rows.class);
                 if (!failure.isEmpty()) {
-                    tell("openwit: the node answers again");
+                    printError("openwit: the node answers again");
                 }
                 return page;
             } catch (CommandException e) {
                 if (!failure.equals(e.getMessage())) {
                     failure = String.valueOf(e.getMessage());
-                    tell("openwit: trying again: " + failure);
+                    printError("openwit: trying again: " + failure);
                 }
                 TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
             }
@@ -101,11 +101,11 @@ final class TailCommand extends AdminClientCommand {
     private void print(TailPage.Rows page) {
         long skipped = page.skippedRows();
         if (page.skippedUncounted()) {
-            tell(skipped == 0
+            printError(skipped == 0
                     ? "openwit: rows may have been skipped"
                     : "openwit: skipped at least " + RuleOutcomes.rows(skipped));
         } else if (skipped > 0) {
-            tell("openwit: skipped " + RuleOutcomes.rows(skipped));
+            printError("openwit: skipped " + RuleOutcomes.rows(skipped));
         }
         StringBuilder lines = new StringBuilder();
         page.rows().forEach(row -> lines.append(format.line(row)).append('\n'));

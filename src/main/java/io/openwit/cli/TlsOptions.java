@@ -25,7 +25,7 @@ final class TlsOptions {
     private @Nullable Path key;
 
     /// @return empty if no option is given
-    /// @throws CommandException a file has a mistake
+    /// @throws CommandException a file has an error
     Optional<ClientTls> read() throws CommandException {
         return read(Optional.empty(), Optional.empty());
     }
@@ -50,7 +50,7 @@ final class TlsOptions {
                     ? Optional.empty()
                     : Optional.of(ClientTls.of(files));
         } catch (InvalidConfigFileException e) {
-            throw CommandException.usage(String.join("; ", e.mistakes()), e);
+            throw CommandException.usage(String.join("; ", e.errors()), e);
         }
     }
 }

@@ -82,9 +82,9 @@ final class TokenCommand extends CommandGroup {
             if (file != null) {
                 add(file, entry);
             }
-            say(token);
+            printLine(token);
             if (file == null) {
-                say("  - " + entry);
+                printLine("  - " + entry);
             }
             if (out().checkError()) {
                 throw CommandException
@@ -97,7 +97,7 @@ final class TokenCommand extends CommandGroup {
             try {
                 TokensFileAppender.add(file, entry);
             } catch (InvalidConfigFileException e) {
-                throw CommandException.usage(String.join("; ", e.mistakes()), e);
+                throw CommandException.usage(String.join("; ", e.errors()), e);
             } catch (CharacterCodingException e) {
                 throw CommandException.usage(file + ": not UTF-8", e);
             } catch (IOException e) {

@@ -104,7 +104,7 @@ final class TraceCommand extends AdminClientCommand {
             throw CommandException.failed("storage has no span and no log of the trace " + id.strip() + " " + searched);
         }
         if (!steps.isEmpty() && steps.getLast().isPartial()) {
-            tell("note: these are the trace's " + (allSpans.isPresent() ? "logs " : "rows ") + searched
+            printError("note: these are the trace's " + (allSpans.isPresent() ? "logs " : "rows ") + searched
                     + (isWhole ? "" : "; to search everything, use --whole without --from and --to"));
         }
         String text = new TraceWaterfall(spans, logs, showsStacks).text();
@@ -139,7 +139,7 @@ final class TraceCommand extends AdminClientCommand {
         List<TraceLocator.Step> steps = new ArrayList<>();
         for (Optional<String> next = Optional.of(""); next.isPresent(); next = steps.getLast().next()) {
             if (steps.size() % STEPS_PER_NOTE == STEPS_PER_NOTE - 1) {
-                tell("still searching, " + steps.getLast().searched() + "; --from and --to shorten the search");
+                printError("still searching, " + steps.getLast().searched() + "; --from and --to shorten the search");
             }
             steps.add(admin.post(path + "&next=" + next.get(), "", TraceLocator.Step.class));
             warnings.addAll(steps.getLast().warnings());

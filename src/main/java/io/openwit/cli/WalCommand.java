@@ -80,12 +80,12 @@ final class WalCommand extends CommandGroup {
                 throw noWal();
             }
             WalCommand.print(report, out());
-            report.damages().forEach(this::tellDamage);
+            report.damages().forEach(this::printDamage);
             return report.whole() ? ExitCode.DONE : ExitCode.FAILED;
         }
 
-        final void tellDamage(Damage damage) {
-            tell("damaged: " + WalReplay.lineOf(damage));
+        final void printDamage(Damage damage) {
+            printError("damaged: " + WalReplay.lineOf(damage));
         }
 
         final CommandException noWal() {
@@ -182,7 +182,7 @@ final class WalCommand extends CommandGroup {
             // Not the command line's writer, because JSON is UTF-8 whatever the character set of the terminal.
             OutputStream out = TerminalEscaper.filtered(
                     new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUT_BYTES));
-            WalDump dump = new WalDump(selection, out, this::tellDamage);
+            WalDump dump = new WalDump(selection, out, this::printDamage);
             Optional<WalPosition> oldest = wal.read(new WalPosition(from), new WalPosition(to), dump);
             try {
                 out.flush();

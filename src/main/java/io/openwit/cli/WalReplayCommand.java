@@ -141,7 +141,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             warnOfRepeats(output.get());
             isComplete = send(copy.toOutput(output.get().name(), to), output, before, report).complete();
         } else if (!copy.hasEndpoints() && !known.isEmpty()) {
-            say(NO_HANDOFF);
+            printLine(NO_HANDOFF);
             isComplete = undelivered.isEmpty();
         } else {
             isComplete = send(copy.toStorage(storage), output, before, report).complete();
@@ -169,7 +169,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         if (output.isPresent()) {
             isComplete = toOutput(wal, recipients, output.get()) && !withDeadLetters.contains(output.get().name());
         } else if (recipients.hasOnlyOutputs()) {
-            say(NO_HANDOFF);
+            printLine(NO_HANDOFF);
             isComplete = undelivered.isEmpty() && withDeadLetters.isEmpty();
         } else {
             WalReplay replay = WalReplay.toStorage(disk, wal, storage);
@@ -207,8 +207,8 @@ final class WalReplayCommand extends WalCommand.Reading {
         boolean isComplete = fromDirectory(replay, Optional.of(output), Map.of());
         long gaps = recipients.gapsOf(name);
         if (gaps > 0) {
-            tell("not delivered: the output has skipped batches in " + gaps + " gaps: send them with `openwit archive"
-                    + " restore DATA_DIR --output " + name + " --config FILE --gaps`");
+            printError("not delivered: the output has skipped batches in " + gaps + " gaps: send them with `openwit"
+                    + " archive restore DATA_DIR --output " + name + " --config FILE --gaps`");
         }
         return isComplete && gaps == 0;
     }
@@ -255,7 +255,7 @@ final class WalReplayCommand extends WalCommand.Reading {
                 ? disk.list(deadLetters).stream().filter(name -> name.endsWith(".arrows")).count()
                 : 0;
         if (count > 0) {
-            tell("not delivered: " + count + " batches that " + recipient + " has rejected are in " + deadLetters
+            printError("not delivered: " + count + " batches that " + recipient + " has rejected are in " + deadLetters
                     + ": copy their files to " + place + " of another node while it is stopped");
         }
         return count > 0;
@@ -286,7 +286,7 @@ final class WalReplayCommand extends WalCommand.Reading {
 
     private void warnOfRepeats(OutputConfig output) {
         if (output.storesDuplicates()) {
-            say("sending to output " + output.name() + " (" + output.address()
+            printLine("sending to output " + output.name() + " (" + output.address()
                     + "), which stores the rows again if the replay is repeated or the node starts again");
         }
     }
@@ -296,11 +296,11 @@ final class WalReplayCommand extends WalCommand.Reading {
             List<String> undeliveredOutputs) {
         String remedy = "; send its batches with `openwit wal replay " + place();
         if (isUndeliveredToStorage) {
-            tell("also not yet delivered: storage" + remedy + " --endpoint …`");
+            printError("also not yet delivered: storage" + remedy + " --endpoint …`");
         }
         undeliveredOutputs.stream()
                 .filter(name -> !served.map(OutputConfig::name).equals(Optional.of(name)))
-                .forEach(name -> tell("also not yet delivered:"
+                .forEach(name -> printError("also not yet delivered:"
                         + " output " + name + remedy + " --output " + name + " --config FILE`"));
     }
 

@@ -56,7 +56,7 @@ public final class CutOffGatewayWatch {
         }
     }
 
-    /// A gateway that hears no member is probably cut off from gossip too, and goes by what it has heard last.
+    /// A gateway that sees no member is probably cut off from gossip too, and uses its last view.
     private boolean hasHealthyPeer(ClusterView view) {
         boolean isAlone = view.alive().size() <= 1;
         return view.members().stream().filter(seen -> seen.alive() || isAlone).map(SeenMember::member)

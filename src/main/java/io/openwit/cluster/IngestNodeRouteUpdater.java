@@ -46,8 +46,8 @@ public final class IngestNodeRouteUpdater implements Stepper {
     /// How long a change in the cluster waits at most until it takes effect.
     static final long POLL_NANOS = 250_000_000L;
 
-    /// A node that gossip has not heard for this long is left even if it answers, because new gateways do not know it.
-    static final Duration MAX_UNHEARD = Duration.ofSeconds(30);
+    /// A node that gossip has not seen for this long is left even if it answers, because new gateways do not know it.
+    static final Duration MAX_UNSEEN = Duration.ofSeconds(30);
 
     private static final Logger LOG = Logger.getLogger(IngestNodeRouteUpdater.class.getName());
 
@@ -106,7 +106,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
 
     /// One ingest node as this gateway knows it.
     ///
-    /// @param alive whether the node counts as heard by gossip
+    /// @param alive whether the node counts as seen by gossip
     private record Link(
             HostPort address, Connection connection, IngestNodeProbe probe, IngestNodeRoute route, boolean alive) {}
 
@@ -219,13 +219,13 @@ public final class IngestNodeRouteUpdater implements Stepper {
         Link link = links.get(seen.member().node());
         boolean isKept = !seen.alive() && link != null && link.connection().isConnected()
                 && !link.route().failing().getAsBoolean()
-                && clocks.wallNanos() - seen.heardNanos() < MAX_UNHEARD.toNanos();
-        return isKept ? new SeenMember(seen.member(), true, seen.heardNanos()) : seen;
+                && clocks.wallNanos() - seen.lastSeenNanos() < MAX_UNSEEN.toNanos();
+        return isKept ? new SeenMember(seen.member(), true, seen.lastSeenNanos()) : seen;
     }
 
     /// Connects to new nodes, and to those with another address than before.
     ///
-    /// @return the connections to the nodes that gossip has lost since the last look
+    /// @return the connections to the nodes that gossip has lost since the last check
     private List<Connection> connect(ClusterView view) {
         List<Connection> lost = new ArrayList<>();
         for (SeenMember seen : view.members()) {
@@ -269,7 +269,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
         }
     }
 
-    /// A stopping node has left when its port has closed, although gossip hears it until it has emptied its WAL.
+    /// A stopping node has left when its port has closed, although gossip sees it until it has emptied its WAL.
     private boolean hasLeft(SeenMember seen) {
         Link link = links.get(seen.member().node());
         return seen.member().state() == MemberState.LEAVING

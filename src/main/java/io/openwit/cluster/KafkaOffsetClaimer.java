@@ -101,7 +101,7 @@ public final class KafkaOffsetClaimer {
     void updateNodes(ClusterView view, Map<NodeId, Connection> connections, Predicate<NodeId> isHung) {
         long now = clocks.monotonicNanos();
         view.members().stream()
-                .filter(seen -> seen.alive() || clocks.wallNanos() - seen.heardNanos() < MEMORY.toNanos() / 2)
+                .filter(seen -> seen.alive() || clocks.wallNanos() - seen.lastSeenNanos() < MEMORY.toNanos() / 2)
                 .map(SeenMember::member).filter(member -> member.roles().contains(MemberRole.INGEST))
                 .forEach(member -> answeredNanos.putIfAbsent(member.node(), now));
         Set<NodeId> drained = view.members().stream().map(SeenMember::member).filter(its -> its.health().isDrained())

@@ -170,9 +170,9 @@ final class ReroutedDuplicateLookup {
             untilNanos.set(slot(tenant), clocks.monotonicNanos() + RETRY_WINDOW.toNanos());
         }
 
-        /// Whether gossip has heard the member so lately that its rows may still be retried.
+        /// Whether gossip has seen the member so recently that its rows may still be retried.
         boolean isRecent(SeenMember seen) {
-            return seen.alive() || clocks.wallNanos() - seen.heardNanos() < RETRY_WINDOW.toNanos();
+            return seen.alive() || clocks.wallNanos() - seen.lastSeenNanos() < RETRY_WINDOW.toNanos();
         }
 
         void follow(ClusterView view) {

@@ -144,7 +144,7 @@ public final class StandaloneMemberRoutes implements Stepper {
         Member member = seen.member();
         return member.state() == MemberState.LEAVING
                 ? seen
-                : new SeenMember(with(member, member.ports(), MemberState.JOINING), seen.alive(), seen.heardNanos());
+                : new SeenMember(with(member, member.ports(), MemberState.JOINING), seen.alive(), seen.lastSeenNanos());
     }
 
     /// This node, whatever gossip knows of it so far. It takes its share while it starts, because its ingest node is

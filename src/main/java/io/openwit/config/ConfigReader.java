@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.ConfigMistake;
+import io.openwit.base.keys.ConfigError;
 import io.openwit.base.keys.NameSuggester;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.YamlConfigValuesReader;
@@ -36,7 +36,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Makes a [Config] from a file, the environment and the command line. It finds all mistakes, not only the first.
+/// Makes a [Config] from a file, the environment and the command line. It finds all errors, not only the first.
 public final class ConfigReader {
     private static final long MAX_FILE_BYTES = 4L << 20;
 
@@ -45,21 +45,21 @@ public final class ConfigReader {
     private static final Pattern SET = Pattern.compile("([^=\\s]+)=(.*)", Pattern.DOTALL);
     private static final String FORWARD = "--forward";
 
-    private final List<ConfigMistake> mistakes = new ArrayList<>();
-    private final YamlConfigValuesReader values = new YamlConfigValuesReader(ConfigKeys.all(), mistakes::add);
+    private final List<ConfigError> errors = new ArrayList<>();
+    private final YamlConfigValuesReader values = new YamlConfigValuesReader(ConfigKeys.all(), errors::add);
 
     private ConfigReader() {}
 
     /// Reads the file, then the variables of `overrides`, then the command line. Later values replace earlier ones.
     ///
     /// @param environment returns the value of a variable that the file names, or null if it is not set
-    /// @param rules checks keys that depend on each other, and returns their mistakes
-    /// @throws ConfigException the configuration has at least one mistake
+    /// @param rules checks keys that depend on each other, and returns their errors
+    /// @throws ConfigException the configuration has at least one error
     public static Config read(
             Optional<Path> file,
             ConfigOverrides overrides,
             Function<String, @Nullable String> environment,
-            Function<Config, List<ConfigMistake>> rules)
+            Function<Config, List<ConfigError>> rules)
             throws ConfigException {
         return read(file, Optional.empty(), overrides, environment, rules);
     }
@@ -70,7 +70,7 @@ public final class ConfigReader {
             Optional<byte[]> content,
             ConfigOverrides overrides,
             Function<String, @Nullable String> environment,
-            Function<Config, List<ConfigMistake>> rules)
+            Function<Config, List<ConfigError>> rules)
             throws ConfigException {
         ConfigReader reader = new ConfigReader();
         file.ifPresent(path -> reader.file(path, content, environment));
@@ -78,12 +78,12 @@ public final class ConfigReader {
         reader.override(overrides);
         Config config = new Config(reader.values.settings(), file, fileHasKeys,
                 changed -> read(file, Optional.of(changed), overrides, environment, rules));
-        reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RenameRuleConfigCheck.mistakes(config)));
-        reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RedactConfigCheck.mistakes(config)));
+        reader.errors.addAll(ConfigError.allOf("normalisation", RenameRuleConfigCheck.errors(config)));
+        reader.errors.addAll(ConfigError.allOf("normalisation", RedactConfigCheck.errors(config)));
         // The rules need a value for each key.
-        List<ConfigMistake> mistakes = reader.mistakes.isEmpty() ? rules.apply(config) : reader.mistakes;
-        if (!mistakes.isEmpty()) {
-            throw new ConfigException(mistakes, config);
+        List<ConfigError> errors = reader.errors.isEmpty() ? rules.apply(config) : reader.errors;
+        if (!errors.isEmpty()) {
+            throw new ConfigException(errors, config);
         }
         return config;
     }
@@ -174,7 +174,7 @@ public final class ConfigReader {
     }
 
     private void wrong(String key, String text) {
-        mistakes.add(new ConfigMistake(key, text));
+        errors.add(new ConfigError(key, text));
     }
 
     /// A list or a table can be written as YAML, or as names with commas between them. A section is YAML. Any other

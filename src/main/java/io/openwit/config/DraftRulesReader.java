@@ -4,7 +4,7 @@ import static io.openwit.gateway.rules.RowRuleSettings.HASH_KEY_FILE;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
-import io.openwit.base.keys.ConfigMistake;
+import io.openwit.base.keys.ConfigError;
 import io.openwit.base.keys.YamlConfigValuesReader;
 import io.openwit.base.keys.YamlException;
 import io.openwit.base.keys.YamlReader;
@@ -26,25 +26,25 @@ public final class DraftRulesReader {
 
     /// Replaces both sections of a configuration. A key that the draft leaves out gets its default.
     ///
-    /// @throws ConfigException the draft has mistakes; each begins with its line
+    /// @throws ConfigException the draft has errors; each begins with its line
     public static Config apply(String draft, Config base) throws ConfigException {
-        List<ConfigMistake> mistakes = new ArrayList<>();
+        List<ConfigError> errors = new ArrayList<>();
         YamlConfigValuesReader values = new YamlConfigValuesReader(
-                ConfigKeys.all().stream().filter(key -> isInDraft(key.name())).toList(), mistakes::add);
+                ConfigKeys.all().stream().filter(key -> isInDraft(key.name())).toList(), errors::add);
         try {
             values.read(sections(YamlReader.readWithoutVariables(draft)), DraftRulesReader::place);
         } catch (YamlException e) {
-            mistakes.add(ConfigMistake.general(place(e.line()) + ": " + e.getMessage()));
+            errors.add(ConfigError.general(place(e.line()) + ": " + e.getMessage()));
         }
         Config config = base.withValuesOf(values.settings(), key -> isInDraft(key.name()));
-        mistakes.addAll(ConfigMistake.allOf("normalisation", RenameRuleConfigCheck.mistakes(config)));
-        mistakes.addAll(ConfigMistake.allOf("normalisation", RedactConfigCheck.mistakes(config)));
+        errors.addAll(ConfigError.allOf("normalisation", RenameRuleConfigCheck.errors(config)));
+        errors.addAll(ConfigError.allOf("normalisation", RedactConfigCheck.errors(config)));
         if (config.get(HASH_KEY_FILE).isPresent() && !config.get(HASH_KEY_FILE).equals(base.get(HASH_KEY_FILE))) {
-            mistakes.add(new ConfigMistake(HASH_KEY_FILE.name(),
+            errors.add(new ConfigError(HASH_KEY_FILE.name(),
                     config.about(HASH_KEY_FILE) + ": a draft can name only the file that the node uses"));
         }
-        if (!mistakes.isEmpty()) {
-            throw new ConfigException(mistakes, config);
+        if (!errors.isEmpty()) {
+            throw new ConfigException(errors, config);
         }
         return config;
     }

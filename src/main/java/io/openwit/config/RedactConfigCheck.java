@@ -25,23 +25,23 @@ public final class RedactConfigCheck {
 
     private RedactConfigCheck() {}
 
-    /// One line for each mistake. No file is read.
-    static List<String> mistakes(Config config) {
-        List<String> mistakes = new ArrayList<>();
+    /// One line for each error. No file is read.
+    static List<String> errors(Config config) {
+        List<String> errors = new ArrayList<>();
         if (config.get(REDACT_WITH) == RowRuleSettings.Replacement.HASH && config.get(HASH_KEY_FILE).isEmpty()) {
-            mistakes.add(config.about(REDACT_WITH) + " is hash, which needs " + HASH_KEY_FILE.name());
+            errors.add(config.about(REDACT_WITH) + " is hash, which needs " + HASH_KEY_FILE.name());
         }
         int count = 0;
         for (String name : config.all(REDACT_PATTERNS).keySet()) {
             String about = config.where(REDACT_PATTERNS, name) + "normalisation.redact.patterns";
             if (!name.matches("[\\w-]{1,32}")) {
-                mistakes.add(about + ": a name has 1 to 32 characters of A-Z a-z 0-9 _ -");
+                errors.add(about + ": a name has 1 to 32 characters of A-Z a-z 0-9 _ -");
             }
             if (++count == SensitiveValueFinder.MAX_PATTERNS + 1) {
-                mistakes.add(about + " has more than " + SensitiveValueFinder.MAX_PATTERNS + " entries");
+                errors.add(about + " has more than " + SensitiveValueFinder.MAX_PATTERNS + " entries");
             }
         }
-        return mistakes;
+        return errors;
     }
 
     /// Reads the key, which only gateways need. What editors add around a line is no part of it.

@@ -14,26 +14,26 @@ import java.util.Set;
 public final class RenameRuleConfigCheck {
     private RenameRuleConfigCheck() {}
 
-    /// The mistakes, one line each. The configuration may lack keys that have mistakes themselves.
-    static List<String> mistakes(Config config) {
+    /// The errors, one line each. The configuration may lack keys that have errors themselves.
+    static List<String> errors(Config config) {
         Map<String, String> rename = config.all(RowRuleSettings.RENAME);
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         Set<String> inCircles = new HashSet<>();
         rename.forEach((old, name) -> {
             if (old.equals(name)) {
-                mistakes.add(place(config, old) + " renames the key to itself: remove it");
+                errors.add(place(config, old) + " renames the key to itself: remove it");
             } else if (!inCircles.contains(old)) {
                 List<String> circle = circle(old, rename);
                 if (!circle.isEmpty()) {
                     inCircles.addAll(circle);
-                    mistakes.add(place(config, old) + " renames in a circle: " + String.join(" → ", circle) + " → "
+                    errors.add(place(config, old) + " renames in a circle: " + String.join(" → ", circle) + " → "
                             + old + ": remove one of these renames");
                 }
             }
-            matching(old, config.get(RowRuleSettings.DROP)).ifPresent(drop -> mistakes.add(place(config, old)
+            matching(old, config.get(RowRuleSettings.DROP)).ifPresent(drop -> errors.add(place(config, old)
                     + " has no effect, because normalisation.drop has " + drop + ": remove one of the two"));
         });
-        return mistakes;
+        return errors;
     }
 
     private static String place(Config config, String old) {

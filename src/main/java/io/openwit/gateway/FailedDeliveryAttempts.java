@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The failed attempts to deliver one batch. They decide where the batch goes next, when the gateway gives up, and what
-/// the clients hear then. Owned by the thread that delivers the batch.
+/// the clients get then. Owned by the thread that delivers the batch.
 final class FailedDeliveryAttempts {
     /// The gateway gives up when this many nodes have had no room for the batch.
     static final int MAX_REFUSALS = 4;

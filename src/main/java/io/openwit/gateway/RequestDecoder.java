@@ -132,7 +132,7 @@ final class RequestDecoder {
         try {
             return reading.apply(inProgress);
         } catch (RuntimeException | Error e) {
-            // This is a mistake in the code, and the columns may be half written. They are dropped, including the rows
+            // This is a bug, and the columns may be half written. They are dropped, including the rows
             // of other requests.
             inProgress.discard();
             return failed(pending.request(), e);

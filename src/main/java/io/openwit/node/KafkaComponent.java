@@ -50,7 +50,7 @@ public final class KafkaComponent {
 
     private record Reader(KafkaSource source, StepperThreads.Group thread) {}
 
-    /// @throws CommandException the configuration has a mistake; the message says what to change
+    /// @throws CommandException the configuration has an error; the message says what to change
     KafkaComponent(Wiring wiring, Gateway gateway, InputDeadLetterStore deadLetters, boolean drains)
             throws CommandException {
         this.wiring = wiring;

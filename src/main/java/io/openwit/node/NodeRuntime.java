@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeRuntime {
     private static final Logger LOG = Logger.getLogger(NodeRuntime.class.getName());
     private static final Duration LOOP_PAUSE = Duration.ofSeconds(1);
-    private static final Duration DISK_LOOK = Duration.ofSeconds(1);
+    private static final Duration DISK_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private final Config config;
     private final Consumer<String> fatal;
@@ -118,7 +118,7 @@ public final class NodeRuntime {
         HeapShrinker.ofThisJvm().ifPresent(
                 heap -> wiring.loops().start("heap-return", Job.every(HeapShrinker.PERIOD, clocks, heap::check)));
         // It has its own thread, so that a volume that hangs delays no scrape.
-        wiring.loops().start("disk-watch", Job.every(DISK_LOOK, clocks,
+        wiring.loops().start("disk-watch", Job.every(DISK_CHECK_INTERVAL, clocks,
                 () -> counting.metrics().diskFreeBytes.set(new FileSystemDisk().usableBytes(directory.path()))));
         counting.metrics().buildInfo.addLabelValues(Release.version(), wiring.role().label());
         startAudit(wiring);

@@ -21,7 +21,7 @@ final class TracingComponent {
     /// Call this before the loop of the certificates starts.
     ///
     /// @return empty if no endpoint is set
-    /// @throws CommandException the file of the token or of the CAs has a mistake
+    /// @throws CommandException the file of the token or of the CAs has an error
     static Optional<OwnSpanExporter> open(Wiring wiring) throws CommandException {
         Optional<String> endpoint = wiring.get(ProcessSettings.TRACING_ENDPOINT);
         if (endpoint.isEmpty()) {

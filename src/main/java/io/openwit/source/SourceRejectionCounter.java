@@ -35,7 +35,7 @@ public record SourceRejectionCounter(String source, Metrics metrics, @Nullable T
         metrics.requestRefused(source, tenant, reason);
     }
 
-    /// Logs and counts a mistake of OpenWit. The client may retry, which it would not do after INTERNAL or 500.
+    /// Logs and counts a bug of OpenWit. The client may retry, which it would not do after INTERNAL or 500.
     ///
     /// @param what was being done, for the log
     public RpcStatus internal(String what, Throwable error) {

@@ -26,7 +26,7 @@ public final class FollowerCursor {
     private final Wakeup wakeup = new Wakeup();
     private volatile long durable;
     private volatile long advanced;
-    private volatile boolean givesWay;
+    private volatile boolean maySkip;
     private volatile long plannedDelayNanos;
     private volatile long heldSinceNanos;
 
@@ -196,9 +196,10 @@ public final class FollowerCursor {
         return Math.max(durable, passed(advanced));
     }
 
-    /// Says that this follower skips what [#heldUpTo] names, so that it does not count as in the way of others.
-    public void givesWay() {
-        givesWay = true;
+    /// Declares that this follower skips its backlog up to [#heldUpTo] when the WAL needs the space. So it never
+    /// counts as the follower that keeps the WAL full.
+    public void allowSkipping() {
+        maySkip = true;
     }
 
     /// Says that this follower handles each batch so long after its arrival on purpose.
@@ -222,7 +223,7 @@ public final class FollowerCursor {
     }
 
     boolean holdsRows() {
-        return needsRows && !givesWay;
+        return needsRows && !maySkip;
     }
 
     /// If the WAL runs out of room and only this follower is in the way: the position that it must pass to free a

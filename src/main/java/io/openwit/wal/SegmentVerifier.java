@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// If no segment follows, the last group may be one that was never finished: it is not whole, and no whole group
 /// follows. That is no damage.
 ///
-/// Design note: apart from [FrameIterator] on purpose, so that the verifier finds mistakes in the code that the node
+/// Design note: apart from [FrameIterator] on purpose, so that the verifier finds errors in the code that the node
 /// reads with.
 final class SegmentVerifier {
     private static final ByteBuffer NO_ROWS = ByteBuffer.allocate(0).asReadOnlyBuffer();

@@ -10,7 +10,7 @@
 /// - what an open WAL shares: [Segments], [WalTailCache], [WalCapacity], [SpareSegments], [WalClock]
 /// - on top: [WalRecovery], [FollowerCursorRegistry], [WalHousekeeper], and [Wal], which puts all of them together
 ///
-/// [WalVerifier] shares only the format, so that it finds mistakes in the rest.
+/// [WalVerifier] shares only the format, so that it finds errors in the rest.
 ///
 /// The sub-package `ingest` has the ingest node, which admits batches, finds duplicates and writes them here.
 /// `backlog` measures how far each follower is behind.

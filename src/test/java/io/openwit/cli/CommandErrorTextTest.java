@@ -38,7 +38,7 @@ final class CommandErrorTextTest {
         assertThat(CommandErrorText.of(e)).isEqualTo(e.getMessage() + "; see docs/" + page)
                 .containsOnlyOnce("see docs/");
         assertThat(CommandErrorText.of(e.withKeys().getFirst()))
-                .isEqualTo(e.mistakes().getFirst() + "; see docs/" + page);
+                .isEqualTo(e.errors().getFirst() + "; see docs/" + page);
     }
 
     @ParameterizedTest

@@ -109,8 +109,8 @@ class StorageInvariantsTest {
     }
 
     /// @param where the class name below `io.openwit.storage`
-    private static String runWith(String where, String method, CodeTransform mistake) throws Exception {
-        Class<?> scenario = changing("storage." + where, method, mistake).loadClass(Scenario.class.getName());
+    private static String runWith(String where, String method, CodeTransform error) throws Exception {
+        Class<?> scenario = changing("storage." + where, method, error).loadClass(Scenario.class.getName());
         return (String) ((Callable<?>) scenario.getConstructor().newInstance()).call();
     }
 }

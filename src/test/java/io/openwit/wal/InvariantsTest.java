@@ -99,11 +99,11 @@ class InvariantsTest {
         }
     }
 
-    private void assertStopped(String message, ThrowingCallable mistake) throws IOException {
+    private void assertStopped(String message, ThrowingCallable error) throws IOException {
         Path segment = dir.resolve(Segment.fileName(1));
         byte[] before = Files.readAllBytes(segment);
 
-        assertThatThrownBy(mistake).isInstanceOf(Invariant.Broken.class).hasMessageContaining(message);
+        assertThatThrownBy(error).isInstanceOf(Invariant.Broken.class).hasMessageContaining(message);
         assertThat(segment).hasBinaryContent(before);
     }
 }

@@ -124,7 +124,7 @@ public record ClusterPage(
                 Member.IDLE - member.capacity(),
                 member.waiting(),
                 Math.round(sharePercent * 10) / 10.0,
-                Instant.ofEpochSecond(0, seen.heardNanos()).truncatedTo(ChronoUnit.SECONDS).toString(),
+                Instant.ofEpochSecond(0, seen.lastSeenNanos()).truncatedTo(ChronoUnit.SECONDS).toString(),
                 new TreeMap<>(member.ports()),
                 member.epoch(),
                 member.program(),

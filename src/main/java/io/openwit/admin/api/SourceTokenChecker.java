@@ -54,7 +54,7 @@ public final class SourceTokenChecker {
 
     /// The tokens of clients; empty if authentication is off, or if this role has no clients.
     ///
-    /// @throws CommandException the tokens file has a mistake
+    /// @throws CommandException the tokens file has an error
     public Optional<TokenLookup> ofClients() throws CommandException {
         Optional<Path> file = config.get(AccessSettings.TOKENS_FILE);
         return config.get(AccessSettings.AUTHENTICATION) && file.isPresent()
@@ -64,7 +64,7 @@ public final class SourceTokenChecker {
 
     /// The quotas of tenants, which apply without authentication, too.
     ///
-    /// @throws CommandException the tokens file has a mistake
+    /// @throws CommandException the tokens file has an error
     public Supplier<Map<TenantId, Quota>> quotas() throws CommandException {
         return TokenConfigCheck.hasQuotas(config)
                 ? watch(AccessSettings.TOKENS_FILE, config.get(AccessSettings.TOKENS_FILE).orElseThrow())::quotas
@@ -74,7 +74,7 @@ public final class SourceTokenChecker {
     /// Whether a gateway may send sealed batches to this node. If authentication is on, but the node has no tokens file
     /// for gateways, it refuses every gateway.
     ///
-    /// @throws CommandException the tokens file has a mistake
+    /// @throws CommandException the tokens file has an error
     public Predicate<String> ofGateways() throws CommandException {
         Optional<Path> file = config.get(IngestLinkSettings.INGEST_TOKENS);
         if (file.isPresent()) {
@@ -89,7 +89,7 @@ public final class SourceTokenChecker {
     /// Whether a sender may send batches to the storage of this process; empty if every sender may.
     ///
     /// @param own the token of [#drawOwn]
-    /// @throws CommandException the tokens file has a mistake
+    /// @throws CommandException the tokens file has an error
     public Optional<Predicate<String>> ofSenders(Optional<String> own) throws CommandException {
         Optional<Path> file = config.get(StorageSettings.STORAGE_TOKENS);
         if (file.isEmpty() && own.isEmpty()) {

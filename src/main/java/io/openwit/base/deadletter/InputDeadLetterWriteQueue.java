@@ -32,7 +32,7 @@ public final class InputDeadLetterWriteQueue implements OnDemandStepper {
     private static final int LETTER_BYTES = 1 << 10;
 
     /// How often the directory is checked, because an operator may have moved files away.
-    private static final Duration LOOK = Duration.ofSeconds(10);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
     private final InputDeadLetterStore deadLetters;
     private final Job looking;
@@ -49,7 +49,7 @@ public final class InputDeadLetterWriteQueue implements OnDemandStepper {
     public InputDeadLetterWriteQueue(InputDeadLetterStore deadLetters, Clocks clocks, Telemetry telemetry) {
         this.deadLetters = deadLetters;
         this.telemetry = telemetry;
-        looking = Job.every(LOOK, clocks, this::refresh);
+        looking = Job.every(POLL_INTERVAL, clocks, this::refresh);
     }
 
     /// Whether the queue has room for a dead letter without a waiting caller.

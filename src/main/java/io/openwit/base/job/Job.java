@@ -23,7 +23,7 @@ import java.util.logging.Logger;
 ///         .alarm(alarms, Alarm.ARCHIVE_BUCKET_FAILING, "retention", 2, e -> "nothing expires: " + e.getMessage());
 /// ```
 ///
-/// An [IOException] is a failure of the job, and the first of a series is logged. Any other exception is a mistake in
+/// An [IOException] is a failure of the job, and the first of a series is logged. Any other exception is a bug in
 /// the code, which also leaves [#step]. Owned by the thread that steps it, except for [#runSoon].
 public final class Job implements OnDemandStepper {
     private static final Logger LOG = Logger.getLogger(Job.class.getName());
@@ -97,7 +97,7 @@ public final class Job implements OnDemandStepper {
     }
 
     /// Sets the line that describes a failure.
-    public Job saying(Function<IOException, String> line) {
+    public Job describingFailure(Function<IOException, String> line) {
         detail = line;
         return this;
     }
@@ -107,7 +107,7 @@ public final class Job implements OnDemandStepper {
     /// @param subject empty for an alarm without subjects
     public Job alarm(Alarms alarms, Alarm alarm, String subject, int atFailures, Function<IOException, String> line) {
         alarming = Optional.of(new Alarming(alarms, alarm, subject, atFailures));
-        return saying(line);
+        return describingFailure(line);
     }
 
     /// Makes a run begin after this call, without a wait for the period or for the pause after a failure. Thread-safe.
@@ -142,7 +142,7 @@ public final class Job implements OnDemandStepper {
             pauseNanos = failed(e);
             return false;
         } catch (RuntimeException e) {
-            // The alarm of the loop ends with its next step, so the job's own alarm has to stand for the mistake.
+            // The alarm of the loop ends with its next step, so the job's own alarm has to stand for the error.
             pauseNanos = failed(new IOException(FailureText.of(e), e));
             throw e;
         } finally {

@@ -76,7 +76,7 @@ public final class Config extends ConfigValues {
 
     /// Reads the changed content of [#file]. The command line and the environment stay the same.
     ///
-    /// @throws ConfigException the new configuration has at least one mistake
+    /// @throws ConfigException the new configuration has at least one error
     public Config withContent(byte[] content) throws ConfigException {
         return rereader.read(content);
     }

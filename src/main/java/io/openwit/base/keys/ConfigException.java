@@ -5,18 +5,18 @@ import java.util.List;
 
 /// A configuration that cannot be used. The program ends with exit code 2.
 public final class ConfigException extends InvalidConfigFileException {
-    private final List<ConfigMistake> withKeys;
+    private final List<ConfigError> withKeys;
     private final Config readable;
 
-    /// @param mistakes at least one
-    public ConfigException(List<ConfigMistake> mistakes, Config readable) {
-        super(mistakes.stream().map(ConfigMistake::text).toList());
-        withKeys = List.copyOf(mistakes);
+    /// @param errors at least one
+    public ConfigException(List<ConfigError> errors, Config readable) {
+        super(errors.stream().map(ConfigError::text).toList());
+        withKeys = List.copyOf(errors);
         this.readable = readable;
     }
 
-    /// The same as [#mistakes], each with its key.
-    public List<ConfigMistake> withKeys() {
+    /// The same as [#errors], each with its key.
+    public List<ConfigError> withKeys() {
         return withKeys;
     }
 

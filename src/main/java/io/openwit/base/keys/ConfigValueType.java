@@ -94,12 +94,12 @@ public record ConfigValueType<T>(String form, Reader<T> reader, Function<T, Stri
     /// Reads a value. The caller makes the message, so a reader may throw an exception without one.
     @FunctionalInterface
     public interface Reader<T> {
-        /// @param parts takes the mistakes in single parts of the value
+        /// @param parts takes the errors in single parts of the value
         /// @throws IllegalArgumentException the value does not have this type
         T read(YamlValue value, YamlStructureReader parts);
     }
 
-    /// A value for whose mistake the reader has its own words. They take the place of the usual message, which quotes
+    /// A value for whose error the reader has its own words. They take the place of the usual message, which quotes
     /// the value.
     public static final class WrongValueException extends IllegalArgumentException {
         /// @param rest what follows the name of the key in the message
@@ -108,7 +108,7 @@ public record ConfigValueType<T>(String form, Reader<T> reader, Function<T, Stri
         }
     }
 
-    /// @param parts takes the mistakes in single parts of the value
+    /// @param parts takes the errors in single parts of the value
     /// @throws IllegalArgumentException the message says what is expected, and what was found
     T read(YamlValue value, YamlStructureReader parts) {
         try {
@@ -210,7 +210,7 @@ public record ConfigValueType<T>(String form, Reader<T> reader, Function<T, Stri
                 type.secret);
     }
 
-    /// Reads the entries of a list. Those with a mistake are left out.
+    /// Reads the entries of a list. Those with an error are left out.
     private List<T> entries(List<YamlValue> items, YamlStructureReader parts) {
         List<T> entries = new ArrayList<>();
         for (YamlValue item : items) {

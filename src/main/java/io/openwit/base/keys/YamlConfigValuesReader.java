@@ -14,16 +14,16 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
-/// Reads the values of a set of keys from YAML, in which sections and dotted names mean the same. A value with a
-/// mistake is left out, so that the rest can be checked too. Not thread-safe.
+/// Reads the values of a set of keys from YAML, in which sections and dotted names mean the same. A value with
+/// an error is left out, so that the rest can be checked too. Not thread-safe.
 public final class YamlConfigValuesReader {
     private final List<ConfigKey<?>> keys;
-    private final Consumer<ConfigMistake> mistakes;
+    private final Consumer<ConfigError> errors;
     private final Map<String, Setting<?>> written = new HashMap<>();
 
-    public YamlConfigValuesReader(List<ConfigKey<?>> keys, Consumer<ConfigMistake> mistakes) {
+    public YamlConfigValuesReader(List<ConfigKey<?>> keys, Consumer<ConfigError> errors) {
         this.keys = keys;
-        this.mistakes = mistakes;
+        this.errors = errors;
     }
 
     /// The values that were read so far.
@@ -113,13 +113,13 @@ public final class YamlConfigValuesReader {
         YamlStructureReader form = new YamlStructureReader(part -> places.apply(part) + ": " + name);
         try {
             written.put(name, new Setting<>(name, key, key.type().read(value, form), origin));
-            form.mistakes().forEach(text -> wrong(name, text));
+            form.errors().forEach(text -> wrong(name, text));
         } catch (IllegalArgumentException e) {
             wrong(name, origin + ": " + name + " " + e.getMessage());
         }
     }
 
     private void wrong(String key, String text) {
-        mistakes.accept(new ConfigMistake(key, text));
+        errors.accept(new ConfigError(key, text));
     }
 }

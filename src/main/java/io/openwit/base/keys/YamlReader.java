@@ -56,12 +56,12 @@ public final class YamlReader {
 
     /// @param environment returns the value of a variable, or null if it is not set
     /// @return the content of the document; *Empty* if it has none
-    /// @throws YamlException the document has a mistake; the exception has its line
+    /// @throws YamlException the document has an error; the exception has its line
     public static YamlValue read(String text, Function<String, @Nullable String> environment) throws YamlException {
         return new YamlReader(environment).document(text);
     }
 
-    /// Reads a document in which a variable is a mistake.
+    /// Reads a document in which a variable is an error.
     public static YamlValue readWithoutVariables(String text) throws YamlException {
         return new YamlReader(null).document(text);
     }

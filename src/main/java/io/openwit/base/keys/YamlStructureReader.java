@@ -18,11 +18,11 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the parts of a YAML file, and collects all its mistakes with their lines. A part with a mistake is left out,
+/// Reads the parts of a YAML file, and collects all its errors with their lines. A part with an error is left out,
 /// so that the rest can be checked too. Not thread-safe.
 public final class YamlStructureReader {
     private final IntFunction<String> place;
-    private final List<String> mistakes = new ArrayList<>();
+    private final List<String> errors = new ArrayList<>();
 
     public YamlStructureReader(Path file) {
         this(line -> file + (line > 0 ? ":" + line : ""));
@@ -44,7 +44,7 @@ public final class YamlStructureReader {
         }
     }
 
-    /// The fields of a section; those that are not known are mistakes.
+    /// The fields of a section; those that are not known are errors.
     ///
     /// @param what the section in a message, such as `a token`
     public Map<String, Field> fields(YamlValue value, String what, List<String> known) {
@@ -78,7 +78,7 @@ public final class YamlStructureReader {
         };
     }
 
-    /// A text that must be there; empty if it is not, which is a mistake.
+    /// A text that must be there; empty if it is not, which is an error.
     ///
     /// @param owner the section in a message, such as `a token`
     /// @param line of the section
@@ -91,7 +91,7 @@ public final class YamlStructureReader {
         return Optional.empty();
     }
 
-    /// Makes a value; empty if `making` rejects it, whose message is then the mistake.
+    /// Makes a value; empty if `making` rejects it, whose message is then the error.
     public <T> Optional<T> made(int line, Supplier<T> making) {
         try {
             return Optional.of(making.get());
@@ -118,7 +118,7 @@ public final class YamlStructureReader {
         return Optional.empty();
     }
 
-    /// The value of a field that may be missing; empty also if it has another type, which is a mistake.
+    /// The value of a field that may be missing; empty also if it has another type, which is an error.
     public <T> Optional<T> value(Map<String, Field> fields, String name, ConfigValueType<T> type) {
         return Optional.ofNullable(fields.get(name)).flatMap(field -> {
             try {
@@ -130,7 +130,7 @@ public final class YamlStructureReader {
         });
     }
 
-    /// Notes a mistake.
+    /// Notes an error.
     ///
     /// @param line 0 if it is unknown
     public void wrong(int line, @Nullable String message) {
@@ -142,20 +142,20 @@ public final class YamlStructureReader {
         return place.apply(line);
     }
 
-    /// Notes a mistake that begins with its place.
-    public void placed(String mistake) {
-        mistakes.add(mistake);
+    /// Notes an error that begins with its place.
+    public void placed(String error) {
+        errors.add(error);
     }
 
-    /// All mistakes so far, one line each.
-    List<String> mistakes() {
-        return List.copyOf(mistakes);
+    /// All errors so far, one line each.
+    List<String> errors() {
+        return List.copyOf(errors);
     }
 
-    /// @throws InvalidConfigFileException there are mistakes
+    /// @throws InvalidConfigFileException there are errors
     public void failIfInvalid() throws InvalidConfigFileException {
-        if (!mistakes.isEmpty()) {
-            throw new InvalidConfigFileException(mistakes);
+        if (!errors.isEmpty()) {
+            throw new InvalidConfigFileException(errors);
         }
     }
 }

@@ -10,8 +10,8 @@ public record ClusterView(List<SeenMember> members) {
     /// A member, and when it was last heard.
     ///
     /// @param alive false if the member has left, or has not answered for some seconds
-    /// @param heardNanos when this node last heard from the member, in nanoseconds since 1970
-    public record SeenMember(Member member, boolean alive, long heardNanos) {}
+    /// @param lastSeenNanos when this node last heard from the member, in nanoseconds since 1970
+    public record SeenMember(Member member, boolean alive, long lastSeenNanos) {}
 
     public ClusterView {
         members = List.copyOf(members);

@@ -10,7 +10,7 @@ import java.util.Locale;
 public final class Invariant {
     private Invariant() {}
 
-    /// A mistake in OpenWit. It is an error, so that no retry catches it.
+    /// A bug in OpenWit. It is an [Error], so that no retry catches it.
     public static final class Broken extends Error {
         private Broken(String message) {
             super(message);

@@ -52,7 +52,7 @@ public sealed interface Outcome {
         }
     }
 
-    /// The whole request is rejected because of the client's mistake. It will never be accepted.
+    /// The whole request is rejected because of the client's error. It will never be accepted.
     ///
     /// @param detail one line for the client, without payload and without token
     record Rejected(Refusal refusal, String detail) implements Outcome {}

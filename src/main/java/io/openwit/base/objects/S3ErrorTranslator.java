@@ -22,7 +22,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/// Turns the failures of the SDK into one line, and tells mistakes in the configuration from outages.
+/// Turns the failures of the SDK into one line, and tells errors in the configuration from outages.
 ///
 /// Source: Amazon S3 API Reference, "Error responses".
 final class S3ErrorTranslator {

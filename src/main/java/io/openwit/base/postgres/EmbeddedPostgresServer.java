@@ -68,7 +68,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
     private static final String USER = "openwit";
     private static final String DATA = "data";
     private static final int PORTS_TO_TRY = 5;
-    private static final int LOOKS_PER_SECOND = 10;
+    private static final int POLLS_PER_SECOND = 10;
     private static final FileAttribute<Set<PosixFilePermission>> OWNER_READS =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
@@ -240,7 +240,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
 
     private static void pause(String waitingFor) throws IOException {
         try {
-            Thread.sleep(1000 / LOOKS_PER_SECOND);
+            Thread.sleep(1000 / POLLS_PER_SECOND);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while waiting for " + waitingFor, e);
@@ -345,7 +345,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
 
     /// Kills the server, its backends and the commands for a cluster. The next start fails while one of them is left.
     private void killProcessesOf(Path cluster) throws IOException {
-        for (int look = 0; look < KILL_SECONDS * LOOKS_PER_SECOND; look++) {
+        for (int look = 0; look < KILL_SECONDS * POLLS_PER_SECOND; look++) {
             boolean isLeft = false;
             for (ProcessHandle process : ProcessHandle.allProcesses().toList()) {
                 if (worksOn(process, cluster)) {

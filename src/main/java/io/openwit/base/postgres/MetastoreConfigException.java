@@ -18,7 +18,7 @@ public final class MetastoreConfigException extends Exception {
         this.namesKey = namesKey;
     }
 
-    /// @param message begins with the key that has the mistake
+    /// @param message begins with the key that has the error
     static MetastoreConfigException ofKey(String message) {
         return new MetastoreConfigException(message, false, true);
     }
@@ -28,7 +28,7 @@ public final class MetastoreConfigException extends Exception {
         return new MetastoreConfigException(message, true, false);
     }
 
-    /// As [#orOutage], for a message that begins with the key that may have the mistake.
+    /// As [#orOutage], for a message that begins with the key that may have the error.
     static MetastoreConfigException ofKeyOrOutage(String message) {
         return new MetastoreConfigException(message, true, true);
     }

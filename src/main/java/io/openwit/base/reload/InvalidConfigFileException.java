@@ -4,20 +4,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// A file that cannot be used because of its mistakes.
+/// A file that cannot be used because of its errors.
 public class InvalidConfigFileException extends Exception {
-    private final List<String> mistakes;
+    private final List<String> errors;
 
-    /// @param mistakes one line each, at least one: `FILE:LINE: what is wrong, and what would be right`
-    public InvalidConfigFileException(List<String> mistakes) {
-        super(mistakes.size() == 1
-                ? mistakes.getFirst()
-                : mistakes.getFirst() + " (and " + (mistakes.size() - 1) + " more: openwit config check lists them)");
-        this.mistakes = List.copyOf(mistakes);
+    /// @param errors one line each, at least one: `FILE:LINE: what is wrong, and what would be right`
+    public InvalidConfigFileException(List<String> errors) {
+        super(errors.size() == 1
+                ? errors.getFirst()
+                : errors.getFirst() + " (and " + (errors.size() - 1) + " more: openwit config check lists them)");
+        this.errors = List.copyOf(errors);
     }
 
-    public InvalidConfigFileException(String mistake) {
-        this(List.of(mistake));
+    public InvalidConfigFileException(String error) {
+        this(List.of(error));
     }
 
     /// Makes something of files.
@@ -25,19 +25,19 @@ public class InvalidConfigFileException extends Exception {
         T run() throws InvalidConfigFileException;
     }
 
-    /// Passes the mistakes on instead of throwing them, so that a check can find further ones.
+    /// Passes the errors on instead of throwing them, so that a check can find further ones.
     ///
-    /// @return empty if there is a mistake
-    public static <T> Optional<T> collect(Attempt<T> attempt, Consumer<String> mistakes) {
+    /// @return empty if there is an error
+    public static <T> Optional<T> collect(Attempt<T> attempt, Consumer<String> errors) {
         try {
             return Optional.of(attempt.run());
         } catch (InvalidConfigFileException e) {
-            e.mistakes.forEach(mistakes);
+            e.errors.forEach(errors);
             return Optional.empty();
         }
     }
 
-    public List<String> mistakes() {
-        return mistakes;
+    public List<String> errors() {
+        return errors;
     }
 }

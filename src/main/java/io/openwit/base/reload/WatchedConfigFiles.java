@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The content of one or more files, which are read again when one of them changes, and after [ReloadRequests#add].
-/// If the new files have a mistake, the old content stays in force, and an alarm is raised. Each reload and each
+/// If the new files have an error, the old content stays in force, and an alarm is raised. Each reload and each
 /// rejected one is an audit event.
 ///
 /// [#current] is thread-safe. One thread calls the methods of [Stepper].
@@ -52,7 +52,7 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
     private @Nullable List<Stamp> changing;
 
     /// Why the files were last rejected; empty if their content is in force.
-    private String mistake = "";
+    private String error = "";
 
     /// The number of [ReloadRequests] at the last check.
     private long requests = ReloadRequests.count();
@@ -62,7 +62,7 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
     public interface Loader<T> {
         /// @param contents the bytes of each file, in the order given to [#open]
         /// @param before the content that is in force; empty at the start
-        /// @throws InvalidConfigFileException the files have mistakes; the exception has all of them
+        /// @throws InvalidConfigFileException the files have errors; the exception has all of them
         T load(List<byte[]> contents, Optional<T> before) throws InvalidConfigFileException;
     }
 
@@ -72,7 +72,7 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
     /// Reads the files for the first time.
     ///
     /// @param alarm stands while the changed files are rejected
-    /// @throws InvalidConfigFileException a file cannot be read or has mistakes
+    /// @throws InvalidConfigFileException a file cannot be read or has errors
     public static <T> WatchedConfigFiles<T> open(
             Alarm alarm, List<Path> files, Loader<T> loader, Clocks clocks, Telemetry telemetry)
             throws InvalidConfigFileException {
@@ -130,19 +130,19 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
             }
             current = loader.load(contents, Optional.of(current));
             read = stamps;
-            mistake = "";
+            error = "";
             clearAlarm();
             telemetry.audit().fileReloaded(names(), "");
             LOG.log(Level.INFO, "file read again: {0}", names());
         } catch (InvalidConfigFileException e) {
-            String before = mistake;
-            mistake = String.valueOf(e.getMessage());
-            if (!mistake.equals(before)) {
-                telemetry.audit().fileReloaded(names(), mistake);
+            String before = error;
+            error = String.valueOf(e.getMessage());
+            if (!error.equals(before)) {
+                telemetry.audit().fileReloaded(names(), error);
             }
             // A file that was missing may come back unchanged.
             read = null;
-            telemetry.alarms().raise(alarm, names(), mistake + "; what was read before stays in force");
+            telemetry.alarms().raise(alarm, names(), error + "; what was read before stays in force");
         }
     }
 
@@ -157,21 +157,21 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
 
     private static List<Stamp> stamps(List<Path> files) throws InvalidConfigFileException {
         List<Stamp> stamps = new ArrayList<>();
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         for (Path file : files) {
             try {
                 BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
                 if (attributes.size() > MAX_FILE_BYTES) {
-                    mistakes.add(file + ": has " + attributes.size() + " bytes, more than " + MAX_FILE_BYTES);
+                    errors.add(file + ": has " + attributes.size() + " bytes, more than " + MAX_FILE_BYTES);
                 }
                 stamps.add(new Stamp(
                         attributes.lastModifiedTime().toInstant(), attributes.size(), attributes.fileKey()));
             } catch (IOException e) {
-                mistakes.add(unreadable(file, e));
+                errors.add(unreadable(file, e));
             }
         }
-        if (!mistakes.isEmpty()) {
-            throw new InvalidConfigFileException(mistakes);
+        if (!errors.isEmpty()) {
+            throw new InvalidConfigFileException(errors);
         }
         return stamps;
     }

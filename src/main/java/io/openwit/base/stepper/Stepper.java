@@ -12,7 +12,7 @@ public interface Stepper {
 
     /// Does a bounded amount of work.
     ///
-    /// The method handles expected failures (disk, network, Postgres) itself. An exception means a mistake in the code.
+    /// The method handles expected failures (disk, network, Postgres) itself. An exception means a bug.
     ///
     /// @return whether more work may be due at once; if not, the caller calls [#awaitWork] before the next step
     boolean step();

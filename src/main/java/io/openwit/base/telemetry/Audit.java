@@ -89,12 +89,12 @@ public final class Audit {
 
     /// The files of the operator were read again.
     ///
-    /// @param mistake why the old content stays in force; empty if the new content is in force
-    public void fileReloaded(String files, String mistake) {
-        if (mistake.isEmpty()) {
+    /// @param error why the old content stays in force; empty if the new content is in force
+    public void fileReloaded(String files, String error) {
+        if (error.isEmpty()) {
             add(MAX_WAITING, FILE_RELOADED, "files", files);
         } else {
-            add(MAX_WAITING, FILE_REFUSED, "files", files, "reason", mistake);
+            add(MAX_WAITING, FILE_REFUSED, "files", files, "reason", error);
         }
     }
 

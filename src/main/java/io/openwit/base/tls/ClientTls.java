@@ -41,11 +41,11 @@ public record ClientTls(SSLContext context) {
 
     /// Reads the files once, for a command.
     ///
-    /// @throws InvalidConfigFileException the files have mistakes
+    /// @throws InvalidConfigFileException the files have errors
     public static ClientTls of(TlsFiles files) throws InvalidConfigFileException {
-        List<String> mistakes = files.mistakes();
-        if (!mistakes.isEmpty()) {
-            throw new InvalidConfigFileException(mistakes);
+        List<String> errors = files.errors();
+        if (!errors.isEmpty()) {
+            throw new InvalidConfigFileException(errors);
         }
         return new ClientTls(context(
                 files.identity().map(NodeCertificates::keys), files.trusted().map(NodeCertificates::check)));
@@ -55,7 +55,7 @@ public record ClientTls(SSLContext context) {
     ///
     /// @param certificate the file from which the node reads its certificate
     /// @param own the certificate and key to show, if any
-    /// @throws InvalidConfigFileException the files have mistakes
+    /// @throws InvalidConfigFileException the files have errors
     public static ClientTls pinned(Path certificate, TlsFiles own) throws InvalidConfigFileException {
         return new ClientTls(context(
                 own.identity().map(NodeCertificates::keys),

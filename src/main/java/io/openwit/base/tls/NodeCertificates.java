@@ -66,7 +66,7 @@ public final class NodeCertificates implements OnDemandStepper {
     /// The TLS of a port.
     ///
     /// @param clients what the port does about certificates of its clients, if the files name a CA
-    /// @throws InvalidConfigFileException the files have mistakes
+    /// @throws InvalidConfigFileException the files have errors
     public ServerTls server(TlsFiles files, ClientCertificates clients) throws InvalidConfigFileException {
         Optional<AdvancedTlsX509KeyManager> keys = keys(files);
         Optional<Trusted> trust = trust(files);
@@ -83,7 +83,7 @@ public final class NodeCertificates implements OnDemandStepper {
 
     /// The TLS of a client.
     ///
-    /// @throws InvalidConfigFileException the files have mistakes
+    /// @throws InvalidConfigFileException the files have errors
     public ClientTls client(TlsFiles files) throws InvalidConfigFileException {
         if (files.certificate().isPresent()) {
             shownAsClient.add(shown(files));
@@ -93,7 +93,7 @@ public final class NodeCertificates implements OnDemandStepper {
 
     /// The check of servers that [#client] uses, for a library that asks for it. Empty if the files name no CA.
     ///
-    /// @throws InvalidConfigFileException the files have mistakes
+    /// @throws InvalidConfigFileException the files have errors
     public Optional<X509TrustManager> trustManager(TlsFiles files) throws InvalidConfigFileException {
         return trust(files).map(Trusted::check);
     }

@@ -66,21 +66,21 @@ final class PemFile {
     /// @throws InvalidConfigFileException there is none, or one is damaged
     List<X509Certificate> certificates() throws InvalidConfigFileException {
         List<X509Certificate> certificates = new ArrayList<>();
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         for (Block block : blocks) {
             if (CERTIFICATE.matcher(block.label).matches()) {
                 try {
                     certificates.add(certificate(block));
                 } catch (CertificateException | IllegalArgumentException e) {
-                    mistakes.add(place(block) + "the certificate is damaged: " + e.getMessage());
+                    errors.add(place(block) + "the certificate is damaged: " + e.getMessage());
                 }
             }
         }
-        if (certificates.isEmpty() && mistakes.isEmpty()) {
-            mistakes.add(file + ": has no certificate" + instead("x509"));
+        if (certificates.isEmpty() && errors.isEmpty()) {
+            errors.add(file + ": has no certificate" + instead("x509"));
         }
-        if (!mistakes.isEmpty()) {
-            throw new InvalidConfigFileException(mistakes);
+        if (!errors.isEmpty()) {
+            throw new InvalidConfigFileException(errors);
         }
         return certificates;
     }

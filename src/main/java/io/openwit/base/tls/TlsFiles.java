@@ -18,17 +18,17 @@ import javax.net.ssl.KeyManager;
 /// @param key the private key of the certificate
 /// @param authorities the CAs whose certificates are trusted; for a client, empty for those of the JVM
 public record TlsFiles(Optional<Path> certificate, Optional<Path> key, Optional<Path> authorities) {
-    /// All mistakes in the files, one line each.
-    public List<String> mistakes() {
-        List<String> mistakes = new ArrayList<>();
-        collect(this::identity, mistakes::add);
-        collect(this::trusted, mistakes::add);
-        return mistakes;
+    /// All errors in the files, one line each.
+    public List<String> errors() {
+        List<String> errors = new ArrayList<>();
+        collect(this::identity, errors::add);
+        collect(this::trusted, errors::add);
+        return errors;
     }
 
     /// Shows a certificate, for a client whose library makes the connections. Reads the files once.
     ///
-    /// @throws InvalidConfigFileException the files have mistakes
+    /// @throws InvalidConfigFileException the files have errors
     public static KeyManager keyManager(Path certificate, Path key) throws InvalidConfigFileException {
         return NodeCertificates.keys(TlsIdentity.of(() -> PemFile.read(certificate), () -> PemFile.read(key)));
     }
@@ -43,12 +43,12 @@ public record TlsFiles(Optional<Path> certificate, Optional<Path> key, Optional<
         return finding(CertificateChain::unfitForClients);
     }
 
-    /// Empty without a certificate, or if its files have a mistake.
+    /// Empty without a certificate, or if its files have an error.
     private Optional<String> finding(Function<CertificateChain, Optional<String>> check) {
         try {
             return identity().map(TlsIdentity::chain).flatMap(check).map(words -> certificate.get() + ": " + words);
         } catch (InvalidConfigFileException e) {
-            return Optional.empty(); // reported by [#mistakes]
+            return Optional.empty(); // reported by [#errors]
         }
     }
 

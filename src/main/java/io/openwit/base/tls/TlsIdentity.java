@@ -16,18 +16,18 @@ import java.util.Optional;
 
 /// What one side of a connection shows to the other: a certificate, those that signed it, and its private key.
 record TlsIdentity(CertificateChain chain, PrivateKey key) {
-    /// Reads both files even if the first has a mistake.
+    /// Reads both files even if the first has an error.
     ///
-    /// @throws InvalidConfigFileException a file has a mistake, or the key belongs to no certificate
+    /// @throws InvalidConfigFileException a file has an error, or the key belongs to no certificate
     static TlsIdentity of(Attempt<PemFile> certificates, Attempt<PemFile> key) throws InvalidConfigFileException {
-        List<String> mistakes = new ArrayList<>();
-        Optional<PemFile> certificateFile = collect(certificates, mistakes::add);
-        Optional<PemFile> keyFile = collect(key, mistakes::add);
+        List<String> errors = new ArrayList<>();
+        Optional<PemFile> certificateFile = collect(certificates, errors::add);
+        Optional<PemFile> keyFile = collect(key, errors::add);
         List<X509Certificate> found =
-                certificateFile.flatMap(file -> collect(file::certificates, mistakes::add)).orElse(List.of());
-        Optional<PrivateKey> ownKey = keyFile.flatMap(file -> collect(file::privateKey, mistakes::add));
-        if (!mistakes.isEmpty()) {
-            throw new InvalidConfigFileException(mistakes);
+                certificateFile.flatMap(file -> collect(file::certificates, errors::add)).orElse(List.of());
+        Optional<PrivateKey> ownKey = keyFile.flatMap(file -> collect(file::privateKey, errors::add));
+        if (!errors.isEmpty()) {
+            throw new InvalidConfigFileException(errors);
         }
         PrivateKey present = ownKey.orElseThrow();
         X509Certificate own = CertificateChain.best(

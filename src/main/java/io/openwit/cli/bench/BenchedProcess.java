@@ -33,17 +33,17 @@ import java.util.stream.Stream;
 final class BenchedProcess implements AutoCloseable {
     private static final Duration START_LIMIT = Duration.ofMinutes(2);
     private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
-    private static final Duration LOOK = Duration.ofMillis(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
     private static final int LOG_TAIL_CHARS = 600;
 
     /// The process is at rest while it uses less than this share of a core.
     private static final double RESTING_CORES = 0.1;
 
-    private static final Duration REST_LOOK = Duration.ofMillis(500);
-    private static final int CALM_LOOKS = 1;
+    private static final Duration REST_POLL = Duration.ofMillis(500);
+    private static final int CALM_POLLS = 1;
 
     /// Storage starts its merges by timers, so it has to be calm for longer.
-    private static final int CALM_LOOKS_OF_STORAGE = 8;
+    private static final int CALM_POLLS_OF_STORAGE = 8;
 
     private static final Duration REST_LIMIT = Duration.ofMinutes(5);
     private static final Duration METRICS_LIMIT = Duration.ofSeconds(30);
@@ -123,16 +123,16 @@ final class BenchedProcess implements AutoCloseable {
     CpuTime awaitRest() throws CommandException, IOException, InterruptedException {
         long began = System.nanoTime();
         CpuTime used = cpuTime();
-        int calmLooks = 0;
-        while (calmLooks < (program.storedRows(ports).isPresent() ? CALM_LOOKS_OF_STORAGE : CALM_LOOKS)) {
+        int calmPolls = 0;
+        while (calmPolls < (program.storedRows(ports).isPresent() ? CALM_POLLS_OF_STORAGE : CALM_POLLS)) {
             if (System.nanoTime() - began > REST_LIMIT.toNanos()) {
                 throw failure("did not come to rest within " + REST_LIMIT.toSeconds() + " s");
             }
-            Thread.sleep(REST_LOOK);
+            Thread.sleep(REST_POLL);
             long before = used.nanos();
             used = cpuTime();
             requireAlive();
-            calmLooks = used.nanos() - before < RESTING_CORES * REST_LOOK.toNanos() ? calmLooks + 1 : 0;
+            calmPolls = used.nanos() - before < RESTING_CORES * REST_POLL.toNanos() ? calmPolls + 1 : 0;
         }
         return used;
     }
@@ -175,7 +175,7 @@ final class BenchedProcess implements AutoCloseable {
         if (System.nanoTime() - startedNanos > START_LIMIT.toNanos()) {
             throw failure(problem + " within " + START_LIMIT.toSeconds() + " s");
         }
-        Thread.sleep(LOOK);
+        Thread.sleep(POLL_INTERVAL);
     }
 
     /// Begins the options of a load to the HTTP or gRPC source.

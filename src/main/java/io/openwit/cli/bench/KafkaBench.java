@@ -33,10 +33,10 @@ import java.util.function.ToDoubleFunction;
 /// twice, and the second time counts.
 public final class KafkaBench extends DiskWritingBench {
     private static final int PACED_RECORDS_PER_SECOND = 5_000;
-    private static final Duration LOOK = Duration.ofMillis(10);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
     /// For the threads' times and the page of metrics, which are costly to read.
-    private static final Duration RARE_LOOK = Duration.ofMillis(250);
+    private static final Duration RARE_POLL = Duration.ofMillis(250);
 
     private static final String HEAD = """
             | case | program | CPU time for a row, µs | rows/s | fetches of each byte | peak memory, MiB \
@@ -166,12 +166,12 @@ public final class KafkaBench extends DiskWritingBench {
             }
             long cpuBefore = (isPaced ? process.awaitRest() : process.cpuTime()).nanos();
             long began = System.nanoTime();
-            try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, RARE_LOOK)) {
+            try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, RARE_POLL)) {
                 if (isPaced) {
                     writePaced(topic, records);
                 }
                 process.awaitCount(() -> process.arrivedRows(sink::rows) - warmRows, rows,
-                        run.benchCase == Case.PARQUET ? RARE_LOOK : LOOK, STALL_LIMIT);
+                        run.benchCase == Case.PARQUET ? RARE_POLL : POLL_INTERVAL, STALL_LIMIT);
                 long nanos = System.nanoTime() - began;
                 long cpuNanos = process.awaitRest().nanos() - cpuBefore;
                 long arrived = process.arrivedRows(sink::rows) - warmRows;
@@ -204,7 +204,7 @@ public final class KafkaBench extends DiskWritingBench {
             long began = System.nanoTime();
             long due = 0;
             while (due < records) {
-                Thread.sleep(LOOK);
+                Thread.sleep(POLL_INTERVAL);
                 due = Math.min(records, (System.nanoTime() - began) * PACED_RECORDS_PER_SECOND / 1_000_000_000);
                 writer.writeUpTo(due);
             }

@@ -20,8 +20,8 @@ import java.util.function.LongSupplier;
 /// A measurement ends when every acknowledged row has reached the sink or storage, and the process has come to rest. So
 /// the CPU time includes the work that a program puts off.
 final class LoadCostMeter {
-    private static final Duration LOOK = Duration.ofMillis(50);
-    private static final Duration THREAD_LOOK = Duration.ofMillis(250);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration THREAD_POLL = Duration.ofMillis(250);
 
     private final BenchedProcess process;
     private final ComparisonBenchPlan plan;
@@ -43,7 +43,7 @@ final class LoadCostMeter {
 
     /// @throws CommandException the process has ended, has not acknowledged a request, or has lost rows
     Sample measure(BenchClientKind shape, Duration time) throws CommandException, IOException, InterruptedException {
-        try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, THREAD_LOOK)) {
+        try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, THREAD_POLL)) {
             CpuTime before = process.cpuTime();
             LoadGeneratorReport report = send(shape, time);
             Duration untilArrival = report.elapsed().plus(awaitArrival(shape, report.total().rowsAcknowledged()));
@@ -60,7 +60,7 @@ final class LoadCostMeter {
         LoadGeneratorReport report = send(BenchClientKind.BACKLOG, time);
         long rows = report.total().rowsAcknowledged();
         CpuTime before = process.awaitRest();
-        try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, THREAD_LOOK)) {
+        try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, THREAD_POLL)) {
             sink.enter(Mode.DISCARD);
             awaitCount(BenchClientKind.BACKLOG, rows, sentEarlier + rows, () -> {
                 // The page of metrics costs the node CPU time, so it is not read during the drain.
@@ -90,7 +90,7 @@ final class LoadCostMeter {
             throws CommandException, IOException, InterruptedException {
         try (LoadRun load = DemoLoadStarter.start(
                 shape.applyTo(process.loadOver(plan.protocolOf(shape))).signals(plan.signal()).duration(time))) {
-            while (!load.await(LOOK)) {
+            while (!load.await(POLL_INTERVAL)) {
                 process.requireAlive();
             }
             LoadGeneratorReport report = load.report();
@@ -115,7 +115,7 @@ final class LoadCostMeter {
     /// Returns the count when it is `due` or more.
     private long awaitCount(BenchClientKind shape, long rows, long due, RowCount count)
             throws CommandException, IOException, InterruptedException {
-        long arrived = process.awaitCount(count, due, LOOK, stallLimit);
+        long arrived = process.awaitCount(count, due, POLL_INTERVAL, stallLimit);
         if (arrived < due) {
             throw process.failure(format("acknowledged %,d rows of the shape %s, but %,d of them did not reach %s",
                     rows, shape.label(), due - arrived, plan.stores() ? "its storage" : "the sink"));

@@ -15,15 +15,15 @@ public record NodeProgressPoller(Duration pause, int maxFailures) {
 
     /// Decides whether the wait is over, and may show the progress.
     public interface Goal<P> {
-        /// @param looks 0 for the first page
-        boolean isReached(P page, int looks) throws CommandException, InterruptedException;
+        /// @param polls 0 for the first page
+        boolean isReached(P page, int polls) throws CommandException, InterruptedException;
     }
 
     /// @return the page that has reached the goal
     public <P> P until(P first, Look<P> next, Goal<P> goal) throws CommandException, InterruptedException {
         P page = first;
         int failures = 0;
-        for (int looks = 0; !goal.isReached(page, looks); looks++) {
+        for (int polls = 0; !goal.isReached(page, polls); polls++) {
             Thread.sleep(pause);
             try {
                 page = next.read();

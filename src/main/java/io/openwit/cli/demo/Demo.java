@@ -123,20 +123,20 @@ public record Demo(
         if (broker != null) {
             createTopics(broker);
         }
-        say("starting a node with these stages …");
-        say(STAGES, broker == null ? "gRPC, HTTP" : "Kafka, gRPC, HTTP");
+        printLine("starting a node with these stages …");
+        printLine(STAGES, broker == null ? "gRPC, HTTP" : "Kafka, gRPC, HTTP");
         node.start();
-        say("%s   (%.1f s)", node.readyLine(), (System.nanoTime() - begun) / 1e9);
+        printLine("%s   (%.1f s)", node.readyLine(), (System.nanoTime() - begun) / 1e9);
         try (AdminClient admin = new AdminClient(
                 String.valueOf(node.ports().get("admin")), Optional.empty(), Optional.empty())) {
-            say("warming up …");
+            printLine("warming up …");
             node.awaitEmbeddedPostgres();
             // The first query waits until the SQL engine is loaded.
             row(admin, "select count(*) as stored from logs");
             List<LoadGeneratorReport> warmUp =
                     send(options -> options.maxRequests(WARM_UP_REQUESTS).duration(STORED_LIMIT), false);
             double rowsPerSecond = sustainedRate(warmUp);
-            say("sending %,.0f logs, spans and points a second for %d s over %s; %.0f %% of the gRPC and HTTP"
+            printLine("sending %,.0f logs, spans and points a second for %d s over %s; %.0f %% of the gRPC and HTTP"
                     + " requests are sent twice",
                     rowsPerSecond,
                     traffic.toSeconds(),
@@ -147,16 +147,16 @@ public record Demo(
             List<LoadGeneratorReport> reports = Stream.concat(warmUp.stream(), measured.stream()).toList();
             boolean complete = awaitStored(admin, reports);
             List<Books> books = books(admin, reports);
-            say("\nsent %,d rows: %,d to warm up, %,d in the %d s, and %,d a second time",
+            printLine("\nsent %,d rows: %,d to warm up, %,d in the %d s, and %,d a second time",
                     books.stream().mapToLong(Books::sent).sum(), total(warmUp).rowsSent(), total(measured).rowsSent(),
                     traffic.toSeconds(), total(reports).duplicateRows());
             print(books, measured);
             OutputRowCounts spans = OutputRowCounts.of(node.metrics(), output, null);
-            say("an output got %,d of %,d spans: all traces with an error, and a tenth of the others",
+            printLine("an output got %,d of %,d spans: all traces with an error, and a tenth of the others",
                     spans.sent(), spans.sent() + spans.leftOut().getOrDefault("keep_traces", 0L));
-            DemoCost.lines(node.config()).forEach(this::say);
+            DemoCost.lines(node.config()).forEach(this::printLine);
             for (String query : QUERIES) {
-                say("\n" + query.replace("\n", "\n  ") + ";");
+                printLine("\n" + query.replace("\n", "\n  ") + ";");
                 admin.query(query, "format=table", System.out);
             }
             Map<Signal, Long> stored = books.stream().collect(Collectors.toMap(Books::signal, Books::stored));
@@ -170,13 +170,13 @@ public record Demo(
         }
     }
 
-    private void say(String line) {
+    private void printLine(String line) {
         out.println(line);
         out.flush();
     }
 
-    private void say(String form, Object... values) {
-        say(String.format(Locale.ROOT, form, values));
+    private void printLine(String form, Object... values) {
+        printLine(String.format(Locale.ROOT, form, values));
     }
 
     private static LoadCounts total(List<LoadGeneratorReport> reports) {
@@ -231,7 +231,7 @@ public record Demo(
             }
         }
         if (IS_TERMINAL && isShown) {
-            say("");
+            printLine("");
         }
     }
 
@@ -257,7 +257,7 @@ public record Demo(
             out.print("\r" + line + "\u001b[K");
             out.flush();
         } else {
-            say(line);
+            printLine(line);
         }
     }
 
@@ -302,30 +302,30 @@ public record Demo(
     private void print(List<Books> books, List<LoadGeneratorReport> reports) {
         String columns = "%-8s %12s %14s %12s %12s %8s %14s";
         String numbers = "%-8s %,12d %,14d %,12d %,12d %,8d %,14d";
-        say(columns, "", "sent", "acknowledged", "stored", "duplicates", "lost", "stored twice");
+        printLine(columns, "", "sent", "acknowledged", "stored", "duplicates", "lost", "stored twice");
         for (Books book : books) {
-            say(numbers, book.signal().label(), book.sent(),
+            printLine(numbers, book.signal().label(), book.sent(),
                     book.acknowledged(), book.stored(), book.dropped(), book.lost(), book.twice());
         }
         for (LoadGeneratorReport report : reports) {
-            say("%s: %,.0f rows/s acknowledged, %s; p50 %.1f ms, p99 %.1f ms",
+            printLine("%s: %,.0f rows/s acknowledged, %s; p50 %.1f ms, p99 %.1f ms",
                     report.protocol().label(),
                     report.rowsPerSecond(),
                     report.protocol() == Protocol.KAFKA ? "by the broker" : "synced to disk before each answer",
                     report.latency().p50Millis(),
                     report.latency().p99Millis());
             if (!report.firstRefusal().isEmpty()) {
-                say("rejected: " + report.firstRefusal());
+                printLine("rejected: " + report.firstRefusal());
             }
         }
-        say("these latencies are of a new JVM that still compiles and also runs the clients;"
+        printLine("these latencies are of a new JVM that still compiles and also runs the clients;"
                 + " docs/performance.md measures warm nodes");
     }
 
     private boolean verdict(List<Books> books, boolean complete) {
         boolean right = complete && books.stream().allMatch(Books::right);
-        say("");
-        say(right
+        printLine("");
+        printLine(right
                 ? "every acknowledged row is stored exactly once: sent = acknowledged = stored + duplicates"
                 : complete
                         ? "the counts do not agree: see the table"

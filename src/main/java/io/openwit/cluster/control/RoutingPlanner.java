@@ -31,7 +31,7 @@ public final class RoutingPlanner {
         FREE,
         /// A buffer, its WAL or its disk is nearly full, or the control plane has found it overloaded.
         FULL,
-        /// Gossip does not hear it, but the gateway may still reach it: the network may lose only gossip's packets.
+        /// Gossip does not see it, but the gateway may still reach it: the network may lose only gossip's packets.
         LOST,
         /// An operator wants to empty it, so it throttles batches.
         DRAINING,

@@ -33,10 +33,10 @@ final class KnownMembers {
     ///
     /// @param start name of this start, which scalecube uses as the member's id
     /// @param address of the member's gossip
-    /// @param heardNanos in nanoseconds since 1970
+    /// @param lastSeenNanos in nanoseconds since 1970
     /// @param lostNanos when it was lost, by the monotonic clock; without a meaning while it is alive
     private record Known(
-            Member member, String start, String address, boolean alive, long heardNanos, long lostNanos) {}
+            Member member, String start, String address, boolean alive, long lastSeenNanos, long lostNanos) {}
 
     KnownMembers(Clocks clocks, Metrics metrics) {
         this.clocks = clocks;
@@ -75,7 +75,7 @@ final class KnownMembers {
             LOG.log(Level.INFO, "node lost: node={0} address={1} epoch={2} reason={3}",
                     new Object[] {node, known.address(), known.member().epoch(), why});
             return new Known(
-                    known.member(), start, known.address(), false, known.heardNanos(), clocks.monotonicNanos());
+                    known.member(), start, known.address(), false, known.lastSeenNanos(), clocks.monotonicNanos());
         });
         count();
     }
@@ -88,13 +88,13 @@ final class KnownMembers {
                 : known);
     }
 
-    /// @param self the start of this node itself, which is always heard
+    /// @param self the start of this node itself, which is always alive
     synchronized ClusterView view(String self) {
         forget();
         long now = clocks.wallNanos();
         return new ClusterView(members.values().stream()
                 .map(known -> new SeenMember(
-                        known.member(), known.alive(), known.start().equals(self) ? now : known.heardNanos()))
+                        known.member(), known.alive(), known.start().equals(self) ? now : known.lastSeenNanos()))
                 .toList());
     }
 

@@ -58,7 +58,7 @@ public final class Membership {
     /// Interval between two exchanges of the whole table, each with a random member.
     private static final int SYNC_INTERVAL_MILLIS = 2_000;
 
-    /// Interval at which news are passed on.
+    /// Interval at which updates are gossiped.
     private static final int GOSSIP_INTERVAL_MILLIS = 100;
 
     /// Limits the wait for an answer that is asked for only once.
@@ -339,8 +339,8 @@ public final class Membership {
                         ScalecubeMemberRecordCodec.table(message).stream().filter(isNeedless.negate()).toList();
                 return Optional.of(Message.with(message).data(ScalecubeMemberRecordCodec.tableOf(kept)).build());
             }
-            // News of a known member always pass, because the library records each gap in a sender's news. They end
-            // seconds before the member is removed. A message has one piece of news.
+            // Updates of a known member always pass, because the library records each gap in their sequence. They end
+            // seconds before the member is removed. A message has one update.
             boolean isOfStranger = ScalecubeMemberRecordCodec.gossipedEntries(message).stream()
                     .anyMatch(entry -> isGoodbye(entry) && !members.containsKey(entry.member().id()));
             return isOfStranger ? Optional.empty() : Optional.of(message);

@@ -40,7 +40,7 @@ final class ScalecubeMemberRecordCodec {
                 entries.stream().map(ScalecubeMemberRecordCodec::recordOf).toList());
     }
 
-    /// The records that a member passes on as news; empty for other messages.
+    /// The records that a member gossips as updates; empty for other messages.
     static List<Entry> gossipedEntries(Message message) {
         if (!GossipProtocolImpl.GOSSIP_REQ.equals(message.qualifier()) || !NEWS.isInstance(message.data())) {
             return List.of();

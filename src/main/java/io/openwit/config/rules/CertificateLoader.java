@@ -24,7 +24,7 @@ import java.util.Optional;
 public final class CertificateLoader {
     private CertificateLoader() {}
 
-    /// @throws CommandException a file has a mistake
+    /// @throws CommandException a file has an error
     public static NodeTls open(Config config, Clocks clocks, Telemetry telemetry) throws CommandException {
         NodeCertificates certificates = new NodeCertificates(clocks, telemetry);
         Map<TlsConfigKeys, ServerTls> ports = new HashMap<>();

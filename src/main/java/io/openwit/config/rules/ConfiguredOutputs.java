@@ -68,9 +68,9 @@ public record ConfiguredOutputs(Config config, Clocks clocks, Telemetry telemetr
     private OtlpBackendConfig load(OutputConfigEntry entry, OtlpBackendConfig started, Path file, byte[] content)
             throws InvalidConfigFileException {
         Map<String, String> ofFile = OutputHeadersReader.ofFile(file, content);
-        List<String> mistakes = OutputConfigCheck.headerMistakes(config, entry, ofFile.keySet());
-        if (!mistakes.isEmpty()) {
-            throw new InvalidConfigFileException(mistakes);
+        List<String> errors = OutputConfigCheck.headerErrors(config, entry, ofFile.keySet());
+        if (!errors.isEmpty()) {
+            throw new InvalidConfigFileException(errors);
         }
         OtlpBackendConfig changed = started.withHeaders(OutputConfigFactory.headers(entry, ofFile));
         // The start has decided whether the rows of several tenants share a request.

@@ -47,7 +47,7 @@ import static io.openwit.wire.bulk.IngestLinkSettings.INGEST_TOKENS;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.ConfigMistake;
+import io.openwit.base.keys.ConfigError;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings.Mode;
 import io.openwit.base.keys.ProcessRole;
@@ -76,7 +76,7 @@ public final class CrossKeyChecks {
 
     private final Config config;
     private final ProcessRole role;
-    private final List<ConfigMistake> mistakes = new ArrayList<>();
+    private final List<ConfigError> errors = new ArrayList<>();
 
     private CrossKeyChecks(Config config) {
         this.config = config;
@@ -97,29 +97,29 @@ public final class CrossKeyChecks {
     public static Config read(Optional<Path> file, ConfigOverrides overrides,
             Function<String, @Nullable String> environment)
             throws ConfigException {
-        return ConfigReader.read(file, overrides, environment, CrossKeyChecks::mistakes)
+        return ConfigReader.read(file, overrides, environment, CrossKeyChecks::errors)
                 .withStoredNodeId(StoredNodeId::read);
     }
 
-    /// Empty if the configuration has no mistake.
-    public static List<ConfigMistake> mistakes(Config config) {
+    /// Empty if the configuration has no error.
+    public static List<ConfigError> errors(Config config) {
         CrossKeyChecks rules = new CrossKeyChecks(config);
         rules.deployment();
         rules.sizes();
         rules.tenants();
         rules.neighbours();
         rules.kafka();
-        rules.add("metastore", PostgresConfigCheck.mistake(config).stream().toList());
+        rules.add("metastore", PostgresConfigCheck.error(config).stream().toList());
         rules.security();
-        rules.add("observability", TracingConfigCheck.mistakes(config));
+        rules.add("observability", TracingConfigCheck.errors(config));
         rules.memory();
-        rules.add("tls", TlsConfigCheck.mistakes(config));
-        rules.add("security", TokenConfigCheck.mistakes(config));
-        rules.add("validation", RowRulesReader.mistakes(config));
-        rules.add("outputs", OutputConfigCheck.mistakes(config));
-        rules.add("networking", GossipConfigCheck.mistakes(config));
-        rules.mistakes.addAll(LakeConfigCheck.mistakes(config));
-        return rules.mistakes;
+        rules.add("tls", TlsConfigCheck.errors(config));
+        rules.add("security", TokenConfigCheck.errors(config));
+        rules.add("validation", RowRulesReader.errors(config));
+        rules.add("outputs", OutputConfigCheck.errors(config));
+        rules.add("networking", GossipConfigCheck.errors(config));
+        rules.errors.addAll(LakeConfigCheck.errors(config));
+        return rules.errors;
     }
 
     private void deployment() {
@@ -184,7 +184,7 @@ public final class CrossKeyChecks {
     /// A configuration that the first release accepted still starts, with a warning of [#warnings].
     private void memory() {
         MemoryPlan plan = MemoryPlan.of(config, ContainerMemoryLimit.limitBytes());
-        if (mistakes.isEmpty() && !plan.fits() && !config.isOfFirstRelease()) {
+        if (errors.isEmpty() && !plan.fits() && !config.isOfFirstRelease()) {
             wrong(MEMORY_GB, excess(config, plan));
         }
     }
@@ -238,7 +238,7 @@ public final class CrossKeyChecks {
                     new TenantId(tenant);
                 } catch (IllegalArgumentException e) {
                     String name = key.name().substring(0, key.name().indexOf('<')) + tenant;
-                    mistakes.add(new ConfigMistake(name, name + ": " + e.getMessage()));
+                    errors.add(new ConfigError(name, name + ": " + e.getMessage()));
                 }
             }
         }
@@ -285,7 +285,7 @@ public final class CrossKeyChecks {
         } catch (IllegalArgumentException e) {
             wrong(KAFKA_TOPICS, "ingestion.kafka.topics: " + e.getMessage());
         }
-        add(KAFKA_PROPERTIES.name(), KafkaConfigCheck.mistakes(config.all(KAFKA_PROPERTIES)));
+        add(KAFKA_PROPERTIES.name(), KafkaConfigCheck.errors(config.all(KAFKA_PROPERTIES)));
     }
 
     private void security() {
@@ -341,17 +341,17 @@ public final class CrossKeyChecks {
         } else if (!asksForToken && !config.get(ALLOW_UNAUTHENTICATED) && !HostPort.isLoopback(host)) {
             String remedy = key.equals(INGEST_BIND) ? INGEST_TOKENS.name()
                     : key.equals(STORAGE_BIND) ? STORAGE_TOKENS.name() : "security.authentication.enabled: true";
-            mistakes.add(new ConfigMistake(ALLOW_UNAUTHENTICATED.name(), config.about(key) + " is " + host
+            errors.add(new ConfigError(ALLOW_UNAUTHENTICATED.name(), config.about(key) + " is " + host
                     + ", which other machines can reach without a token: set " + remedy
                     + ", or security.allow_unauthenticated: true"));
         }
     }
 
-    private void wrong(ConfigKey<?> key, String mistake) {
-        mistakes.add(new ConfigMistake(key.name(), config.where(key) + mistake));
+    private void wrong(ConfigKey<?> key, String error) {
+        errors.add(new ConfigError(key.name(), config.where(key) + error));
     }
 
     private void add(String section, List<String> texts) {
-        mistakes.addAll(ConfigMistake.allOf(section, texts));
+        errors.addAll(ConfigError.allOf(section, texts));
     }
 }

@@ -68,15 +68,15 @@ public final class GossipConfigCheck {
                 0);
     }
 
-    /// All mistakes in the keys for gossip, one line each.
-    static List<String> mistakes(Config config) {
+    /// All errors in the keys for gossip, one line each.
+    static List<String> errors(Config config) {
         return isIgnored(config) ? List.of() : found(config);
     }
 
-    /// The mistakes for which the node belongs to no cluster, but starts.
+    /// The errors for which the node belongs to no cluster, but starts.
     static List<String> warnings(Config config) {
         return isIgnored(config)
-                ? found(config).stream().map(mistake -> mistake + ". Until then the node belongs to no cluster")
+                ? found(config).stream().map(error -> error + ". Until then the node belongs to no cluster")
                         .toList()
                 : List.of();
     }
@@ -86,25 +86,25 @@ public final class GossipConfigCheck {
         if (listen.isEmpty()) {
             return List.of();
         }
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         String host = listen.get().host();
         if (!HostPort.isLoopback(host) && config.get(GOSSIP_SECRET).isEmpty() && !config.get(ALLOW_UNAUTHENTICATED)) {
-            mistakes.add(config.about(GOSSIP_LISTEN) + " is " + host + ", which other machines can reach without a"
+            errors.add(config.about(GOSSIP_LISTEN) + " is " + host + ", which other machines can reach without a"
                     + " secret: set networking.gossip.secret_file, or security.allow_unauthenticated: true");
         }
         if (isAnyAddress(host) && config.get(ADVERTISE).isEmpty()) {
-            mistakes.add(config.about(GOSSIP_LISTEN) + " is " + host + ", at which no other node reaches this one: set"
+            errors.add(config.about(GOSSIP_LISTEN) + " is " + host + ", at which no other node reaches this one: set"
                     + " networking.advertise_address to this machine's name or address");
         }
         if (config.get(GOSSIP_SEEDS).stream().anyMatch(seed -> seed.port() == 0)) {
-            mistakes.add(config.about(GOSSIP_SEEDS) + " has a seed with port 0, at which no node can be reached");
+            errors.add(config.about(GOSSIP_SEEDS) + " has a seed with port 0, at which no node can be reached");
         }
         try {
             advertised(config, listen.get());
         } catch (IllegalArgumentException e) {
-            mistakes.add(config.about(ADVERTISE) + " must be HOST or HOST:PORT");
+            errors.add(config.about(ADVERTISE) + " must be HOST or HOST:PORT");
         }
-        return mistakes;
+        return errors;
     }
 
     /// Whether a node with this configuration can lead the control plane. A standalone node can if it belongs to a

@@ -38,19 +38,19 @@ public final class KafkaConfigCheck {
 
     private KafkaConfigCheck() {}
 
-    /// The mistakes in `ingestion.kafka.properties` that can be found without a client, one line each.
-    static List<String> mistakes(Map<String, String> properties) {
-        List<String> mistakes = new ArrayList<>();
+    /// The errors in `ingestion.kafka.properties` that can be found without a client, one line each.
+    static List<String> errors(Map<String, String> properties) {
+        List<String> errors = new ArrayList<>();
         properties.forEach((name, value) -> {
             String instead = ELSEWHERE.get(name);
             if (instead != null) {
-                mistakes.add("ingestion.kafka.properties." + name + " has no effect: " + instead);
+                errors.add("ingestion.kafka.properties." + name + " has no effect: " + instead);
             } else if (name.equals(KafkaSettings.COMMIT_INTERVAL) && !value.matches("[0-9]{1,8}")) {
-                mistakes.add("ingestion.kafka.properties." + name
+                errors.add("ingestion.kafka.properties." + name
                         + " must be a number of milliseconds, such as 5000, not " + value);
             }
         });
-        return mistakes;
+        return errors;
     }
 
     /// Warns of brokers or topics that the node ignores because the source is disabled by default.
@@ -77,7 +77,7 @@ public final class KafkaConfigCheck {
 
     /// Reads the rules in `ingestion.kafka.topics`.
     ///
-    /// @throws IllegalArgumentException a rule has a mistake; the message says which one
+    /// @throws IllegalArgumentException a rule has an error; the message says which one
     public static List<TopicMapping> topics(Config config) {
         List<TopicMapping> rules = new ArrayList<>();
         for (Map<String, String> fields : config.get(KafkaSettings.KAFKA_TOPICS)) {

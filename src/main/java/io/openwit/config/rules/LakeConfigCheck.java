@@ -3,7 +3,7 @@ package io.openwit.config.rules;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.ConfigMistake;
+import io.openwit.base.keys.ConfigError;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.ProcessRole;
@@ -62,8 +62,8 @@ public final class LakeConfigCheck {
                         .map(address -> new HostPort(GossipConfigCheck.hostAndPort(address).host(), 0)));
     }
 
-    static List<ConfigMistake> mistakes(Config config) {
-        List<ConfigMistake> mistakes = new ArrayList<>();
+    static List<ConfigError> errors(Config config) {
+        List<ConfigError> errors = new ArrayList<>();
         try {
             if (isOn(config)
                     && advertised(config).filter(at -> GossipConfigCheck.isAnyAddress(at.host())).isPresent()) {
@@ -73,27 +73,27 @@ public final class LakeConfigCheck {
             ConfigKey<?> key = config.get(LakeSettings.LAKE_ADVERTISE).isPresent()
                     ? LakeSettings.LAKE_ADVERTISE
                     : ClusterSettings.ADVERTISE;
-            mistakes.add(mistake(config, key, key.name() + " must be HOST or HOST:PORT of this machine"));
+            errors.add(error(config, key, key.name() + " must be HOST or HOST:PORT of this machine"));
         }
         if (config.get(ArchiveSettings.ARCHIVE_URL).isPresent() && !config.get(ArchiveSettings.ARCHIVE_ENABLED)) {
-            mistakes.add(mistake(config, ArchiveSettings.ARCHIVE_URL,
+            errors.add(error(config, ArchiveSettings.ARCHIVE_URL,
                     "archive.url needs archive.enabled, because the node copies its own archive there"));
         }
-        mistakes.addAll(sharedWithCopy(config, ArchiveSettings.ARCHIVE_URL));
-        mistakes.addAll(sharedWithCopy(config, LakeSettings.LAKE_WAREHOUSE));
+        errors.addAll(sharedWithCopy(config, ArchiveSettings.ARCHIVE_URL));
+        errors.addAll(sharedWithCopy(config, LakeSettings.LAKE_WAREHOUSE));
         if (!config.get(LakeSettings.LAKE_NAMESPACE).matches(NAMESPACE)) {
-            mistakes.add(mistake(config, LakeSettings.LAKE_NAMESPACE,
+            errors.add(error(config, LakeSettings.LAKE_NAMESPACE,
                     "lake.namespace may have only lower-case letters, digits and _, and must not begin with a digit"));
         }
         if (isOn(config) && config.get(NodeSettings.DEPLOYMENT_ROLE) == ProcessRole.STORAGE
                 && config.get(PostgresSettings.POSTGRES).isEmpty()) {
-            mistakes.add(mistake(config, LakeSettings.LAKE_WAREHOUSE, "lake.warehouse needs"
+            errors.add(error(config, LakeSettings.LAKE_WAREHOUSE, "lake.warehouse needs"
                     + " metastore.postgres.connection_string for role storage, the same on all storage nodes"));
         }
         if (isOn(config)) {
-            mistakes.addAll(ConfigMistake.allOf(StorageSettings.STORAGE_MAX_BYTES.name(), sizeLimits(config)));
+            errors.addAll(ConfigError.allOf(StorageSettings.STORAGE_MAX_BYTES.name(), sizeLimits(config)));
         }
-        return mistakes;
+        return errors;
     }
 
     static Optional<String> warning(Config config) {
@@ -103,30 +103,30 @@ public final class LakeConfigCheck {
     }
 
     /// Operators delete the directory of a node in the copy of the WAL as a whole, so nothing else may be there.
-    private static List<ConfigMistake> sharedWithCopy(Config config, ConfigKey<Optional<ObjectUrl>> other) {
+    private static List<ConfigError> sharedWithCopy(Config config, ConfigKey<Optional<ObjectUrl>> other) {
         return config.get(IngestSettings.WAL_COPY_URL).stream()
                 .filter(copy -> config.get(other).filter(url -> url.equals(copy) || copy.contains(url)).isPresent())
-                .map(copy -> mistake(config, IngestSettings.WAL_COPY_URL, "processing.wal.copy.url needs"
+                .map(copy -> error(config, IngestSettings.WAL_COPY_URL, "processing.wal.copy.url needs"
                         + " a directory of its own, such as " + copy.resolve("wal") + ", because " + copy
                         + " also has " + other.name()))
                 .toList();
     }
 
-    private static ConfigMistake mistake(Config config, ConfigKey<?> key, String text) {
-        return new ConfigMistake(key.name(), config.where(key) + text);
+    private static ConfigError error(Config config, ConfigKey<?> key, String text) {
+        return new ConfigError(key.name(), config.where(key) + text);
     }
 
     private static List<String> sizeLimits(Config config) {
         String advice = " cannot apply to a lake: remove it, and limit the days with storage_node.retention.days";
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         if (config.get(StorageSettings.STORAGE_MAX_BYTES).isPresent()) {
-            mistakes.add(config.where(StorageSettings.STORAGE_MAX_BYTES) + StorageSettings.STORAGE_MAX_BYTES.name()
+            errors.add(config.where(StorageSettings.STORAGE_MAX_BYTES) + StorageSettings.STORAGE_MAX_BYTES.name()
                     + advice);
         }
-        RetentionConfigCheck.maxBytesOfTenants(config).keySet().stream().sorted().forEach(tenant -> mistakes.add(
+        RetentionConfigCheck.maxBytesOfTenants(config).keySet().stream().sorted().forEach(tenant -> errors.add(
                 config.where(StorageSettings.STORAGE_TENANT_MAX_BYTES, tenant.value())
                         + StorageSettings.STORAGE_TENANT_MAX_BYTES.name().replace("<tenant>", tenant.value())
                         + advice));
-        return mistakes;
+        return errors;
     }
 }

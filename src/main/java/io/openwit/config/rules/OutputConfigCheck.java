@@ -40,48 +40,48 @@ import java.util.TreeMap;
 final class OutputConfigCheck {
     private final Config config;
     private final OutputConfigEntry entry;
-    private final List<String> mistakes = new ArrayList<>();
+    private final List<String> errors = new ArrayList<>();
 
     private OutputConfigCheck(Config config, OutputConfigEntry entry) {
         this.config = config;
         this.entry = entry;
     }
 
-    /// All mistakes in the outputs of this node, one line each.
-    static List<String> mistakes(Config config) {
-        List<String> mistakes = new ArrayList<>();
+    /// All errors in the outputs of this node, one line each.
+    static List<String> errors(Config config) {
+        List<String> errors = new ArrayList<>();
         if (config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() && !config.get(HANDOFF_ENABLED)) {
-            withoutHandoff(config, mistakes);
+            withoutHandoff(config, errors);
         }
-        OutputConfigFactory.entries(config).forEach(entry -> mistakes.addAll(mistakes(config, entry)));
-        return mistakes;
+        OutputConfigFactory.entries(config).forEach(entry -> errors.addAll(errors(config, entry)));
+        return errors;
     }
 
-    /// The mistakes in one output, one line each.
-    static List<String> mistakes(Config config, OutputConfigEntry entry) {
+    /// The errors in one output, one line each.
+    static List<String> errors(Config config, OutputConfigEntry entry) {
         OutputConfigCheck rules = new OutputConfigCheck(config, entry);
         entry.get(OTLP_ENDPOINT).ifPresent(rules::otlp);
         entry.get(FLIGHT_ENDPOINT).ifPresent(rules::flight);
         rules.token();
         rules.tls();
         rules.lag();
-        return rules.mistakes;
+        return rules.errors;
     }
 
-    /// The mistakes of an OTLP output if its file had headers with these names.
-    static List<String> headerMistakes(Config config, OutputConfigEntry entry, Set<String> ofFile) {
+    /// The errors of an OTLP output if its file had headers with these names.
+    static List<String> headerErrors(Config config, OutputConfigEntry entry, Set<String> ofFile) {
         OutputConfigCheck rules = new OutputConfigCheck(config, entry);
         rules.headers(entry.get(OTLP_ENDPOINT).orElseThrow(), ofFile);
-        return rules.mistakes;
+        return rules.errors;
     }
 
-    private static void withoutHandoff(Config config, List<String> mistakes) {
+    private static void withoutHandoff(Config config, List<String> errors) {
         String place = config.where(HANDOFF_ENABLED) + "handoff.enabled is false, ";
         if (config.get(OutputSettings.OUTPUTS).isEmpty()) {
-            mistakes.add(place + "so the rows would go nowhere: add an entry to outputs, or set it to true");
+            errors.add(place + "so the rows would go nowhere: add an entry to outputs, or set it to true");
         }
         if (StorageEndpointConfigReader.areNamed(config)) {
-            mistakes.add(place + "but handoff.flight names a server: remove one of the two, or make that server an"
+            errors.add(place + "but handoff.flight names a server: remove one of the two, or make that server an"
                     + " output");
         }
     }
@@ -108,7 +108,7 @@ final class OutputConfigCheck {
         ownPort(OTLP_ENDPOINT, new HostPort(address.host(), address.port()));
         Optional<Map<String, String>> ofFile =
                 collect(() -> OutputConfigFactory.headersOfFile(entry),
-                        mistake -> wrong(OTLP_HEADERS_FILE, ": " + mistake));
+                        error -> wrong(OTLP_HEADERS_FILE, ": " + error));
         headers(address, ofFile.orElse(Map.of()).keySet());
     }
 
@@ -168,7 +168,7 @@ final class OutputConfigCheck {
         if (!entry.get(keys.enabled()).orElse(true)) {
             wrong(keys.enabled(), " is false, but the endpoint asks for TLS: remove one of the two");
         }
-        mistakes.addAll(TlsConfigCheck.clientMistakes(entry, keys));
+        errors.addAll(TlsConfigCheck.clientErrors(entry, keys));
     }
 
     private void lag() {
@@ -179,6 +179,6 @@ final class OutputConfigCheck {
 
     /// @param rest what follows the name of the key
     private void wrong(ConfigKey<?> key, String rest) {
-        mistakes.add(entry.about(key) + rest);
+        errors.add(entry.about(key) + rest);
     }
 }

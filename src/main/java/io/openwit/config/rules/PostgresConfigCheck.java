@@ -21,7 +21,7 @@ public final class PostgresConfigCheck {
         return PostgresConnector.parse(config.get(POSTGRES).orElseThrow(), config.get(POSTGRES_PASSWORD_FILE));
     }
 
-    static Optional<String> mistake(Config config) {
+    static Optional<String> error(Config config) {
         ProcessRole role = config.get(DEPLOYMENT_ROLE);
         boolean embedded = config.get(POSTGRES_EMBEDDED).orElse(false);
         boolean refused = !config.get(POSTGRES_EMBEDDED).orElse(true);
@@ -61,7 +61,7 @@ public final class PostgresConfigCheck {
                             + " has no effect; see docs/reference/deployment.md#postgres-options")
                     .toList();
         } catch (PostgresAddressException e) {
-            return List.of(); // reported by [#mistake]
+            return List.of(); // reported by [#error]
         }
     }
 

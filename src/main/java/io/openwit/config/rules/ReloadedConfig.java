@@ -40,7 +40,7 @@ public final class ReloadedConfig implements RowRuleSupplier {
     private final Telemetry telemetry;
     private volatile InForce inForce;
 
-    /// @param file the last content without a mistake; its text is empty until the file has been read here
+    /// @param file the last content without an error; its text is empty until the file has been read here
     /// @param config that of the start, with the keys that follow the file
     private record InForce(Content file, Config config, RowRuleSet rules) {}
 
@@ -57,7 +57,7 @@ public final class ReloadedConfig implements RowRuleSupplier {
     /// Reads the file. A loop has to step the result, which reads it again when it changes.
     ///
     /// @return empty without a file, and for a pipe such as `/dev/stdin`, which can be read only once
-    /// @throws InvalidConfigFileException the file has changed since the start and has a mistake
+    /// @throws InvalidConfigFileException the file has changed since the start and has an error
     public Optional<Stepper> watch(Clocks clocks) throws InvalidConfigFileException {
         Optional<Path> file = started.file().filter(Files::isRegularFile);
         return file.isEmpty()

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tells whether a standalone member of a cluster can route by resource. What keeps it from that is a warning and never
-/// a mistake, because the member works all the same: it keeps the rows that it receives.
+/// an error, because the member works all the same: it keeps the rows that it receives.
 public final class ResourceRoutingConfigCheck {
     private ResourceRoutingConfigCheck() {}
 
@@ -26,7 +26,7 @@ public final class ResourceRoutingConfigCheck {
     public static boolean routesByResource(Config config) {
         return config.get(DEPLOYMENT_ROLE) == ProcessRole.STANDALONE
                 && GossipConfigCheck.sharesPostgres(config)
-                && TlsConfigCheck.mistakesToIngestNodes(config).isEmpty();
+                && TlsConfigCheck.errorsToIngestNodes(config).isEmpty();
     }
 
     /// What the configuration shows to be in the way, if the other members have the same one.
@@ -47,7 +47,7 @@ public final class ResourceRoutingConfigCheck {
         if (TlsConfigCheck.isEnabled(config, INGEST_TLS) != TlsConfigCheck.isEnabled(config, GATEWAY_TLS)) {
             cures.add("give ingest_node.tls.enabled and gateway.tls.enabled the same value");
         }
-        cures.addAll(TlsConfigCheck.mistakesToIngestNodes(config));
+        cures.addAll(TlsConfigCheck.errorsToIngestNodes(config));
         return cures.isEmpty()
                 ? Optional.empty()
                 : Optional.of("the standalone nodes of this cluster cannot route rows to each other, so a retry that"

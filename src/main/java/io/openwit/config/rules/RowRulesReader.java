@@ -101,14 +101,14 @@ public final class RowRulesReader {
                 config.get(SCHEMAS), config.get(TYPE_CONFLICTS) == OnConflict.REJECT, all);
     }
 
-    static List<String> mistakes(Config config) {
-        List<String> mistakes = new ArrayList<>(revealedSecrets(config));
+    static List<String> errors(Config config) {
+        List<String> errors = new ArrayList<>(revealedSecrets(config));
         try {
             RedactConfigCheck.readKey(config);
         } catch (InvalidConfigFileException e) {
-            mistakes.add(config.about(HASH_KEY_FILE) + ": " + e.getMessage());
+            errors.add(config.about(HASH_KEY_FILE) + ": " + e.getMessage());
         }
-        return mistakes;
+        return errors;
     }
 
     /// Finds the values of `set` that are made from what `drop` or `hash` hides.

@@ -2,7 +2,7 @@ package io.openwit.config.rules;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
-import io.openwit.base.keys.ConfigMistake;
+import io.openwit.base.keys.ConfigError;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
 import io.openwit.follower.output.OutputConfig;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class SingleOutputConfigReader {
     private SingleOutputConfigReader() {}
 
-    /// @throws ConfigException the configuration has a mistake, or no output of this name
+    /// @throws ConfigException the configuration has an error, or no output of this name
     public static OutputConfig read(
             String name, Optional<Path> file, ConfigOverrides overrides, Function<String, @Nullable String> environment)
             throws ConfigException {
@@ -31,7 +31,7 @@ public final class SingleOutputConfigReader {
             String name, Optional<Path> file, ConfigOverrides overrides, Function<String, @Nullable String> environment)
             throws ConfigException {
         return ConfigReader.read(file, overrides, environment,
-                read -> ConfigMistake.allOf(OutputSettings.OUTPUTS.name(), mistakes(read, name)));
+                read -> ConfigError.allOf(OutputSettings.OUTPUTS.name(), errors(read, name)));
     }
 
     /// @param config from [#config]
@@ -39,10 +39,10 @@ public final class SingleOutputConfigReader {
         return OutputConfigFactory.of(find(config, name).orElseThrow());
     }
 
-    private static List<String> mistakes(Config config, String name) {
+    private static List<String> errors(Config config, String name) {
         List<String> names = config.get(OutputSettings.OUTPUTS).stream().map(OutputConfigEntry::name).toList();
         return find(config, name)
-                .map(entry -> OutputConfigCheck.mistakes(config, entry))
+                .map(entry -> OutputConfigCheck.errors(config, entry))
                 .orElseGet(() -> List.of("the configuration has no output " + name
                         + (names.isEmpty() ? "" : ", only " + String.join(", ", names))
                         + ": give --config, --set or --forward as for the node, or a file with the entry of an output"

@@ -32,7 +32,7 @@ public final class StorageEndpointConfigReader {
     }
 
     /// @return empty if none is named; batches then go to the storage of this process, if it has one
-    /// @throws IllegalArgumentException the configuration has a mistake; the message names the key
+    /// @throws IllegalArgumentException the configuration has an error; the message names the key
     public static List<NamedStorageEndpoint> of(Config config) {
         List<NamedStorageEndpoint> endpoints = new ArrayList<>();
         config.get(FLIGHT_ENDPOINT)

@@ -66,17 +66,17 @@ public final class TlsConfigCheck {
     /// Whether the gateway of this process reaches ingest nodes of other processes with TLS.
     public static boolean isToIngestNodes(Config config) {
         ProcessRole role = config.get(NodeSettings.DEPLOYMENT_ROLE);
-        // A standalone member starts in spite of such mistakes, and then calls no other node.
+        // A standalone member starts in spite of such errors, and then calls no other node.
         boolean callsOthers = role == ProcessRole.GATEWAY || (role == ProcessRole.STANDALONE
                 && GossipConfigCheck.listen(config).isPresent()
-                && mistakesToIngestNodes(config).isEmpty());
+                && errorsToIngestNodes(config).isEmpty());
         return callsOthers && isEnabled(config, IngestLinkSettings.GATEWAY_TLS);
     }
 
-    /// The mistakes in the TLS with which this process would reach ingest nodes.
-    static List<String> mistakesToIngestNodes(Config config) {
+    /// The errors in the TLS with which this process would reach ingest nodes.
+    static List<String> errorsToIngestNodes(Config config) {
         TlsConfigKeys keys = IngestLinkSettings.GATEWAY_TLS;
-        return isEnabled(config, keys) ? clientMistakes(config, inForce(config, keys)) : List.of();
+        return isEnabled(config, keys) ? clientErrors(config, inForce(config, keys)) : List.of();
     }
 
     /// Whether a storage endpoint outside of this process uses TLS. The storage nodes of a lake call each other.
@@ -136,20 +136,20 @@ public final class TlsConfigCheck {
                 .unfitForClients();
     }
 
-    /// All mistakes in the keys for TLS and in their files, one line each.
-    static List<String> mistakes(Config config) {
-        List<String> mistakes = new ArrayList<>();
+    /// All errors in the keys for TLS and in their files, one line each.
+    static List<String> errors(Config config) {
+        List<String> errors = new ArrayList<>();
         for (TlsConfigKeys port : ports(config)) {
             ConfigKey<?> because = config.get(port.enabled()).isPresent() ? port.enabled() : TlsSettings.TLS_ENABLED;
-            mistakes.addAll(mistakes(config, inForce(config, port), Optional.of(because)));
+            errors.addAll(errors(config, inForce(config, port), Optional.of(because)));
         }
         for (TlsConfigKeys client : clients(config)) {
-            mistakes.addAll(clientMistakes(config, inForce(config, client)));
+            errors.addAll(clientErrors(config, inForce(config, client)));
         }
-        return mistakes.stream().distinct().toList();
+        return errors.stream().distinct().toList();
     }
 
-    /// This is no mistake, because the server may not ask for a certificate.
+    /// This is no error, because the server may not ask for a certificate.
     private static Optional<String> unfit(Config config, TlsConfigKeys client) {
         if (needsSharedPair(config, client)) {
             return sharedPairUnfitForClients(config).map(words -> config.about(TlsSettings.TLS_CERTIFICATE) + ": "
@@ -168,34 +168,34 @@ public final class TlsConfigCheck {
                 clients.add(HandoffSettings.FLIGHT_TLS);
             }
         } catch (IllegalArgumentException e) {
-            return clients; // [CrossKeyChecks] reports the mistake in the endpoint
+            return clients; // [CrossKeyChecks] reports the error in the endpoint
         }
         return clients;
     }
 
-    /// The mistakes of a client, which needs both a certificate and its key, or neither.
-    static List<String> clientMistakes(ConfigValues values, TlsConfigKeys keys) {
-        return mistakes(values, keys,
+    /// The errors of a client, which needs both a certificate and its key, or neither.
+    static List<String> clientErrors(ConfigValues values, TlsConfigKeys keys) {
+        return errors(values, keys,
                 Stream.of(keys.certificate(), keys.key()).filter(key -> values.get(key).isPresent()).findFirst());
     }
 
     /// @param demanding the key because of which a certificate and its key are needed; empty if they are not
-    private static List<String> mistakes(ConfigValues values, TlsConfigKeys keys,
+    private static List<String> errors(ConfigValues values, TlsConfigKeys keys,
             Optional<? extends ConfigKey<?>> demanding) {
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         for (ConfigKey<Optional<Path>> needed : List.of(keys.certificate(), keys.key())) {
             if (demanding.isPresent() && values.get(needed).isEmpty()) {
-                mistakes.add(values.about(demanding.get()) + " needs " + needed.name() + ": a PEM file");
+                errors.add(values.about(demanding.get()) + " needs " + needed.name() + ": a PEM file");
             }
         }
-        for (String mistake : keys.files(values).mistakes()) {
+        for (String error : keys.files(values).errors()) {
             ConfigKey<?> ofFile = Stream.of(keys.certificate(), keys.key(), keys.authorities())
-                    .filter(key -> values.get(key).filter(file -> mistake.startsWith(file + ":")).isPresent())
+                    .filter(key -> values.get(key).filter(file -> error.startsWith(file + ":")).isPresent())
                     .findFirst()
                     .orElse(keys.certificate());
-            mistakes.add(values.about(ofFile) + ": " + mistake);
+            errors.add(values.about(ofFile) + ": " + error);
         }
-        return mistakes;
+        return errors;
     }
 
     /// What the operator should know, although the node starts.

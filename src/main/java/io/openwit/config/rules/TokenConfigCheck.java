@@ -19,8 +19,8 @@ import java.util.Optional;
 public final class TokenConfigCheck {
     private TokenConfigCheck() {}
 
-    /// All mistakes in the tokens files that this node reads, one line each.
-    static List<String> mistakes(Config config) {
+    /// All errors in the tokens files that this node reads, one line each.
+    static List<String> errors(Config config) {
         List<ConfigKey<Optional<Path>>> keys = new ArrayList<>(List.of(IngestLinkSettings.INGEST_TOKENS));
         if (config.get(AccessSettings.AUTHENTICATION) || hasQuotas(config)) {
             keys.add(AccessSettings.TOKENS_FILE);
@@ -28,12 +28,12 @@ public final class TokenConfigCheck {
         if (StorageEndpointConfigReader.isStorageInside(config)) {
             keys.add(StorageSettings.STORAGE_TOKENS);
         }
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         for (ConfigKey<Optional<Path>> key : keys) {
             config.get(key).ifPresent(file -> collect(
-                    () -> ReloadedTokensFile.read(file), mistake -> mistakes.add(config.about(key) + ": " + mistake)));
+                    () -> ReloadedTokensFile.read(file), error -> errors.add(config.about(key) + ": " + error)));
         }
-        return mistakes;
+        return errors;
     }
 
     /// Whether the tokens file of clients is read for its quotas. Without authentication it may be missing.

@@ -38,28 +38,28 @@ public final class TracingConfigCheck {
         return new TlsFiles(Optional.empty(), Optional.empty(), config.get(TRACING_AUTHORITIES));
     }
 
-    /// All mistakes in the endpoint and the files, one line each. Without an endpoint the files are not read.
-    static List<String> mistakes(Config config) {
+    /// All errors in the endpoint and the files, one line each. Without an endpoint the files are not read.
+    static List<String> errors(Config config) {
         Optional<String> endpoint = config.get(TRACING_ENDPOINT);
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         if (endpoint.isEmpty()) {
-            return mistakes;
+            return errors;
         }
         try {
             URI uri = new URI(endpoint.get());
             if (UrlHostParser.of(uri) == null || !endpoint.get().matches("https?:.*")) {
-                mistakes.add(config.about(TRACING_ENDPOINT) + " must be a URL, such as http://127.0.0.1:4318");
+                errors.add(config.about(TRACING_ENDPOINT) + " must be a URL, such as http://127.0.0.1:4318");
             }
         } catch (URISyntaxException e) {
-            mistakes.add(config.about(TRACING_ENDPOINT) + ": " + e.getMessage());
+            errors.add(config.about(TRACING_ENDPOINT) + ": " + e.getMessage());
         }
         config.get(TRACING_TOKEN_FILE).ifPresent(file -> collect(
                 () -> token(file, WatchedConfigFiles.read(file)),
-                mistake -> mistakes.add(config.about(TRACING_TOKEN_FILE) + ": " + mistake)));
+                error -> errors.add(config.about(TRACING_TOKEN_FILE) + ": " + error)));
         if (config.get(TRACING_AUTHORITIES).isPresent() && !endpoint.get().startsWith("https:")) {
-            mistakes.add(config.about(TRACING_AUTHORITIES) + ": needs an endpoint that begins with https://");
+            errors.add(config.about(TRACING_AUTHORITIES) + ": needs an endpoint that begins with https://");
         }
-        authorities(config).mistakes().forEach(why -> mistakes.add(config.about(TRACING_AUTHORITIES) + ": " + why));
-        return mistakes;
+        authorities(config).errors().forEach(why -> errors.add(config.about(TRACING_AUTHORITIES) + ": " + why));
+        return errors;
     }
 }

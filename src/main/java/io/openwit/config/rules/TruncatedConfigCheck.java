@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Recognises a configuration file whose writer has stopped before the end. The beginning of a YAML file is usually
-/// valid YAML, so the parser finds no mistake.
+/// valid YAML, so the parser finds no error.
 ///
 /// Design note: an operator may delete the last rules on purpose. So a file without [#END] is suspected only if it
 /// would let secrets through, change an output, or sample or count less, and if it ends in a way that is unusual for

@@ -7,7 +7,9 @@ import java.util.List;
 
 /// One entry of a day's catalogue. Files are numbered from 0, in the order in which they were created.
 public sealed interface ArchiveCatalogueEntry {
-    /// Number of the file within its day; -1 if the entry belongs to no file.
+    int NO_FILE = -1;
+
+    /// Number of the file within its day, or [#NO_FILE].
     int file();
 
     /// A new stream. The file begins with its schema message.

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Merges the small files of past days, and rebuilds the catalogue of a past day if it is lost.
 ///
-/// Batches are copied unchanged, one piece per step. The merged file is forced and renamed. Then a single catalogue
+/// Batches are copied unchanged, one chunk per step. The merged file is forced and renamed. Then a single catalogue
 /// entry replaces the small files by it, and then the small files are deleted. A crash before that entry leaves an
 /// unknown merged file, and a crash after it leaves obsolete small files. Both are deleted when the day is checked at
 /// the next start. So each batch counts exactly once at any time.
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// Owned by the archive's thread. After an [IOException] the day is checked again.
 final class ArchiveCompaction {
     private static final Logger LOG = Logger.getLogger(ArchiveCompaction.class.getName());
-    private static final int PIECE_BYTES = 4 << 20;
+    private static final int CHUNK_BYTES = 4 << 20;
 
     /// Bytes copied between two forces, so that no single force takes long.
     private static final long FORCE_BYTES = 64L << 20;
@@ -46,7 +46,7 @@ final class ArchiveCompaction {
     private final TreeSet<LocalDate> days = new TreeSet<>();
 
     /// Planned merges of the current day.
-    private final Deque<List<ArchiveDayCatalogue.Listed>> merges = new ArrayDeque<>();
+    private final Deque<List<ArchiveDayCatalogue.ListedFile>> merges = new ArrayDeque<>();
 
     private @Nullable LocalDate currentDay;
     private boolean arePastDaysEnqueued;
@@ -55,22 +55,22 @@ final class ArchiveCompaction {
 
     /// A merged file that is being written.
     private final class Merging implements Closeable {
-        final List<ArchiveDayCatalogue.Listed> sources;
+        final List<ArchiveDayCatalogue.ListedFile> sources;
         final int number;
         final Path folder;
         final ArchiveFileName name;
         final Path draft;
         final DiskFile out;
-        final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
+        final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
         int source;
         long at;
         long length;
         long forced;
 
-        Merging(List<ArchiveDayCatalogue.Listed> sources, int number) throws IOException {
+        Merging(List<ArchiveDayCatalogue.ListedFile> sources, int number) throws IOException {
             this.sources = sources;
             this.number = number;
-            ArchiveDayCatalogue.Listed first = sources.getFirst();
+            ArchiveDayCatalogue.ListedFile first = sources.getFirst();
             folder = ArchiveDayPaths.folderOf(dayDir(), first.key);
             ArchiveFileName firstName = requireNonNull(ArchiveFileName.parse(first.name));
             name = ArchiveFileName.merged(firstName.first(), number);
@@ -79,21 +79,21 @@ final class ArchiveCompaction {
         }
 
         /// @return whether there was data left to copy
-        boolean copyPiece() throws IOException {
+        boolean copyChunk() throws IOException {
             if (source == sources.size()) {
                 return false;
             }
-            ArchiveDayCatalogue.Listed from = sources.get(source);
+            ArchiveDayCatalogue.ListedFile from = sources.get(source);
             long left = from.contentEnd() - at;
-            piece.clear().limit((int) Math.min(PIECE_BYTES, left));
+            chunk.clear().limit((int) Math.min(CHUNK_BYTES, left));
             try (DiskFile in = disk.openForReading(folder.resolve(from.name))) {
-                if (in.read(piece, at) < piece.limit()) {
+                if (in.read(chunk, at) < chunk.limit()) {
                     throw new IOException(folder.resolve(from.name) + " ends before " + from.contentEnd());
                 }
             }
-            piece.flip();
-            int bytes = piece.remaining();
-            out.write(new ByteBuffer[] {piece}, 1, length);
+            chunk.flip();
+            int bytes = chunk.remaining();
+            out.write(new ByteBuffer[] {chunk}, 1, length);
             at += bytes;
             length += bytes;
             if (length - forced >= FORCE_BYTES) {
@@ -142,7 +142,7 @@ final class ArchiveCompaction {
         days.remove(date);
     }
 
-    /// Does one bounded piece of work.
+    /// Does a bounded amount of work.
     ///
     /// @return whether there was work to do
     boolean step() throws IOException {
@@ -157,12 +157,12 @@ final class ArchiveCompaction {
     private boolean advance() throws IOException {
         Merging open = merging;
         if (open != null) {
-            if (!open.copyPiece()) {
+            if (!open.copyChunk()) {
                 finish(open);
             }
             return true;
         }
-        List<ArchiveDayCatalogue.Listed> sources = merges.poll();
+        List<ArchiveDayCatalogue.ListedFile> sources = merges.poll();
         if (sources != null) {
             merging = new Merging(sources, nextFile++);
             return true;
@@ -241,10 +241,10 @@ final class ArchiveCompaction {
     private void plan(Path dir, ArchiveDayCatalogue catalogue) throws IOException {
         long dayBytes = catalogue.files().stream().mapToLong(file -> file.length).sum();
         long maxBytes = dayBytes > config.pieceBytes() ? 0 : config.fileBytes();
-        for (List<ArchiveDayCatalogue.Listed> files : catalogue.byStream()) {
-            List<ArchiveDayCatalogue.Listed> run = new ArrayList<>();
+        for (List<ArchiveDayCatalogue.ListedFile> files : catalogue.byStream()) {
+            List<ArchiveDayCatalogue.ListedFile> run = new ArrayList<>();
             long bytes = 0;
-            for (ArchiveDayCatalogue.Listed file : files) {
+            for (ArchiveDayCatalogue.ListedFile file : files) {
                 boolean fits = bytes + file.length <= maxBytes && run.size() < Merged.MAX_SOURCES;
                 boolean small = file.length < maxBytes / 2 || !file.ended;
                 if (!small || !fits) {
@@ -262,12 +262,12 @@ final class ArchiveCompaction {
     }
 
     /// Checks the files only if there is something to merge. Most streams have one file a day.
-    private void planRun(Path dir, List<ArchiveDayCatalogue.Listed> run) throws IOException {
+    private void planRun(Path dir, List<ArchiveDayCatalogue.ListedFile> run) throws IOException {
         if (!isWorthMerging(run)) {
             return;
         }
-        List<ArchiveDayCatalogue.Listed> whole = new ArrayList<>();
-        for (ArchiveDayCatalogue.Listed file : run) {
+        List<ArchiveDayCatalogue.ListedFile> whole = new ArrayList<>();
+        for (ArchiveDayCatalogue.ListedFile file : run) {
             if (isWhole(dir, file)) {
                 whole.add(file);
             } else {
@@ -279,11 +279,11 @@ final class ArchiveCompaction {
     }
 
     /// Whether a merge is worthwhile: there are several files, or one without an end mark.
-    private static boolean isWorthMerging(List<ArchiveDayCatalogue.Listed> run) {
+    private static boolean isWorthMerging(List<ArchiveDayCatalogue.ListedFile> run) {
         return run.size() > 1 || run.stream().anyMatch(file -> !file.ended);
     }
 
-    private void add(List<ArchiveDayCatalogue.Listed> run) {
+    private void add(List<ArchiveDayCatalogue.ListedFile> run) {
         if (!isWorthMerging(run)) {
             return;
         }
@@ -297,7 +297,7 @@ final class ArchiveCompaction {
     }
 
     /// Checks that the file exists and has the expected length. If not, it is reported and left for the operator.
-    private boolean isWhole(Path dir, ArchiveDayCatalogue.Listed file) throws IOException {
+    private boolean isWhole(Path dir, ArchiveDayCatalogue.ListedFile file) throws IOException {
         Path path = file.path(dir);
         String what;
         try (DiskFile in = disk.openForReading(path)) {
@@ -321,7 +321,7 @@ final class ArchiveCompaction {
         done.close();
         disk.rename(done.draft, done.folder.resolve(done.name.text()));
         disk.syncDirectory(done.folder);
-        ArchiveDayCatalogue.Listed first = done.sources.getFirst();
+        ArchiveDayCatalogue.ListedFile first = done.sources.getFirst();
         List<Integer> numbers = done.sources.stream().map(source -> source.file).toList();
         ClosedDayCatalogueEditor.append(disk, dayDir(), new Merged(
                 done.number,
@@ -331,7 +331,7 @@ final class ArchiveCompaction {
                 first.schemaBytes,
                 done.length,
                 numbers));
-        for (ArchiveDayCatalogue.Listed source : done.sources) {
+        for (ArchiveDayCatalogue.ListedFile source : done.sources) {
             disk.delete(done.folder.resolve(source.name));
         }
         disk.syncDirectory(done.folder);

@@ -68,7 +68,7 @@ public record ArchiveConfig(
         return Math.max(1, maxBytes / PIECES);
     }
 
-    /// Returns a copy with other limits for files, which have no keys.
+    /// Returns a copy with other limits for files. No configuration key sets them.
     public ArchiveConfig withFiles(long bytes, int openFiles, int streams) {
         return new ArchiveConfig(
                 dir, retentionDays, maxBytes, bytes, openFiles, streams, maxLagBytes, onLag);

@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the thread that reads the catalogue.
 final class ArchiveDayCatalogue {
-    private final Map<Integer, Listed> files = new TreeMap<>();
+    private final Map<Integer, ListedFile> files = new TreeMap<>();
     /// The files that were merged, erased or evicted, by number.
-    private final Map<Integer, Listed> gone = new HashMap<>();
+    private final Map<Integer, ListedFile> gone = new HashMap<>();
     private int nextFile;
 
     /// The last entry that [#readOn] has read, with its offset.
@@ -46,7 +46,7 @@ final class ArchiveDayCatalogue {
     private long lastOffset;
 
     /// A file, as described by the entries read so far.
-    static final class Listed {
+    static final class ListedFile {
         final int file;
         final Key key;
         final String name;
@@ -71,11 +71,11 @@ final class ArchiveDayCatalogue {
         @Nullable
         Archived last;
 
-        private @Nullable Listed mergedInto;
+        private @Nullable ListedFile mergedInto;
         /// How far the batches have moved in the merged file.
         private long shift;
 
-        private Listed(int file, Key key, String name, long schemaBytes) {
+        private ListedFile(int file, Key key, String name, long schemaBytes) {
             this.file = file;
             this.key = key;
             this.name = name;
@@ -96,7 +96,7 @@ final class ArchiveDayCatalogue {
         }
 
         /// Adds the totals of a source file, whose batches follow those already in this file.
-        private void add(Listed other) {
+        private void add(ListedFile other) {
             batchCount += other.batchCount;
             rows += other.rows;
             minTimeNanos = Math.min(minTimeNanos, other.minTimeNanos);
@@ -138,7 +138,7 @@ final class ArchiveDayCatalogue {
             }
             Collection<Path> merged = catalogue.obsoleteFiles(dir);
             Map<Path, Long> lengths = new HashMap<>();
-            for (Listed file : catalogue.files.values()) {
+            for (ListedFile file : catalogue.files.values()) {
                 if (!file.ended) {
                     return false;
                 }
@@ -203,13 +203,13 @@ final class ArchiveDayCatalogue {
             case Begun begun -> add(listed(
                     begun.file(), begun.tenant(), begun.signal(), begun.name(), begun.length()));
             case Archived archived -> {
-                Listed listed = files.get(archived.file());
+                ListedFile listed = files.get(archived.file());
                 if (listed != null) {
                     listed.add(archived);
                 }
             }
             case Ended ended -> {
-                Listed listed = files.get(ended.file());
+                ListedFile listed = files.get(ended.file());
                 if (listed != null) {
                     listed.length = ended.length();
                     listed.ended = true;
@@ -225,15 +225,15 @@ final class ArchiveDayCatalogue {
         }
     }
 
-    private void withdraw(List<Listed> withdrawn) {
+    private void withdraw(List<ListedFile> withdrawn) {
         withdrawn.forEach(listed -> gone.put(listed.file, files.remove(listed.file)));
     }
 
-    private Listed listed(int file, TenantId tenant, Signal signal, String name, long schemaBytes) {
-        return new Listed(file, new Key(tenant, signal), name, schemaBytes);
+    private ListedFile listed(int file, TenantId tenant, Signal signal, String name, long schemaBytes) {
+        return new ListedFile(file, new Key(tenant, signal), name, schemaBytes);
     }
 
-    private void add(Listed listed) {
+    private void add(ListedFile listed) {
         files.put(listed.file, listed);
         // The next number must also be above the numbers in file names, because a rebuilt catalogue renumbers the
         // files.
@@ -242,9 +242,9 @@ final class ArchiveDayCatalogue {
     }
 
     private void merge(Merged merged) {
-        Listed into = listed(merged.file(), merged.tenant(), merged.signal(), merged.name(), merged.schemaBytes());
+        ListedFile into = listed(merged.file(), merged.tenant(), merged.signal(), merged.name(), merged.schemaBytes());
         for (int number : merged.sources()) {
-            Listed source = files.remove(number);
+            ListedFile source = files.remove(number);
             if (source != null) {
                 long moved = into.length - source.schemaBytes;
                 into.length += source.contentEnd() - source.schemaBytes;
@@ -259,19 +259,19 @@ final class ArchiveDayCatalogue {
         add(into);
     }
 
-    Collection<Listed> files() {
+    Collection<ListedFile> files() {
         return files.values();
     }
 
     /// Whether the file with this number has a selected tenant and signal.
     boolean isSelected(int number, ArchiveSelection selection) {
-        Listed file = files.get(number);
+        ListedFile file = files.get(number);
         return file != null && selection.holds(file.key);
     }
 
     /// Whether the batches of the file with this number were erased or evicted.
     boolean isWithdrawn(int number) {
-        Listed file = gone.get(number);
+        ListedFile file = gone.get(number);
         return file != null && (file.mergedInto == null || isWithdrawn(file.mergedInto.file));
     }
 
@@ -282,7 +282,7 @@ final class ArchiveDayCatalogue {
 
     /// Follows a batch through the merges; empty if it was erased or evicted.
     Optional<ArchiveCatalogueTailReader.Located> locate(Path dir, Archived batch) {
-        Listed file = files.getOrDefault(batch.file(), gone.get(batch.file()));
+        ListedFile file = files.getOrDefault(batch.file(), gone.get(batch.file()));
         long offset = batch.offset();
         while (file != null && file.mergedInto != null) {
             offset += file.shift;
@@ -294,7 +294,7 @@ final class ArchiveDayCatalogue {
                         file.path(dir), offset));
     }
 
-    List<Listed> filesOf(TenantId tenant) {
+    List<ListedFile> filesOf(TenantId tenant) {
         return files.values().stream().filter(listed -> listed.key.tenant().equals(tenant)).toList();
     }
 
@@ -313,13 +313,13 @@ final class ArchiveDayCatalogue {
     ///
     /// @param dir the day's directory
     boolean isCutShort(Disk disk, Path dir) throws IOException {
-        Map<Path, Listed> unseen = new HashMap<>();
+        Map<Path, ListedFile> unseen = new HashMap<>();
         files.values().forEach(file -> unseen.put(file.path(dir), file));
         Collection<Path> obsolete = obsoleteFiles(dir);
         Set<Path> foldersWithMerge = new HashSet<>();
         try {
             for (Path path : ArchiveDayPaths.streams(disk, dir)) {
-                Listed listed = unseen.remove(path);
+                ListedFile listed = unseen.remove(path);
                 ArchiveFileName name = ArchiveFileName.parse(String.valueOf(path.getFileName()));
                 if (name == null || !hasKey(path) || obsolete.contains(path)
                         || DamagedArchiveFileMarker.isNoted(disk, path)) {
@@ -356,9 +356,9 @@ final class ArchiveDayCatalogue {
     }
 
     /// The files of each tenant and signal, in the order in which their batches arrived.
-    Collection<List<Listed>> byStream() {
-        Map<Key, List<Listed>> streams = new LinkedHashMap<>();
-        for (Listed file : files.values()) {
+    Collection<List<ListedFile>> byStream() {
+        Map<Key, List<ListedFile>> streams = new LinkedHashMap<>();
+        for (ListedFile file : files.values()) {
             streams.computeIfAbsent(file.key, _ -> new ArrayList<>()).add(file);
         }
         // Sorted by first batch, because a merged file has a high number but contains early batches.

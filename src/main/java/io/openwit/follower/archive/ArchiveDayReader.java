@@ -7,7 +7,7 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
 import io.openwit.follower.archive.ArchiveCatalogueTailReader.Located;
-import io.openwit.follower.archive.ArchiveDayCatalogue.Listed;
+import io.openwit.follower.archive.ArchiveDayCatalogue.ListedFile;
 import io.openwit.follower.archive.ArchivedRows.LostFileException;
 import io.openwit.follower.archive.ArchivedRows.Observer;
 import io.openwit.wire.columnar.read.BatchMetadataMessage;
@@ -50,7 +50,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
     private @Nullable DiskFile catalogue;
 
     /// Without a catalogue, the streams that are left. The first one is being read.
-    private final Deque<Listed> unread = new ArrayDeque<>();
+    private final Deque<ListedFile> unread = new ArrayDeque<>();
 
     /// What is left to read of the catalogue, or of the first stream in [#unread].
     private long at;
@@ -250,7 +250,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
     }
 
     private void readNote() throws IOException {
-        Listed file = unread.getFirst();
+        ListedFile file = unread.getFirst();
         at = Math.max(at, file.schemaBytes);
         if (at >= file.contentEnd()) {
             unread.removeFirst();

@@ -102,7 +102,7 @@ final class ArchiveDayRecovery {
         ArchiveDayCatalogue listed = new ArchiveDayCatalogue();
         long catalogueBytes = ArchiveCatalogueReader.read(catalogue, limit, listed::add);
         files = listed.nextFile();
-        for (ArchiveDayCatalogue.Listed file : listed.files()) {
+        for (ArchiveDayCatalogue.ListedFile file : listed.files()) {
             known.add(new UnfinishedArchiveStream(file.key, file.file, file.path(dir), file.length));
             // Only the last file of a tenant and signal can be continued.
             streams.remove(file.key);

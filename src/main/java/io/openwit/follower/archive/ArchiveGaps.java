@@ -47,7 +47,7 @@ final class ArchiveGaps {
         this.telemetry = telemetry;
         policy = new BacklogSkipPolicy(config.maxLagBytes(), follower, stall::isStalled, clocks);
         if (config.onLag() == ArchiveConfig.OnLag.GAP) {
-            follower.givesWay();
+            follower.allowSkipping();
         }
     }
 
@@ -98,7 +98,7 @@ final class ArchiveGaps {
         ArchiveGap gap = uncommitted.orElseThrow();
         follower.commit();
         uncommitted = Optional.empty();
-        policy.gapLeft();
+        policy.onGapCommitted();
         telemetry.metrics().archiveGapBytes.inc(gap.bytes());
         unlisted.add(gap);
         LOG.warning("archive skipped rows: file=" + gap.file() + " bytes=" + gap.bytes()

@@ -10,7 +10,7 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
-import io.openwit.follower.archive.ArchiveDayCatalogue.Listed;
+import io.openwit.follower.archive.ArchiveDayCatalogue.ListedFile;
 import io.openwit.follower.metastore.ArchiveFileRow;
 import io.openwit.follower.metastore.ArchiveFileRow.Place;
 import io.openwit.follower.metastore.ArchiveTables;
@@ -207,7 +207,7 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
             newest = followed;
         }
         indexDay(followed, folder);
-        Collection<Listed> files = followed.catalogue.files();
+        Collection<ListedFile> files = followed.catalogue.files();
         long rows = files.stream().mapToLong(file -> file.rows).sum();
         indexed.put(day, new IndexedDay(whole, new Total(files.size(), rows)));
         return true;
@@ -216,7 +216,7 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
     private void indexDay(Followed followed, Path folder) throws IOException {
         Map<String, Long> lengths = new HashMap<>();
         List<ArchiveFileRow> changed = new ArrayList<>();
-        for (Listed file : followed.catalogue.files()) {
+        for (ListedFile file : followed.catalogue.files()) {
             String path = dir.relativize(file.path(folder)).toString();
             lengths.put(path, file.length);
             if (!Objects.equals(followed.known.get(path), file.length)) {

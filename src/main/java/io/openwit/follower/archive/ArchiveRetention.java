@@ -6,7 +6,7 @@ import io.openwit.base.model.Invariant;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.follower.archive.ArchiveCatalogueEntry.Evicted;
-import io.openwit.follower.archive.ArchiveDayCatalogue.Listed;
+import io.openwit.follower.archive.ArchiveDayCatalogue.ListedFile;
 import io.openwit.follower.archive.ArchiveWriter.Bucket;
 import io.openwit.follower.sent.SentFileName;
 import io.openwit.follower.sent.SentRecordDirectory;
@@ -201,7 +201,7 @@ final class ArchiveRetention {
         if (mayDeleteDay && isOverLimit()) {
             deleteDay(day, notUploadedFromNanos, ArchiveReader.EVICTED_BEFORE, "retention.max_bytes");
         } else if (!isUploaded) {
-            blockedReason = "its oldest files wait for archive.url";
+            blockedReason = "its oldest files are not yet uploaded to archive.url";
         }
     }
 
@@ -211,7 +211,7 @@ final class ArchiveRetention {
     }
 
     private void evictFiles(LocalDate day, boolean isToday, long notUploadedFromNanos) throws IOException {
-        List<Listed> files = new ArrayList<>(recoverCatalogue(day).files());
+        List<ListedFile> files = new ArrayList<>(recoverCatalogue(day).files());
         files.sort(Comparator.comparingLong(file -> file.maxArrivalNanos));
         long newestNanos = files.stream().mapToLong(file -> file.maxArrivalNanos).filter(nanos -> nanos <= nowNanos)
                 .max().orElse(Long.MIN_VALUE);
@@ -224,7 +224,7 @@ final class ArchiveRetention {
         // Each step is durable before the next, so after a crash the catalogue lists no file that is missing.
         ArchiveDayCatalogue catalogue = closeAndRepair(day);
         reach.recordCutoff(ArchiveReader.EVICTED_BEFORE, cutoff.getAsLong());
-        Evicted evicted = new Evicted(/* file= */ -1, cutoff.getAsLong());
+        Evicted evicted = new Evicted(ArchiveCatalogueEntry.NO_FILE, cutoff.getAsLong());
         ClosedDayCatalogueEditor.append(disk, directoryOf(day), evicted);
         catalogue.add(evicted);
         deleteWithdrawnFiles(day, catalogue);
@@ -249,7 +249,7 @@ final class ArchiveRetention {
     ///
     /// @param files ordered by their last arrival
     /// @param keepFromNanos files with a batch of this time or later are kept
-    private OptionalLong findCutoff(List<Listed> files, long keepFromNanos) {
+    private OptionalLong findCutoff(List<ListedFile> files, long keepFromNanos) {
         // Element i is the earliest arrival in file i and all files after it.
         long[] earliestNanos = new long[files.size() + 1];
         earliestNanos[files.size()] = Long.MAX_VALUE;
@@ -260,7 +260,7 @@ final class ArchiveRetention {
         long targetBytes = bytesToFree();
         long freedBytes = 0;
         for (int i = 0; i < files.size() && files.get(i).maxArrivalNanos < keepFromNanos; i++) {
-            Listed file = files.get(i);
+            ListedFile file = files.get(i);
             cutoff = OptionalLong.of(file.maxArrivalNanos + 1);
             freedBytes += file.length + file.batchCount * MIN_ENTRY_BYTES;
             boolean endsPiece = earliestNanos[i + 1] >= file.maxArrivalNanos;

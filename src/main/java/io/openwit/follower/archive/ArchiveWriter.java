@@ -25,7 +25,7 @@ import java.util.random.RandomGenerator;
 /// Copies the batches of the short-term WAL into the archive, which is the long-term WAL:
 /// `archive/day=YYYY-MM-DD/tenant=T/signal=S/*.arrows`.
 ///
-/// Each file is an Arrow stream. It has the schema message, then an [ArchivedBatchHeader] and the sealed messages
+/// Each file is an Arrow stream. It has the schema message, then an [ArchivedBatchHeader] and the Arrow IPC messages
 /// of each batch without duplicate rows, and an end mark once the file is complete. A batch belongs to the UTC day of
 /// its arrival. The archive writes to one day at a time.
 ///
@@ -34,7 +34,8 @@ import java.util.random.RandomGenerator;
 /// - [ArchiveAppender] appends, commits and recovers. A commit is due about once a second. Each written stream costs a
 ///   force, so with thousands of streams commits are less frequent, and take a fifth of the time at most.
 /// - [ArchiveRetention] deletes expired days, and evicts files while the archive is too large. It works in
-///   *pieces* of [ArchiveConfig#pieceBytes]. The archive is *full* if it is too large and nothing can be evicted.
+///   *pieces* of [ArchiveConfig#pieceBytes]. The archive is *full*, and takes no batches, while it is too large
+///   and eviction is blocked.
 /// - [ArchiveGaps] skips a part of the WAL if the archive lags too far.
 /// - [ArchiveCompaction] compacts past days in small steps, while no batches are waiting.
 /// - [TenantArchiveFiles] erases a tenant.
@@ -73,12 +74,13 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     /// How often the lag is checked while the archive waits after a failure.
     private static final long POLL_NANOS = SECOND_NANOS / 10;
 
-    /// Without a backlog, each round takes the batches of this time.
-    private static final Duration GATHER = Duration.ofMillis(50);
+    /// Without a backlog, the WAL is read in *rounds*, with a pause between these two limits. See [FollowerPacer].
+    private static final Duration MIN_READ_INTERVAL = Duration.ofMillis(50);
 
-    private static final Duration LONGEST_GATHER = Duration.ofNanos(COMMIT_NANOS);
+    private static final Duration MAX_READ_INTERVAL = Duration.ofNanos(COMMIT_NANOS);
 
-    /// Enough for several joins. The first one of a round finds the processor's caches cold, and takes twice as long.
+    /// Enough for [ArchiveSmallBatchJoiner] to build several combined batches in a round. The first one finds the
+    /// processor's caches cold, and takes twice as long.
     private static final long LARGE_ROUND_BYTES = 8L * ArchiveSmallBatchJoiner.MAX_JOINED_BYTES;
 
     private final ArchiveConfig config;
@@ -96,8 +98,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     private Bucket bucket = Bucket.NONE;
 
     /// When the oldest uncommitted batch is due for its commit, and when the pause after the last commit ends.
-    private long commitAtNanos;
-    private long nextCommitNanos;
+    private long commitDueNanos;
+    private long earliestCommitNanos;
 
     /// The time of the last retention run, by the WAL's clock.
     private long lastRetentionNanos = Long.MIN_VALUE / 2;
@@ -113,8 +115,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             return Long.MAX_VALUE;
         }
 
-        /// Whether the bucket has this much of a file of the sent record.
-        default boolean hasSentFile(SentFileName name, long bytes) {
+        /// Whether the bucket has this much of a file in which outputs record the rows that they have sent.
+        default boolean hasSentFile(SentFileName dayFolderName, long bytes) {
             return true;
         }
 
@@ -147,9 +149,9 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         gaps = new ArchiveGaps(config, follower, disk, clocks, telemetry, stall);
         appender = new ArchiveAppender(config, follower, disk, telemetry, gaps, compaction, reach, stall);
         retention = new ArchiveRetention(config, disk, telemetry.alarms(), reach, appender);
-        commitAtNanos = clocks.monotonicNanos();
-        nextCommitNanos = commitAtNanos;
-        pace = new FollowerPacer(GATHER, LONGEST_GATHER, LARGE_ROUND_BYTES, commitAtNanos);
+        commitDueNanos = clocks.monotonicNanos();
+        earliestCommitNanos = commitDueNanos;
+        pace = new FollowerPacer(MIN_READ_INTERVAL, MAX_READ_INTERVAL, LARGE_ROUND_BYTES, commitDueNanos);
     }
 
     /// Records as a gap the part of the WAL that was recycled while the archive was disabled. Call this before the
@@ -225,14 +227,15 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         int frames = stall.isFull() || pace.isResting(now) ? 0 : appendFrames(now);
         if (frames > 0) {
             pace.worked(now, appender.uncommittedBytes() - bytesBefore);
-            if (frames < FRAMES_PER_STEP && commitAtNanos - now < pace.intervalNanos()) {
-                commitAtNanos = now; // no further round would come before the commit
+            if (frames < FRAMES_PER_STEP && commitDueNanos - now < pace.intervalNanos()) {
+                commitDueNanos = now; // no further round would come before the commit
             }
         }
         if (appender.uncommittedBatches() > 0 && isCommitDue(now)) {
+            long began = clocks.monotonicNanos();
             appender.commit();
             long done = clocks.monotonicNanos();
-            nextCommitNanos = done + COMMIT_PAUSE_FACTOR * (done - now);
+            earliestCommitNanos = done + COMMIT_PAUSE_FACTOR * (done - began);
         }
         // Compaction runs only when the archive has no backlog.
         boolean compacted = frames < FRAMES_PER_STEP && compacting.step();
@@ -249,8 +252,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             }
             appender.append(frame);
             if (appender.uncommittedBatches() == 1) {
-                // The longer the batch has gathered, the sooner it is forced.
-                commitAtNanos = now + COMMIT_NANOS + GATHER.toNanos() - pace.intervalNanos();
+                // The longer the batch has waited for this round, the sooner it is forced.
+                commitDueNanos = now + COMMIT_NANOS + MIN_READ_INTERVAL.toNanos() - pace.intervalNanos();
             }
             if (appender.uncommittedBytes() >= config.pieceBytes()) {
                 break;
@@ -260,8 +263,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     }
 
     private boolean isCommitDue(long now) {
-        boolean due = now - commitAtNanos >= 0 || appender.uncommittedBytes() >= COMMIT_BYTES;
-        return due && now - nextCommitNanos >= 0
+        boolean due = now - commitDueNanos >= 0 || appender.uncommittedBytes() >= COMMIT_BYTES;
+        return due && now - earliestCommitNanos >= 0
                 || appender.uncommittedBytes() >= MAX_UNCOMMITTED_FACTOR * COMMIT_BYTES
                 || appender.uncommittedBytes() >= config.pieceBytes()
                 || appender.uncommittedBatches() >= FRAMES_PER_COMMIT
@@ -320,7 +323,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         long now = clocks.monotonicNanos();
         long wait = maxNanos;
         if (appender.uncommittedBatches() > 0) {
-            wait = Math.min(wait, Math.max(0, Math.max(commitAtNanos - now, nextCommitNanos - now)));
+            wait = Math.min(wait, Math.max(0, Math.max(commitDueNanos - now, earliestCommitNanos - now)));
         }
         if (stall.pauseNanos(now) > 0) {
             telemetry.loopTimes().enter(State.BLOCKED);
@@ -350,9 +353,9 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     }
 
     /// Erases a tenant in one of its [TenantArchiveFiles#days]. Called between two steps.
-    public void erase(TenantArchiveFiles files, String name) throws IOException {
+    public void erase(TenantArchiveFiles files, String dayFolderName) throws IOException {
         compaction.abandon();
-        if (appender.openDay().map(ArchiveDayPaths::folderOf).equals(Optional.of(name))) {
+        if (appender.openDay().map(ArchiveDayPaths::folderOf).equals(Optional.of(dayFolderName))) {
             try {
                 appender.commit();
             } catch (IOException e) {
@@ -362,7 +365,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             // The next step opens the day again.
             appender.closeFiles();
         }
-        files.erase(name, this::reportDamage);
+        files.erase(dayFolderName, this::reportDamage);
         if (stall.isFull()) {
             // Retention runs at once, and finds the room that was made.
             lastRetentionNanos = Long.MIN_VALUE / 2;

@@ -42,7 +42,7 @@ public record ArchivedRows(
         Reader detachedReader(ArchivedRows last);
     }
 
-    /// Is told what a [Source] finds beside the selected rows.
+    /// Receives what a [Source] finds beside the selected rows.
     public interface Observer {
         Observer NONE = _ -> {};
 

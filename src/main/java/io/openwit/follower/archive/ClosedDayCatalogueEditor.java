@@ -116,7 +116,7 @@ final class ClosedDayCatalogueEditor {
         catalogue.files().forEach(file -> files.remove(file.path(dir)));
         Set<Path> folders = new LinkedHashSet<>();
         for (Path file : files) {
-            disk.delete(DamagedArchiveFileMarker.noteOf(file));
+            disk.delete(DamagedArchiveFileMarker.markerPathOf(file));
             disk.delete(file);
             folders.add(requireNonNull(file.getParent()));
         }
@@ -175,7 +175,7 @@ final class ClosedDayCatalogueEditor {
 
         private void endRun(Mark end) throws IOException {
             if (isInRun) {
-                write(ArchiveCatalogueFormat.encode(new Trimmed(-1, end)));
+                write(ArchiveCatalogueFormat.encode(new Trimmed(ArchiveCatalogueEntry.NO_FILE, end)));
                 isInRun = false;
             }
         }

@@ -22,17 +22,17 @@ final class DamagedArchiveFileMarker {
     static void note(Disk disk, Path dir, Map<Path, ArchiveDamage> unlisted) throws IOException {
         for (ArchiveDamage damage : unlisted.values()) {
             String text = "damaged at " + damage.offset() + ": " + damage.what() + "\n";
-            disk.replaceText(noteOf(damage.file()), text);
+            disk.replaceText(markerPathOf(damage.file()), text);
         }
         for (Path stream : noted(disk, dir)) {
             if (!unlisted.containsKey(stream)) {
-                disk.delete(noteOf(stream));
+                disk.delete(markerPathOf(stream));
             }
         }
     }
 
     static boolean isNoted(Disk disk, Path stream) {
-        return disk.exists(noteOf(stream));
+        return disk.exists(markerPathOf(stream));
     }
 
     /// The streams of a day that have a note.
@@ -43,10 +43,10 @@ final class DamagedArchiveFileMarker {
     /// The damage of a stream that has a note.
     static ArchiveDamage damageOf(Path stream) {
         return new ArchiveDamage(
-                stream, 0, -1, "the catalogue does not list all of its batches, see " + noteOf(stream));
+                stream, 0, -1, "the catalogue does not list all of its batches, see " + markerPathOf(stream));
     }
 
-    static Path noteOf(Path stream) {
+    static Path markerPathOf(Path stream) {
         return stream.resolveSibling(stream.getFileName() + SUFFIX);
     }
 }

@@ -314,7 +314,7 @@ public final class WalCopyRecovery implements Stepper {
         private final List<Answer.Refused> rejections = new ArrayList<>();
         private long batches;
         private long rows;
-        private long toldRejectedRows;
+        private long reportedRejectedRows;
 
         /// @param recipient its name in messages
         Sending(WalCopyReader reader, WalCopyReplayTarget target, String recipient, Consumer<String> onDamage) {
@@ -389,9 +389,9 @@ public final class WalCopyRecovery implements Stepper {
         }
 
         private void reportRejected(RowResults results) {
-            if (results.rejected() > toldRejectedRows) {
-                long sum = rejectedRows.merge(recipient, results.rejected() - toldRejectedRows, Long::sum);
-                toldRejectedRows = results.rejected();
+            if (results.rejected() > reportedRejectedRows) {
+                long sum = rejectedRows.merge(recipient, results.rejected() - reportedRejectedRows, Long::sum);
+                reportedRejectedRows = results.rejected();
                 rejectionsEnd.after(REJECTED_TIME);
                 telemetry.alarms().raise(Alarm.OUTPUT_PARTIAL_SUCCESS, recipient, recipient + " has rejected " + sum
                         + " rows from " + reader.start().place().url() + ", which the archive may lack: "

@@ -82,7 +82,7 @@ public final class WalCopyWriter implements Stepper {
     private volatile long lastStored;
 
     /// What the last head has said about the outputs, and whether batches have followed it.
-    private Map<String, Long> toldPositions = Map.of();
+    private Map<String, Long> reportedPositions = Map.of();
     private boolean hasUnconfirmed;
 
     private long nextCommitNanos;
@@ -182,7 +182,7 @@ public final class WalCopyWriter implements Stepper {
         uploads.send(now);
         onCopied.accept(follower.doneBytes());
         telemetry.metrics().walCopy.bufferedBytes.set((double) (uploads.bytes() + open.bytes()));
-        isFlushed = isAsked && batches.isEmpty() && uploads.newest().isEmpty() && !hasNews();
+        isFlushed = isAsked && batches.isEmpty() && uploads.newest().isEmpty() && !hasPendingEvents();
         return hasMore;
     }
 
@@ -273,14 +273,14 @@ public final class WalCopyWriter implements Stepper {
         if (!batches.isEmpty()) {
             return open.bytes() >= OBJECT_BYTES ? 0 : Math.max(0, GATHER_NANOS - since);
         }
-        if (uploads.newest().isEmpty() && hasNews()) {
+        if (uploads.newest().isEmpty() && hasPendingEvents()) {
             return isFlushing ? 0 : Math.max(0, NEWS_NANOS - since);
         }
         return Long.MAX_VALUE;
     }
 
-    private boolean hasNews() {
-        return hasUnconfirmed || (lastBegun > 0 && !positionsInObjects().equals(toldPositions));
+    private boolean hasPendingEvents() {
+        return hasUnconfirmed || (lastBegun > 0 && !positionsInObjects().equals(reportedPositions));
     }
 
     private Map<String, Long> positionsInObjects() {
@@ -299,7 +299,7 @@ public final class WalCopyWriter implements Stepper {
                 new WalCopyUpload(head, WalCopyFormat.encode(epochDirectory, head, batches.size()), open, batches,
                         readTo, now));
         lastBegun = head.number();
-        toldPositions = positions;
+        reportedPositions = positions;
         hasUnconfirmed = !batches.isEmpty();
         // A batch that follows an object without any does not wait.
         lastBegunNanos = hasUnconfirmed ? now : now - GATHER_NANOS;

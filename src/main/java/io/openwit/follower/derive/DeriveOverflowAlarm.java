@@ -29,7 +29,7 @@ final class DeriveOverflowAlarm {
     private int lackingBytes;
 
     private long tooLongUntilNanos;
-    private boolean isFirstLook = true;
+    private boolean isFirstCheck = true;
 
     /// These three describe the rows since the last [#detail].
     private boolean hasLackedRoom;
@@ -49,7 +49,7 @@ final class DeriveOverflowAlarm {
 
     /// @return empty if the alarm does not stand
     Optional<String> detail(SeriesTable table, long nowNanos) {
-        if (isFirstLook && !hasLackedRoom && table.members().anyMatch(member -> member.key().isOverflow())) {
+        if (isFirstCheck && !hasLackedRoom && table.members().anyMatch(member -> member.key().isOverflow())) {
             // Rows have overflowed before this start. Their keys were probably like those that have got a series.
             lackingBytes = table.members().mapToInt(member -> member.key().length()).max().orElseThrow();
         }
@@ -57,7 +57,7 @@ final class DeriveOverflowAlarm {
         tooLongUntilNanos = hasTooLongRows ? nowNanos + TOO_LONG_NANOS : tooLongUntilNanos;
         boolean stands = (lackingBytes > 0 || nowNanos < tooLongUntilNanos) && table.size() > 0;
         Optional<String> detail = stands ? Optional.of(describe(table)) : Optional.empty();
-        isFirstLook = false;
+        isFirstCheck = false;
         hasLackedRoom = false;
         hasTooLongRows = false;
         uncountedRows = 0;

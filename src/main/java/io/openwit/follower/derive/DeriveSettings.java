@@ -136,7 +136,7 @@ public final class DeriveSettings {
         return name.flatMap(own -> signal.map(known -> DerivedMetric.ofCount(own, known, where, by)));
     }
 
-    /// The elements without a mistake.
+    /// The elements without an error.
     private static List<String> by(Map<String, Field> fields, Signal signal, YamlStructureReader form) {
         return form.value(fields, "by", BY).orElse(List.of()).stream()
                 .filter(written -> form.made(requireNonNull(fields.get("by")).line(), () -> key(written, signal))

@@ -35,7 +35,7 @@ sealed interface GroupingKey {
     /// A column that the points have anyway. It adds no attribute.
     record Implied(String name) implements GroupingKey {}
 
-    /// @throws IllegalArgumentException an expression has a mistake
+    /// @throws IllegalArgumentException an expression has an error
     static GroupingKey of(String written, Signal signal, boolean isOfSpans) {
         Matcher attribute = ATTRIBUTE.matcher(written);
         ScalarType type = ConditionColumns.of(signal).get(written);

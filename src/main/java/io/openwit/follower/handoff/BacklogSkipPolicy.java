@@ -50,7 +50,7 @@ public final class BacklogSkipPolicy {
     }
 
     /// Called when the follower's position has passed a gap.
-    public void gapLeft() {
+    public void onGapCommitted() {
         gapNanos = clocks.monotonicNanos();
     }
 

@@ -41,7 +41,7 @@ public final class BacklogSkipper {
                 || alarms.isRaised(Alarm.BATCH_REFUSED, recipient.subject());
         policy = new BacklogSkipPolicy(maxLagBytes, context.follower, isStalled, context.clocks);
         retryAtNanos = context.clocks.monotonicNanos();
-        context.follower.givesWay();
+        context.follower.allowSkipping();
     }
 
     /// Leaves a gap if one is due.
@@ -70,7 +70,7 @@ public final class BacklogSkipper {
         }
         // Padding follows the last batch of a segment, and the WAL recycles the segment only when that is passed too.
         context.window.skipTo(new WalPosition(end));
-        policy.gapLeft();
+        policy.onGapCommitted();
         return true;
     }
 

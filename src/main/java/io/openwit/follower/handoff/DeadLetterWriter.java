@@ -23,7 +23,7 @@ public final class DeadLetterWriter {
 
     private final BatchDeadLetterStore deadLetters;
     private final Executor executor;
-    private final Runnable news;
+    private final Runnable wakeHandoff;
     private final Queue<LongConsumer> written = new ConcurrentLinkedQueue<>();
     private int writing;
 
@@ -34,11 +34,11 @@ public final class DeadLetterWriter {
     }
 
     /// @param executor runs the writing
-    /// @param news called by the executor's threads when a dead letter was written, or could not be
-    DeadLetterWriter(BatchDeadLetterStore deadLetters, Executor executor, Runnable news) {
+    /// @param wakeHandoff called by the executor's threads when a dead letter was written, or could not be
+    DeadLetterWriter(BatchDeadLetterStore deadLetters, Executor executor, Runnable wakeHandoff) {
         this.deadLetters = deadLetters;
         this.executor = executor;
-        this.news = news;
+        this.wakeHandoff = wakeHandoff;
     }
 
     /// Whether another dead letter may be written now.
@@ -63,7 +63,7 @@ public final class DeadLetterWriter {
             } finally {
                 String result = whyNot;
                 written.add(now -> listener.written(result, now));
-                news.run();
+                wakeHandoff.run();
             }
         });
     }
@@ -95,7 +95,7 @@ public final class DeadLetterWriter {
     }
 
     /// Whether [#pollResults] has something to do.
-    boolean hasNews() {
+    boolean hasPendingEvents() {
         return !written.isEmpty();
     }
 

@@ -37,8 +37,8 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// the ids of so many.
     public static final int MAX_WINDOW = 65_536;
 
-    /// The longest wait for news while there are more batches than may be sent.
-    public static final long READ_AHEAD_NANOS = 20_000_000L;
+    /// The longest wait for an answer while there are more batches than may be sent.
+    public static final long CONGESTED_POLL_NANOS = 20_000_000L;
 
     private static final int BATCHES_PER_COMMIT = 1_000;
     private static final long COMMIT_NANOS = 200_000_000L;
@@ -205,11 +205,11 @@ public final class Handoff implements Stepper, AutoCloseable {
         } else if (isBlocked(now)) {
             telemetry.loopTimes().enter(State.BLOCKED);
         }
-        // Answers are heard during a long rest too, so that the rest does not count as the recipient's latency.
-        if (isCaughtUp() && pace.rest(now, window.isEmpty() ? maxNanos : Math.min(maxNanos, READ_AHEAD_NANOS))) {
+        // Answers are polled during a long rest too, so that the rest does not count as the recipient's latency.
+        if (isCaughtUp() && pace.rest(now, window.isEmpty() ? maxNanos : Math.min(maxNanos, CONGESTED_POLL_NANOS))) {
             return;
         }
-        if (protocol.hasNews() || !requests.isEmpty() || context.deadLetters.hasNews()) {
+        if (protocol.hasPendingEvents() || !requests.isEmpty() || context.deadLetters.hasPendingEvents()) {
             return;
         }
         long wait = maxNanos;
@@ -217,12 +217,12 @@ public final class Handoff implements Stepper, AutoCloseable {
             wait = Math.min(wait, Math.max(0, nextCommitNanos - now));
         }
         if (now - readRetryAtNanos < 0) {
-            context.awaitNews(Math.min(wait, readRetryAtNanos - now));
+            context.awaitWakeup(Math.min(wait, readRetryAtNanos - now));
         } else if (reader.isHolding() && !protocol.isCongested()) {
-            context.awaitNews(Math.min(Math.min(wait, POLL_NANOS), protocol.nanosUntilDue(now)));
+            context.awaitWakeup(Math.min(Math.min(wait, POLL_NANOS), protocol.nanosUntilDue(now)));
         } else if (protocol.isCongested() || !reader.caughtUp()) {
-            // There are more batches than may be sent now. The recipient will have news, or a pause will end.
-            context.awaitNews(Math.min(wait, READ_AHEAD_NANOS));
+            // There are more batches than may be sent now. The recipient will answer, or a pause will end.
+            context.awaitWakeup(Math.min(wait, CONGESTED_POLL_NANOS));
         } else {
             follower.awaitMore(Math.min(wait, protocol.nanosUntilDue(now)));
         }

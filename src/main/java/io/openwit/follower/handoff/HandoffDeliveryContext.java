@@ -201,7 +201,7 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
     }
 
     /// Waits for [#wakeHandoff], whatever the WAL has.
-    void awaitNews(long maxNanos) {
+    void awaitWakeup(long maxNanos) {
         wakeup.await(maxNanos);
     }
 }

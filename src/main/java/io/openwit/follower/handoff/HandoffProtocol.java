@@ -22,7 +22,7 @@ public interface HandoffProtocol extends AutoCloseable {
     boolean send(long now) throws IOException;
 
     /// Whether [#pollAnswers] has something to do.
-    boolean hasNews();
+    boolean hasPendingEvents();
 
     /// Whether batches of the window could be sent soon, so that the loop must not rest.
     boolean isBusy();

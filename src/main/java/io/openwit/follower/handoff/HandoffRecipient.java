@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/// The storage endpoint or the output that a handoff sends to: which rows it gets, and how operators hear of it.
+/// The storage endpoint or the output that a handoff sends to: which rows it gets, and its names for operators.
 /// Thread-safe.
 public sealed interface HandoffRecipient {
     /// What became of rows, as the label `result` of `openwit_output_rows_total`.

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 ///   kept in memory, and the WAL keeps the headers of the batches.
 /// - After each reconnect, Postgres says up to which position it has the batches. The missing ones are read from the
 ///   WAL again.
-/// - Each write checks that Postgres still has the previous one. There is a write every few seconds even without news,
+/// - Each write checks that Postgres still has the previous one. There is a write every few seconds even when idle,
 ///   so that a restored snapshot is detected soon.
 /// - The alarm `postgres-incomplete` names batches that the WAL has dropped before Postgres had them.
 ///
@@ -193,7 +193,7 @@ public final class MetastoreWriter implements Stepper {
         return firstAttempt.await(limit.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /// Whether Postgres takes writes, and has yet to hear that a follower has moved. If the node's disk were deleted
+    /// Whether Postgres takes writes, and has yet to record that a follower has moved. If the node's disk were deleted
     /// now, the last batches would count as not stored.
     public boolean hasUnwrittenPositions() {
         Map<String, Long> inPostgres = recordedPositions;

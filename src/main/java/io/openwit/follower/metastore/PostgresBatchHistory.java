@@ -54,7 +54,7 @@ public interface PostgresBatchHistory {
     /// @param current the log epoch of the WAL that the node has
     /// @param handoffs the position of each handoff, by log epoch and name
     record Logs(long current, NavigableMap<Long, Map<String, Long>> handoffs) {
-        /// Whether Postgres has heard that storage acknowledged the batch.
+        /// Whether Postgres has recorded that storage acknowledged the batch.
         public boolean isStored(Listed batch) {
             Map<String, Long> positions = handoffs.getOrDefault(batch.logEpoch, Map.of());
             return batch.endPosition <= positions.getOrDefault(batch.follower, 0L);

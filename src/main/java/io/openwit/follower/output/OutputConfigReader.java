@@ -25,7 +25,7 @@ import java.util.StringJoiner;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
-/// Reads the entries of `outputs`, and notes each mistake with its line. An entry with a mistake is left out.
+/// Reads the entries of `outputs`, and notes each error with its line. An entry with an error is left out.
 public final class OutputConfigReader {
     static final ConfigValueType<List<OutputConfigEntry>> TYPE = new ConfigValueType<>(
             "a list of {name, otlp or flight, …}",
@@ -40,13 +40,13 @@ public final class OutputConfigReader {
 
     private static final String EXAMPLE = "{name: vendor, otlp: {endpoint: \"https://otlp.example\"}}";
 
-    private final Consumer<String> mistakes;
+    private final Consumer<String> errors;
 
     /// The names so far, in lower case, because a file system may ignore the case.
     private final Set<String> names = new HashSet<>();
 
-    private OutputConfigReader(Consumer<String> mistakes) {
-        this.mistakes = mistakes;
+    private OutputConfigReader(Consumer<String> errors) {
+        this.errors = errors;
     }
 
     private static List<OutputConfigEntry> read(YamlValue value, YamlStructureReader form) {
@@ -69,8 +69,8 @@ public final class OutputConfigReader {
     ///
     /// @param origin the option that gives the URL
     public static List<OutputConfigEntry> withForward(
-            List<OutputConfigEntry> entries, String url, String origin, Consumer<String> mistakes) {
-        OutputConfigReader reader = new OutputConfigReader(mistakes);
+            List<OutputConfigEntry> entries, String url, String origin, Consumer<String> errors) {
+        OutputConfigReader reader = new OutputConfigReader(errors);
         entries.forEach(entry -> reader.names.add(entry.name().toLowerCase(Locale.ROOT)));
         Fields fields = new Fields(
                 Map.of(
@@ -85,9 +85,9 @@ public final class OutputConfigReader {
     /// An entry without a real backend, whose `select` is a draft. The draft may begin with `select:`.
     /// Variables are not read.
     ///
-    /// @throws IllegalArgumentException the message has the mistakes, each with its line
+    /// @throws IllegalArgumentException the message has the errors, each with its line
     public static OutputConfigEntry ofDraft(String select) {
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         try {
             YamlValue draft = YamlReader.readWithoutVariables(select);
             Map<String, Field> fields = new LinkedHashMap<>();
@@ -98,8 +98,8 @@ public final class OutputConfigReader {
             } else {
                 fields.put(SELECT, new Field(draft, 1));
             }
-            return new OutputConfigReader(mistakes::add).entry(new Fields(fields, 1), line -> "line " + line)
-                    .orElseThrow(() -> new IllegalArgumentException(String.join("; ", mistakes)));
+            return new OutputConfigReader(errors::add).entry(new Fields(fields, 1), line -> "line " + line)
+                    .orElseThrow(() -> new IllegalArgumentException(String.join("; ", errors)));
         } catch (YamlException e) {
             throw new IllegalArgumentException("line " + e.line() + ": " + e.getMessage(), e);
         }
@@ -119,11 +119,11 @@ public final class OutputConfigReader {
         boolean hasOtlp = has(fields, OutputEntryKeys.OTLP);
         boolean hasFlight = has(fields, OutputEntryKeys.FLIGHT);
         YamlConfigValuesReader reader =
-                new YamlConfigValuesReader(keys(hasOtlp, hasFlight), mistake -> found.add(mistake.text()));
+                new YamlConfigValuesReader(keys(hasOtlp, hasFlight), error -> found.add(error.text()));
         reader.read(fields, place);
         OutputConfigEntry entry = new OutputConfigEntry(reader.settings(), origin, selectOf(fields));
 
-        // After another mistake, such as a misspelt key, the endpoint may only seem to be missing.
+        // After another error, such as a misspelt key, the endpoint may only seem to be missing.
         if (found.isEmpty()
                 && entry.get(OutputEntryKeys.OTLP_ENDPOINT).isEmpty()
                 && entry.get(OutputEntryKeys.FLIGHT_ENDPOINT).isEmpty()) {
@@ -149,7 +149,7 @@ public final class OutputConfigReader {
             found.add(entry.where(OutputEntryKeys.NAME) + "another output has the name " + entry.name()
                     + "; names must differ in more than their letter case");
         }
-        found.forEach(mistakes);
+        found.forEach(errors);
         return found.isEmpty() ? Optional.of(entry) : Optional.empty();
     }
 

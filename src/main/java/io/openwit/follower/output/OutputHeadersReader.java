@@ -42,7 +42,7 @@ public final class OutputHeadersReader {
 
     /// Reads lines of the form `Name: value`, or YAML. In both, `#` begins a comment.
     ///
-    /// @throws InvalidConfigFileException the file cannot be read or has mistakes
+    /// @throws InvalidConfigFileException the file cannot be read or has errors
     public static Map<String, String> ofFile(Path file) throws InvalidConfigFileException {
         return ofFile(file, WatchedConfigFiles.read(file));
     }

@@ -36,7 +36,7 @@ import java.util.stream.Collectors;
 /// Sends rows to the outputs, and follows their changes in the configuration. Each is a [RunningOutput].
 public final class OutputService extends RecipientDeliveryService {
     private static final Duration KEEP_POOL_MEMORY = Duration.ofSeconds(30);
-    private static final Duration LOOK = Duration.ofMillis(500);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     private final OutputList outputs;
     private final OtlpRequestPool requestPool;
@@ -68,7 +68,7 @@ public final class OutputService extends RecipientDeliveryService {
     /// Opens the followers. Nothing is sent before [#takeOver].
     ///
     /// @param walBytes `processing.wal.max_bytes`
-    /// @param configured gives the latest configuration without a mistake
+    /// @param configured gives the latest configuration without an error
     public OutputService(
             Wiring wiring, Disk disk, IngestNode node, long walBytes, Supplier<OutputSource> configured,
             RecipientDeadLetterService deadLetters, MetadataDatabase database, Supplier<Set<NodeId>> liveIngestNodes)
@@ -124,7 +124,7 @@ public final class OutputService extends RecipientDeliveryService {
                 wiring.directory().path().toAbsolutePath(), wiring.get(ArchiveSettings.ARCHIVE_ENABLED), isRepaired,
                 wiring.telemetry().alarms());
         watch.start("output-memory", Job.every(KEEP_POOL_MEMORY, wiring.clocks(), requestPool::releaseIfUnused));
-        watch.start("output-watch", Job.every(LOOK, wiring.clocks(), () -> {
+        watch.start("output-watch", Job.every(POLL_INTERVAL, wiring.clocks(), () -> {
             // Derived series with values that new rules hide must end before a new output opens.
             otherChanges.run();
             outputs.follow(configured.get());

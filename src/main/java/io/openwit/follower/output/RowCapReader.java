@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Reads the entries of `select.cap`, and notes each mistake with its line.
+/// Reads the entries of `select.cap`, and notes each error with its line.
 final class RowCapReader {
     private static final int MAX_CAPS = 16;
     private static final int MAX_BY = 8;

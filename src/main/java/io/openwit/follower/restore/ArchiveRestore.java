@@ -38,7 +38,7 @@ public final class ArchiveRestore {
     /// The archive has joined batches together, so those of different streams wait for their turn, up to this size.
     private static final int MAX_WAITING_BYTES = 8 << 20;
 
-    private static final Duration LOOK_PAUSE = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private final ScannedArchive archive;
     private final ArchiveSelection part;
@@ -142,12 +142,12 @@ public final class ArchiveRestore {
     /// @return the time of the call
     private long awaitArchive() throws IOException, InterruptedException {
         long now = clocks.wallNanos();
-        for (long looks = archive.delay().dividedBy(LOOK_PAUSE); looks > 0; looks--) {
+        for (long polls = archive.delay().dividedBy(POLL_INTERVAL); polls > 0; polls--) {
             long lacked = archive.firstUnarchived().orElse(Long.MAX_VALUE);
             if (lacked >= Math.min(now, part.toArrivalNanos()) || lacked < now - archive.delay().toNanos()) {
                 break;
             }
-            Thread.sleep(LOOK_PAUSE);
+            Thread.sleep(POLL_INTERVAL);
         }
         return now;
     }

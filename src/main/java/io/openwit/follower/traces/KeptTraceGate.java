@@ -58,7 +58,7 @@ final class KeptTraceGate {
     private volatile long oldestNanos = NO_TIME;
 
     /// By the monotonic clock: when the finder has last completed a round with the store.
-    private volatile long heardNanos;
+    private volatile long lastSeenNanos;
 
     private volatile int room;
 
@@ -91,7 +91,7 @@ final class KeptTraceGate {
         this.clocks = clocks;
         this.telemetry = telemetry;
         waitNanos = wait.toNanos() + StoreClock.MAX_STEP_NANOS;
-        heardNanos = clocks.monotonicNanos();
+        lastSeenNanos = clocks.monotonicNanos();
         room = kept.room();
     }
 
@@ -173,7 +173,7 @@ final class KeptTraceGate {
     }
 
     private boolean isSilent() {
-        return clocks.monotonicNanos() - heardNanos > MAX_SILENCE.toNanos();
+        return clocks.monotonicNanos() - lastSeenNanos > MAX_SILENCE.toNanos();
     }
 
     private boolean isInFuture(long arrivalNanos) {
@@ -205,7 +205,7 @@ final class KeptTraceGate {
 
     /// Says that the store answers.
     void onStoreAnswer() {
-        heardNanos = clocks.monotonicNanos();
+        lastSeenNanos = clocks.monotonicNanos();
     }
 
     /// Whether the last page has been taken.

@@ -27,14 +27,14 @@ public final class TokensFileAppender {
     /// Creates the file if it does not exist.
     ///
     /// @param entry one line of YAML, in braces
-    /// @throws InvalidConfigFileException the file has a mistake, or a form that this method cannot add to
+    /// @throws InvalidConfigFileException the file has an error, or a form that this method cannot add to
     public static void add(Path file, String entry) throws IOException, InvalidConfigFileException {
         try (FileChannel channel = FileChannel.open(file, CREATE, READ, WRITE); FileLock _ = channel.lock()) {
             String before = UTF_8.newDecoder()
                     .decode(ByteBuffer.wrap(Channels.newInputStream(channel).readAllBytes())).toString();
             int tokens = TokensFileParser.parse(file, before).tokens().size();
             String after = with(entry, before);
-            // The entry is checked alone, so that its mistake is not taken for one of the file.
+            // The entry is checked alone, so that its error is not taken for one of the file.
             TokensFileParser.parse(Path.of("the new entry"), with(entry, ""));
             requireTokens(file, after, tokens + 1);
             // The file only grows, so a running node never finds it empty.

@@ -46,7 +46,7 @@ public final class TokensFileParser {
     private TokensFileParser() {}
 
     /// @param file for messages
-    /// @throws InvalidConfigFileException the text is invalid; the exception has all mistakes
+    /// @throws InvalidConfigFileException the text is invalid; the exception has all errors
     public static TokensAndQuotas parse(Path file, String text) throws InvalidConfigFileException {
         YamlStructureReader form = new YamlStructureReader(file);
         YamlValue document = form.document(text);

@@ -131,7 +131,7 @@ public final class TenantQuotaUsage {
     private Throttled reached(String source, String kind, long limit, long waitNanos) {
         telemetry.metrics().requestRefused(source, tenant, "quota");
         telemetry.metrics().quotaRefused.labelValues(telemetry.metrics().tenant(tenant), kind).inc();
-        if (isNews(kind)) {
+        if (takeAuditDue(kind)) {
             telemetry.audit().quotaReached(tenant.value(), kind, source);
         }
         // Clients that were throttled together must not come back together.
@@ -140,8 +140,8 @@ public final class TenantQuotaUsage {
                 true, Duration.ofNanos(nanos), "tenant " + tenant + " has reached its quota: " + kind + "=" + limit);
     }
 
-    /// Whether the audit file should tell that this quota is reached.
-    private synchronized boolean isNews(String kind) {
+    /// Whether the audit file should record that this quota is reached. If so, the next entry is due later.
+    private synchronized boolean takeAuditDue(String kind) {
         long now = clocks.monotonicNanos();
         Long before = auditedNanos.get(kind);
         if (before != null && now - before < AUDIT_NANOS) {

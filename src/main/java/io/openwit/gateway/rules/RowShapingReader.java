@@ -34,7 +34,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Reads one entry of `normalisation.parse`, `discard` or `set`, and notes each mistake with its line.
+/// Reads one entry of `normalisation.parse`, `discard` or `set`, and notes each error with its line.
 final class RowShapingReader {
     static final ConfigValueType<List<ParseRule>> PARSE =
             listOf(List.of("signal", "where", "format", "pattern", "zone"), RowShapingReader::parse);
@@ -63,7 +63,7 @@ final class RowShapingReader {
         this.line = line;
     }
 
-    /// The result is used only if no mistake was noted.
+    /// The result is used only if no error was noted.
     private static <T extends RowShaping.Rule> ConfigValueType<List<T>> listOf(
             List<String> known, Function<RowShapingReader, T> entry) {
         String shape = "{" + String.join(", ", known) + "}";

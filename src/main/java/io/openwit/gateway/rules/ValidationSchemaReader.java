@@ -26,7 +26,7 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the entries of `validation.schemas`, and notes each mistake with its line.
+/// Reads the entries of `validation.schemas`, and notes each error with its line.
 public final class ValidationSchemaReader {
     public static final String ALL_TENANTS = "*";
     static final ConfigValueType<List<TenantAttributeSchema>> TYPE = new ConfigValueType<>(
@@ -41,7 +41,7 @@ public final class ValidationSchemaReader {
         this.form = form;
     }
 
-    /// @param form takes the mistakes; entries with a mistake are left out
+    /// @param form takes the errors; entries with an error are left out
     static List<TenantAttributeSchema> read(YamlValue value, YamlStructureReader form) {
         ValidationSchemaReader reader = new ValidationSchemaReader(form);
         Map<TenantAttributeSchema, Integer> lines = new LinkedHashMap<>();

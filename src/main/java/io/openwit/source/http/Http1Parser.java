@@ -126,7 +126,7 @@ final class Http1Parser extends HttpRequestDecoder {
         if (decoded.isEmpty()) {
             return null;
         }
-        // The decoder may find a mistake after some content. It takes a bare line feed for the end of the trailers.
+        // The decoder may find an error after some content. It takes a bare line feed for the end of the trailers.
         HttpContent last = (HttpContent) decoded.getLast();
         boolean endsTrailers = last instanceof LastHttpContent && !last.content().isReadable();
         if (last.decoderResult().isFailure()

@@ -231,7 +231,7 @@ final class IncomingHttpExportCall {
         finish(rejections().unavailable("timeout", "the body did not arrive in time", json).closing());
     }
 
-    /// The client cannot complete its request, or get the answer. The gateway hears of that at once, because the
+    /// The client cannot complete its request, or get the answer. The gateway is notified at once, because the
     /// client may retry at once. May be called at any time.
     void clientGone() {
         hasClientGone = true;

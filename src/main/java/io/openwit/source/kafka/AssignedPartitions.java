@@ -26,7 +26,7 @@ final class AssignedPartitions {
     private final KafkaClient client;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Map<KafkaPartition, PartitionReadState> readers = new TreeMap<>();
+    private final Map<KafkaPartition, PartitionReadState> states = new TreeMap<>();
 
     /// The partitions with an alarm, and why they cannot be read. The alarm ends when a partition is read again.
     private final Map<KafkaPartition, String> unreadable = new TreeMap<>();
@@ -41,31 +41,31 @@ final class AssignedPartitions {
         this.telemetry = telemetry;
     }
 
-    void begin(PartitionReadState reader) {
+    void begin(PartitionReadState state) {
         recent = null;
-        readers.put(reader.partition(), reader);
-        telemetry.metrics().kafkaPartitions.set(readers.size());
+        states.put(state.partition(), state);
+        telemetry.metrics().kafkaPartitions.set(states.size());
     }
 
     /// @return the state of the partition; null if it was not read
     @Nullable
     PartitionReadState remove(KafkaPartition partition) {
         recent = null;
-        PartitionReadState reader = readers.remove(partition);
-        if (reader != null) {
-            reader.assignment().revoke();
+        PartitionReadState state = states.remove(partition);
+        if (state != null) {
+            state.assignment().revoke();
         }
-        telemetry.metrics().kafkaPartitions.set(readers.size());
+        telemetry.metrics().kafkaPartitions.set(states.size());
         telemetry.metrics().kafkaLag.remove(partition.topic(), Integer.toString(partition.number()));
         telemetry.alarms().clear(Alarm.KAFKA_PARTITION_STOPPED, partition.toString());
         clearUnreadableAlarm(partition);
-        return reader;
+        return state;
     }
 
     /// @return null if the partition is not read, or not yet
     @Nullable
     PartitionReadState find(KafkaPartition partition) {
-        return readers.get(partition);
+        return states.get(partition);
     }
 
     /// @return null if the partition is paused or not read, so that its records do not count
@@ -73,30 +73,30 @@ final class AssignedPartitions {
     PartitionReadState findReading(KafkaPartition partition) {
         if (recent == null || recentKey != partition) {
             recentKey = partition;
-            recent = readers.get(partition);
+            recent = states.get(partition);
         }
         return recent == null || recent.paused() ? null : recent;
     }
 
     Collection<PartitionReadState> all() {
-        return readers.values();
+        return states.values();
     }
 
     // --- pauses
 
-    void pause(PartitionReadState reader, Duration time, String why) {
-        if (readers.get(reader.partition()) != reader) {
-            return; // the partition has been revoked or placed anew
+    void pause(PartitionReadState state, Duration time, String why) {
+        if (states.get(state.partition()) != state) {
+            return; // the partition has been revoked or given a new start offset
         }
-        if (!reader.paused()) {
-            client.pause(reader.partition());
-            telemetry.metrics().kafkaPauses.labelValues(reader.partition().topic()).inc();
+        if (!state.paused()) {
+            client.pause(state.partition());
+            telemetry.metrics().kafkaPauses.labelValues(state.partition().topic()).inc();
         }
-        reader.pauseUntil(clocks.monotonicNanos() + time.toNanos(), why, clocks.wallNanos());
+        state.pauseUntil(clocks.monotonicNanos() + time.toNanos(), why, clocks.wallNanos());
     }
 
     void pauseAll(Duration time, String why) {
-        readers.values().forEach(reader -> pause(reader, time, why));
+        states.values().forEach(state -> pause(state, time, why));
     }
 
     /// Resumes the partitions whose pause is over.
@@ -104,36 +104,36 @@ final class AssignedPartitions {
     /// @param hasRoom whether more records of a partition can be submitted
     void resumeDue(Predicate<PartitionReadState> hasRoom) {
         long now = clocks.monotonicNanos();
-        for (PartitionReadState reader : readers.values()) {
-            if (reader.isDue(now) && hasRoom.test(reader)) {
-                resume(reader);
+        for (PartitionReadState state : states.values()) {
+            if (state.isDue(now) && hasRoom.test(state)) {
+                resume(state);
             }
         }
     }
 
     /// Makes the client drop what it has fetched of a partition and fetch it again, unless the partition is paused.
-    void seekToPosition(PartitionReadState reader) {
-        if (!reader.paused()) {
-            resume(reader);
+    void seekToPosition(PartitionReadState state) {
+        if (!state.paused()) {
+            resume(state);
         }
     }
 
-    private void resume(PartitionReadState reader) {
+    private void resume(PartitionReadState state) {
         try {
-            long from = reader.resumeOffset();
-            client.resume(reader.partition(), from);
+            long from = state.resumeOffset();
+            client.resume(state.partition(), from);
             // Marked as resumed only after the seek, because records that come before it have to be read again.
-            reader.resumed(from, clocks.monotonicNanos());
+            state.resumed(from, clocks.monotonicNanos());
         } catch (KafkaFailure e) {
-            unreadable(reader, e.getMessage());
+            unreadable(state, e.getMessage());
         }
     }
 
     /// Stops a partition at a record until the operator has dealt with it.
-    void stop(PartitionReadState reader, long offset, String reason) {
-        KafkaPartition partition = reader.partition();
+    void stop(PartitionReadState state, long offset, String reason) {
+        KafkaPartition partition = state.partition();
         client.pause(partition);
-        reader.stop("on_error: stop: " + reason, clocks.wallNanos());
+        state.stop("on_error: stop: " + reason, clocks.wallNanos());
         clearUnreadableAlarm(partition);
         telemetry.alarms().raise(Alarm.KAFKA_PARTITION_STOPPED, partition.toString(), partition + " offset " + offset
                 + ": " + reason
@@ -144,24 +144,24 @@ final class AssignedPartitions {
     // --- trouble with reading
 
     /// Pauses a partition that cannot be read, and tries it again later.
-    void unreadable(PartitionReadState reader, @Nullable String why) {
-        KafkaPartition partition = reader.partition();
-        pause(reader, UNREADABLE_PAUSE, "it cannot be read: " + why);
+    void unreadable(PartitionReadState state, @Nullable String why) {
+        KafkaPartition partition = state.partition();
+        pause(state, UNREADABLE_PAUSE, "it cannot be read: " + why);
         unreadable.put(partition, partition + " cannot be read: " + why);
         telemetry.alarms()
                 .raise(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString(),
-                        partition + " cannot be read at offset " + reader.resumeOffset()
+                        partition + " cannot be read at offset " + state.resumeOffset()
                                 + ", and is tried again: " + why);
     }
 
     /// Clears the alarms of partitions that can be read again, even if no record comes.
-    void clearReadableAlarms() {
+    void clearRecoveredAlarms() {
         long now = clocks.monotonicNanos();
         for (KafkaPartition partition : Set.copyOf(unreadable.keySet())) {
-            PartitionReadState reader = findReading(partition);
-            if (reader != null
-                    && reader.damagedBatch() == null
-                    && now - reader.resumedNanos() >= QUIET_NANOS
+            PartitionReadState state = findReading(partition);
+            if (state != null
+                    && state.damagedBatch() == null
+                    && now - state.resumedNanos() >= QUIET_NANOS
                     && client.readsAgain(partition)) {
                 clearUnreadableAlarm(partition);
             }
@@ -177,17 +177,17 @@ final class AssignedPartitions {
     /// Why nothing is read; null if at least one partition can be read, or none is assigned.
     @Nullable
     String failure() {
-        return readers.isEmpty() || unreadable.size() < readers.size() ? null : unreadable.values().iterator().next();
+        return states.isEmpty() || unreadable.size() < states.size() ? null : unreadable.values().iterator().next();
     }
 
     // --- status
 
     /// @param end empty if it is not known, which removes the lag
-    void updateLagMetric(PartitionReadState reader, OptionalLong end) {
-        String[] labels = {reader.partition().topic(), Integer.toString(reader.partition().number())};
+    void updateLagMetric(PartitionReadState state, OptionalLong end) {
+        String[] labels = {state.partition().topic(), Integer.toString(state.partition().number())};
         end.ifPresentOrElse(
                 its -> telemetry.metrics().kafkaLag.labelValues(labels)
-                        .set(Math.max(0, its - reader.firstUnsettledOffset())),
+                        .set(Math.max(0, its - state.firstUnsettledOffset())),
                 () -> telemetry.metrics().kafkaLag.remove(labels));
     }
 }

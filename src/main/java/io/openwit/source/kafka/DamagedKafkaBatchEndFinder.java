@@ -58,13 +58,13 @@ final class DamagedKafkaBatchEndFinder {
         if (batch == name) {
             low = probe() + 1;
         } else {
-            isBehind();
+            onProbePastDamage();
         }
     }
 
     /// Notes that a fetch of [#probe] has brought a record, or nothing. If the damage goes on there after all, the rest
     /// is found as a damaged batch of its own.
-    void isBehind() {
+    void onProbePastDamage() {
         high = probe();
     }
 }

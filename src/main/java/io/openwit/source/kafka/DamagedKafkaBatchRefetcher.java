@@ -31,61 +31,61 @@ final class DamagedKafkaBatchRefetcher {
     /// Handles a partition whose next batch is damaged.
     ///
     /// @param batch as in [KafkaClient.Receiver#onDamagedBatch]
-    void add(PartitionReadState reader, long batch, String why) {
-        DamagedKafkaBatchEndFinder damaged = reader.damagedBatch();
+    void add(PartitionReadState state, long batch, String why) {
+        DamagedKafkaBatchEndFinder damaged = state.damagedBatch();
         if (damaged != null) {
             damaged.damaged(batch);
-            probeNext(reader, damaged);
-        } else if (reader.damaged() < MAX_TRIES) {
-            partitions.unreadable(reader, why);
-        } else if (reader.rule().stopsOnError()) {
-            partitions.stop(reader, reader.firstUnsettledOffset(), "damaged at the broker: " + why);
+            probeNext(state, damaged);
+        } else if (state.countDamagedFetch() < MAX_TRIES) {
+            partitions.unreadable(state, why);
+        } else if (state.rule().stopsOnError()) {
+            partitions.stop(state, state.firstUnsettledOffset(), "damaged at the broker: " + why);
         } else {
-            skip(reader, batch, why);
+            skip(state, batch, why);
         }
     }
 
-    private void skip(PartitionReadState reader, long batch, String why) {
+    private void skip(PartitionReadState state, long batch, String why) {
         try {
-            Range range = requireNonNull(client.ranges(List.of(reader.partition())).get(reader.partition()));
+            Range range = requireNonNull(client.ranges(List.of(state.partition())).get(state.partition()));
             DamagedKafkaBatchEndFinder damaged =
-                    new DamagedKafkaBatchEndFinder(batch, why, reader.firstUnsettledOffset(), range.end());
-            reader.search(damaged);
-            probeNext(reader, damaged);
+                    new DamagedKafkaBatchEndFinder(batch, why, state.firstUnsettledOffset(), range.end());
+            state.search(damaged);
+            probeNext(state, damaged);
         } catch (KafkaFailure e) {
-            partitions.unreadable(reader, e.getMessage());
+            partitions.unreadable(state, e.getMessage());
         }
     }
 
     /// Notes that a record has come.
     ///
     /// @return whether the record only helps to find the end of a damaged batch, and is read again later
-    boolean onRecord(PartitionReadState reader) {
-        DamagedKafkaBatchEndFinder damaged = reader.damagedBatch();
+    boolean onRecord(PartitionReadState state) {
+        DamagedKafkaBatchEndFinder damaged = state.damagedBatch();
         if (damaged == null) {
             return false;
         }
-        damaged.isBehind();
-        probeNext(reader, damaged);
+        damaged.onProbePastDamage();
+        probeNext(state, damaged);
         return true;
     }
 
     /// Treats silence like a record, because nothing comes after the last batch.
     void step() {
         long now = clocks.monotonicNanos();
-        for (PartitionReadState reader : partitions.all()) {
-            if (reader.damagedBatch() != null && !reader.paused() && now - reader.resumedNanos() >= SILENCE_NANOS) {
-                onRecord(reader);
+        for (PartitionReadState state : partitions.all()) {
+            if (state.damagedBatch() != null && !state.paused() && now - state.resumedNanos() >= SILENCE_NANOS) {
+                onRecord(state);
             }
         }
     }
 
-    private void probeNext(PartitionReadState reader, DamagedKafkaBatchEndFinder damaged) {
+    private void probeNext(PartitionReadState state, DamagedKafkaBatchEndFinder damaged) {
         if (damaged.isFound()) {
-            reader.lose(damaged);
-            partitions.clearUnreadableAlarm(reader.partition());
-            lost.add(reader.partition(), damaged.first(), damaged.end() - 1, "damaged at the broker: " + damaged.why());
+            state.skipDamagedBatch(damaged);
+            partitions.clearUnreadableAlarm(state.partition());
+            lost.add(state.partition(), damaged.first(), damaged.end() - 1, "damaged at the broker: " + damaged.why());
         }
-        partitions.pause(reader, Duration.ZERO, "it skips a damaged batch");
+        partitions.pause(state, Duration.ZERO, "it skips a damaged batch");
     }
 }

@@ -33,9 +33,9 @@ final class FetchLimiter {
     }
 
     /// @param more negative if runs have ended
-    void hold(PartitionReadState reader, long more) {
+    void hold(PartitionReadState state, long more) {
         bytes += more;
-        reader.hold(more);
+        state.hold(more);
     }
 
     long bytes() {
@@ -43,19 +43,19 @@ final class FetchLimiter {
     }
 
     /// Whether the partition may get no further record.
-    boolean isFull(PartitionReadState reader) {
-        if (reader.isTooFar(reader.position())) {
+    boolean isFull(PartitionReadState state) {
+        if (state.isTooFar(state.position())) {
             return true;
         }
         if (bytes < maxBytes / 2) {
             return false;
         }
         long share = maxBytes / 2 / Math.max(1, partitions.all().size());
-        return bytes >= maxBytes || isThrottled(reader) || reader.heldBytes() >= share && bytes >= maxBytes / 2 + share;
+        return bytes >= maxBytes || isThrottled(state) || state.heldBytes() >= share && bytes >= maxBytes / 2 + share;
     }
 
-    private boolean isThrottled(PartitionReadState reader) {
-        return !throttled.isEmpty() && reader.stream() instanceof TopicMapping.Stream its
+    private boolean isThrottled(PartitionReadState state) {
+        return !throttled.isEmpty() && state.stream() instanceof TopicMapping.Stream its
                 && throttled.contains(its.tenant());
     }
 
@@ -65,21 +65,21 @@ final class FetchLimiter {
     /// @return whether the source may poll
     boolean pauseAndResume(long now, Consumer<PartitionReadState> evict) {
         throttled.clear();
-        for (PartitionReadState reader : partitions.all()) {
-            if (reader.runs().throttledTenant() instanceof TenantId tenant) {
+        for (PartitionReadState state : partitions.all()) {
+            if (state.runs().throttledTenant() instanceof TenantId tenant) {
                 throttled.add(tenant);
             }
         }
         boolean mayPoll = true;
-        for (PartitionReadState reader : partitions.all()) {
-            boolean isRefused = reader.runs().isRefused();
+        for (PartitionReadState state : partitions.all()) {
+            boolean isRefused = state.runs().isRefused();
             if (isRefused && bytes >= maxBytes && partitions.all().size() > 1) {
-                evict.accept(reader); // large records have taken the shares of other partitions
-            } else if (!reader.paused() && isFull(reader)) {
-                if (isRefused || isThrottled(reader) || now - polledNanos >= MAX_WAIT.toNanos()) {
-                    partitions.pause(reader, Duration.ZERO, FULL);
+                evict.accept(state); // large records have taken the shares of other partitions
+            } else if (!state.paused() && isFull(state)) {
+                if (isRefused || isThrottled(state) || now - polledNanos >= MAX_WAIT.toNanos()) {
+                    partitions.pause(state, Duration.ZERO, FULL);
                 }
-                mayPoll &= reader.paused();
+                mayPoll &= state.paused();
             }
         }
         partitions.resumeDue(this::hasRoom);
@@ -88,11 +88,11 @@ final class FetchLimiter {
     }
 
     /// Its limits are lower than those of [#isFull], because each resume costs a fetch.
-    private boolean hasRoom(PartitionReadState reader) {
-        if (reader.isTooFar(reader.resumeOffset())) {
+    private boolean hasRoom(PartitionReadState state) {
+        if (state.isTooFar(state.resumeOffset())) {
             return false;
         }
-        return bytes < maxBytes / 4 || bytes < maxBytes && !isThrottled(reader)
-                && reader.heldBytes() < maxBytes / 4 / partitions.all().size();
+        return bytes < maxBytes / 4 || bytes < maxBytes && !isThrottled(state)
+                && state.heldBytes() < maxBytes / 4 / partitions.all().size();
     }
 }

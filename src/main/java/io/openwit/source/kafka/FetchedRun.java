@@ -26,22 +26,22 @@ final class FetchedRun {
     private final KafkaPartition partition;
     private final TopicMapping.Stream stream;
     private final RecordRun records;
-    private final boolean isApart;
+    private final boolean needsOwnBatch;
 
     /// For each record with a key, headers or a compressed value: its number, the length of these fields, and each
     /// field behind its own length.
     private final Bytes extras = new Bytes(0);
 
     /// A copy of a record.
-    private record Kept(KafkaPartition partition, long offset, long timeMillis, @Nullable ByteBuffer key,
+    private record CopiedRecord(KafkaPartition partition, long offset, long timeMillis, @Nullable ByteBuffer key,
             ByteBuffer value, List<KafkaRecord.Header> headers) implements KafkaRecord {}
 
-    /// @param isApart as in [ExportRequest#apart]; such a run has one record
-    FetchedRun(KafkaPartition partition, TopicMapping.Stream stream, RecordRun records, boolean isApart) {
+    /// @param needsOwnBatch as in [ExportRequest#apart]; such a run has one record
+    FetchedRun(KafkaPartition partition, TopicMapping.Stream stream, RecordRun records, boolean needsOwnBatch) {
         this.partition = partition;
         this.stream = stream;
         this.records = records;
-        this.isApart = isApart;
+        this.needsOwnBatch = needsOwnBatch;
     }
 
     RecordRun records() {
@@ -57,23 +57,23 @@ final class FetchedRun {
     }
 
     boolean hasRoomFor(long offset, ByteBuffer value) {
-        return !isApart && offset > records.offset(records.size() - 1) && records.hasRoomFor(value.remaining());
+        return !needsOwnBatch && offset > records.offset(records.size() - 1) && records.hasRoomFor(value.remaining());
     }
 
     /// Copies a record. If this throws, the run is unchanged.
     ///
     /// @param value without compression
-    /// @param packed the value as it was sent; null if it was not compressed
-    void add(KafkaRecord record, List<KafkaRecord.Header> headers, ByteBuffer value, @Nullable ByteBuffer packed)
+    /// @param compressed the value as it was sent; null if it was not compressed
+    void add(KafkaRecord record, List<KafkaRecord.Header> headers, ByteBuffer value, @Nullable ByteBuffer compressed)
             throws BodyRejectedException {
         ByteBuffer key = record.key();
         long timeMillis = record.timeMillis();
         records.body().write(value);
-        if (key != null || packed != null || !headers.isEmpty()) {
+        if (key != null || compressed != null || !headers.isEmpty()) {
             extras.putInt(records.size());
             int lengthAt = extras.room(Integer.BYTES);
             put(key);
-            put(packed);
+            put(compressed);
             for (KafkaRecord.Header header : headers) {
                 put(ByteBuffer.wrap(header.name().getBytes(UTF_8)));
                 put(ByteBuffer.wrap(header.value()));
@@ -83,7 +83,7 @@ final class FetchedRun {
         records.add(record.offset(), timeMillis);
     }
 
-    /// A dead letter keeps no longer field, and a longer key or header must not fill the heap.
+    /// Truncates the field to one byte more than a dead letter keeps, so that long fields cannot fill the heap.
     private void put(@Nullable ByteBuffer field) {
         if (field == null) {
             extras.putInt(-1);
@@ -108,7 +108,7 @@ final class FetchedRun {
                 headers.add(new KafkaRecord.Header(new String(takeBytes(fields), UTF_8), takeBytes(fields)));
             }
         }
-        return new Kept(partition, records.offset(number), records.timeMillis(number), key, value, headers);
+        return new CopiedRecord(partition, records.offset(number), records.timeMillis(number), key, value, headers);
     }
 
     private @Nullable ByteBuffer findExtras(int number) {
@@ -139,11 +139,11 @@ final class FetchedRun {
     ExportRequest request(TopicMapping rule, Gateway gateway) {
         SourceRange offsets = new SourceRange(
                 partition.topic(), partition.number(), records.offset(0), records.offset(records.size() - 1));
-        return rule.request(stream, records.body(), offsets, 0, isApart)
+        return rule.request(stream, records.body(), offsets, 0, needsOwnBatch)
                 .traced(gateway.trace(KafkaSource.SOURCE, name -> record(0).header(name)));
     }
 
-    /// Visits the offsets of the records that have no verdict yet.
+    /// Visits the offsets of the records that are neither accepted nor rejected yet.
     void forEachOffset(LongConsumer visitor) {
         for (int i = records.next(0); i < records.size(); i = records.next(i + 1)) {
             visitor.accept(records.offset(i));

@@ -88,7 +88,7 @@ public interface KafkaClient extends AutoCloseable {
     /// The partition's end as the last fetch gave it, however long ago. Does not wait. With `read_committed`, Apache's
     /// client gives the last stable offset instead of the high watermark.
     ///
-    /// @return empty while the client has heard nothing of the partition
+    /// @return empty while the client has no metadata of the partition
     OptionalLong end(KafkaPartition partition);
 
     /// Leaves the group. The next owner of a partition reads again what was not committed.
@@ -108,8 +108,8 @@ public interface KafkaClient extends AutoCloseable {
     /// Called by [KafkaClient#poll], on its thread. After the first trouble with a partition, calls for that partition
     /// have no meaning until [KafkaClient#resume].
     interface Receiver {
-        /// The next record of a partition. An offset lower than the one before means that the brokers have lost the
-        /// partition's end, and that its offsets belong to new records from here on. librdkafka tells this from 2.1 on.
+        /// The next record of a partition. An offset lower than the one before means that the brokers have truncated
+        /// its log, and that its offsets belong to new records from here on. librdkafka detects this from 2.1 on.
         void onRecord(KafkaRecord record);
 
         /// Whether this poll may bring a further record. The client keeps the others for the next poll.
@@ -139,7 +139,7 @@ public interface KafkaClient extends AutoCloseable {
 
         /// The next records of the partition have a wrong checksum. No record of it comes until [KafkaClient#resume].
         ///
-        /// @param batch the first offset of the damaged batch; negative if the client does not tell it
+        /// @param batch the first offset of the damaged batch; negative if the client does not report it
         void onDamagedBatch(KafkaPartition partition, long batch, String why);
 
         /// The broker does not have the offset that the client asked for. No record of the partition comes until

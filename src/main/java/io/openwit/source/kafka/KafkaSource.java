@@ -21,7 +21,8 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the partitions that the group assigns to this node, and commits an offset only when its record is
-/// *settled*: its rows are in the WAL, it is a dead letter, or it is empty. Stepped by one thread.
+/// *settled*: its rows are in the WAL, it is a dead letter, or it is empty. Only records that the brokers have lost
+/// or damaged are skipped, with an alarm. Stepped by one thread.
 ///
 /// A *run* is one request with records of one partition, tenant and signal.
 ///
@@ -53,8 +54,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// Limits the wait for dead letters in a rebalance, because the whole group waits for it.
     private static final Duration DEAD_LETTERS_LIMIT = Duration.ofSeconds(2);
 
-    /// Records may take this fraction of the buffer for requests, because the other sources need the rest.
-    static final int BUFFER_SHARE = 3;
+    /// Records may take the buffer for requests divided by this, because the other sources need the rest.
+    static final int BUFFER_DIVISOR = 3;
 
     /// More records would only wait for the gateway's workers.
     private static final long BYTES_PER_PROCESSOR = 8 << 20;
@@ -117,7 +118,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         damagedBatches = new DamagedKafkaBatchRefetcher(client, partitions, lost, clocks);
         rejectedRecords = new RejectedRecordWriter(partitions, gateway, deadLetters, clocks, telemetry, virtualThreads);
         limiter = new FetchLimiter(partitions, Math.min(
-                keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE, BYTES_PER_PROCESSOR * gateway.processors()));
+                keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_DIVISOR, BYTES_PER_PROCESSOR * gateway.processors()));
         runs = new RunSubmitter(gateway, partitions, limiter, rejectedRecords, clocks, telemetry.metrics());
         lingerNanos = Math.min(LINGER.toMillis(), keys.get(GatewaySettings.BATCH_TIMEOUT_MS)) * 1_000_000;
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
@@ -150,7 +151,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             commits.checkTimeout(now);
             if (commits.takeDue(now)) {
                 commits.commit(partitions.all(), false);
-                partitions.clearReadableAlarms();
+                partitions.clearRecoveredAlarms();
             }
             recreatedTopics.check(now);
             brokers.check(now);
@@ -176,7 +177,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             runs.submitDue(true);
             telemetry.loopTimes().enter(State.BLOCKED);
             runs.awaitAnswer(IDLE_POLL);
-            stalledPartitions.saturated();
+            stalledPartitions.onNoRoom();
             return;
         }
         boolean wasCollecting = isCollecting;
@@ -197,15 +198,15 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     private void poll(Duration limit) throws KafkaFailure {
         current = null;
-        boolean whole = false;
+        boolean isCompleted = false;
         try {
             // The poll waits for records, or for the answers to those in flight. [#onRecord] ends the wait.
             telemetry.loopTimes().enter(limiter.bytes() == 0 && !isHeldBack() ? State.IDLE : State.BLOCKED);
             client.poll(limit, this);
-            whole = true;
+            isCompleted = true;
         } finally {
             telemetry.loopTimes().enter(State.BUSY);
-            if (!whole) {
+            if (!isCompleted) {
                 // The client may count records as read that never came here, so each partition goes back to its
                 // position.
                 partitions.pauseAll(Duration.ZERO, "a poll failed");
@@ -234,7 +235,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             nextStatusNanos = now + STATUS_NANOS;
             stalledPartitions.check(now);
             List<PartitionStatus> all = new ArrayList<>(startOffsets.statuses());
-            partitions.all().forEach(reader -> all.add(reader.status(stalledPartitions.end(reader.partition()))));
+            partitions.all().forEach(state -> all.add(state.status(stalledPartitions.end(state.partition()))));
             String failure = brokers.failure() == null ? partitions.failure() : brokers.failure();
             status = new KafkaStatus(client.name(), failure, all);
         }
@@ -247,33 +248,33 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         if (current == null) {
             telemetry.loopTimes().enter(State.BUSY);
         }
-        PartitionReadState reader = partitions.findReading(record.partition());
-        if (reader == null) {
+        PartitionReadState state = partitions.findReading(record.partition());
+        if (state == null) {
             return; // the record is read again when the partition resumes
         }
-        current = reader;
+        current = state;
         brokers.onRecord();
-        if (damagedBatches.onRecord(reader)) {
+        if (damagedBatches.onRecord(state)) {
             return;
         }
-        if (record.offset() < reader.position()) {
-            // The brokers have lost the partition's end, so the offsets from here on belong to new records.
-            client.pause(reader.partition());
-            partitions.remove(reader.partition());
-            startOffsets.seekBack(reader, record.offset());
+        if (record.offset() < state.position()) {
+            // The brokers have truncated the partition's log, so the offsets from here on belong to new records.
+            client.pause(state.partition());
+            partitions.remove(state.partition());
+            startOffsets.seekBack(state, record.offset());
             return;
         }
-        partitions.clearUnreadableAlarm(reader.partition());
-        reader.fetched(record.offset());
-        switch (reader.stateOf(record.offset())) {
+        partitions.clearUnreadableAlarm(state.partition());
+        state.fetched(record.offset());
+        switch (state.stateOf(record.offset())) {
             case SETTLED, IN_FLIGHT -> {
             }
-            case TO_REFETCH -> runs.add(reader, record);
+            case TO_REFETCH -> runs.add(state, record);
             case NEW -> {
-                if (reader.isTooFar(record.offset())) {
-                    partitions.pause(reader, Duration.ZERO, "too many records wait behind an unsettled one");
+                if (state.isTooFar(record.offset())) {
+                    partitions.pause(state, Duration.ZERO, "too many records wait behind an unsettled one");
                 } else {
-                    runs.add(reader, record);
+                    runs.add(state, record);
                 }
             }
         }
@@ -286,9 +287,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     @Override
     public void onOffsetReached(KafkaPartition partition, long offset) {
-        PartitionReadState reader = partitions.findReading(partition);
-        if (reader != null && reader.damagedBatch() == null) {
-            reader.reached(offset);
+        PartitionReadState state = partitions.findReading(partition);
+        if (state != null && state.damagedBatch() == null) {
+            state.reached(offset);
         }
     }
 
@@ -302,29 +303,29 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     @Override
-    public void onPartitionsRevoked(Collection<KafkaPartition> gone, boolean lost) {
+    public void onPartitionsRevoked(Collection<KafkaPartition> revoked, boolean lost) {
         rebalanced = true;
         // The next owner may have another WAL, so it must not read a record that this node is still storing.
-        runs.awaitAnswers(gone.stream().map(partitions::find).filter(Objects::nonNull).toList(),
+        runs.awaitAnswers(revoked.stream().map(partitions::find).filter(Objects::nonNull).toList(),
                 lost ? Duration.ZERO : DRAIN_TIMEOUT);
         rejectedRecords.flush(DEAD_LETTERS_LIMIT);
-        gone.forEach(startOffsets::remove);
-        recreatedTopics.forget(gone);
-        stalledPartitions.revoked(gone);
-        List<PartitionReadState> readers = gone.stream().map(partitions::remove).filter(Objects::nonNull).toList();
-        readers.forEach(startOffsets::onRemoved);
-        LOG.log(Level.INFO, "partitions revoked: {0}", gone);
+        revoked.forEach(startOffsets::remove);
+        recreatedTopics.forget(revoked);
+        stalledPartitions.revoked(revoked);
+        List<PartitionReadState> states = revoked.stream().map(partitions::remove).filter(Objects::nonNull).toList();
+        states.forEach(startOffsets::onRemoved);
+        LOG.log(Level.INFO, "partitions revoked: {0}", revoked);
         if (lost) {
-            LOG.log(Level.WARNING, "partitions lost, so their uncommitted records are read again: {0}", gone);
+            LOG.log(Level.WARNING, "partitions lost, so their uncommitted records are read again: {0}", revoked);
             return;
         }
         try {
-            commits.commit(readers, true);
+            commits.commit(states, true);
         } catch (KafkaFailure e) {
             LOG.log(
                     Level.WARNING,
                     "offsets not committed, so records are read again: partitions={0}: {1}",
-                    new Object[] {gone, e.getMessage()});
+                    new Object[] {revoked, e.getMessage()});
         } catch (Invariant.Broken e) {
             broken = e;
         }
@@ -333,9 +334,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     @Override
     public void onCommit(KafkaPartition partition, PartitionProgress progress) {
-        PartitionReadState reader = partitions.find(partition);
-        if (reader != null) {
-            commits.onConfirmed(reader, progress);
+        PartitionReadState state = partitions.find(partition);
+        if (state != null) {
+            commits.onConfirmed(state, progress);
         }
     }
 
@@ -346,27 +347,27 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     @Override
     public void onFetchError(KafkaPartition partition, @Nullable String why) {
-        PartitionReadState reader = partitions.findReading(partition);
-        if (reader != null) {
-            partitions.unreadable(reader, why);
+        PartitionReadState state = partitions.findReading(partition);
+        if (state != null) {
+            partitions.unreadable(state, why);
         }
     }
 
     @Override
     public void onDamagedBatch(KafkaPartition partition, long batch, String why) {
-        PartitionReadState reader = partitions.findReading(partition);
-        if (reader != null) {
-            damagedBatches.add(reader, batch, why);
+        PartitionReadState state = partitions.findReading(partition);
+        if (state != null) {
+            damagedBatches.add(state, batch, why);
         }
     }
 
     @Override
     public void onOffsetOutOfRange(KafkaPartition partition) {
-        PartitionReadState reader = partitions.findReading(partition);
-        if (reader != null) {
+        PartitionReadState state = partitions.findReading(partition);
+        if (state != null) {
             partitions.remove(partition);
-            startOffsets.onRemoved(reader);
-            startOffsets.add(partition, reader.progress());
+            startOffsets.onRemoved(state);
+            startOffsets.add(partition, state.progress());
         }
     }
 
@@ -390,7 +391,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             LOG.log(Level.WARNING, "the last records are not committed, and will be read again: {0}", e.getMessage());
         } finally {
             // The partitions are removed first, so that [#onPartitionsRevoked] does not commit them a second time.
-            List.copyOf(partitions.all()).forEach(reader -> partitions.remove(reader.partition()));
+            List.copyOf(partitions.all()).forEach(state -> partitions.remove(state.partition()));
             runs.close();
             stalledPartitions.close();
             client.close();

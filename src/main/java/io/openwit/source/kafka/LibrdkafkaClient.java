@@ -75,7 +75,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private String refusal = "";
 
     /// Set when the client can never read again; each further poll throws it.
-    private @Nullable KafkaFailure end;
+    private @Nullable KafkaFailure fatalError;
 
     /// The last error that the library reported of its connections.
     private volatile String lastError = "";
@@ -144,7 +144,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private void rebalance(MemorySegment handle, int what, MemorySegment partitions, MemorySegment opaque) {
         rebalanced = true;
         try {
-            List<KafkaPartition> theirs =
+            List<KafkaPartition> affected =
                     LibrdkafkaPartitionList.elements(partitions).stream().map(Element::partition).toList();
             Receiver to = receiver;
             if (what == Librdkafka.ASSIGN_PARTITIONS) {
@@ -154,7 +154,7 @@ final class LibrdkafkaClient implements KafkaClient {
                 // known: some partitions that were taken at once and moved by a seek brought no records.
                 assign(List.of(), Librdkafka.OFFSET_INVALID);
                 if (to != null) {
-                    theirs.forEach(to::onPartitionAssigned);
+                    affected.forEach(to::onPartitionAssigned);
                 }
                 return;
             }
@@ -163,11 +163,11 @@ final class LibrdkafkaClient implements KafkaClient {
             isMember &= !lost;
             try {
                 if (to != null) {
-                    to.onPartitionsRevoked(theirs, lost);
+                    to.onPartitionsRevoked(affected, lost);
                 }
             } finally {
                 // Runs even if the receiver fails, as the whole group waits for it.
-                unassign(theirs.stream().filter(assigned::contains).toList());
+                unassign(affected.stream().filter(assigned::contains).toList());
                 if (what != Librdkafka.REVOKE_PARTITIONS) {
                     library.assign.call(client, MemorySegment.NULL);
                     assigned.clear();
@@ -218,8 +218,8 @@ final class LibrdkafkaClient implements KafkaClient {
     /// them if a rebalance comes while it collects them. It also waits until the time is over.
     @Override
     public void poll(Duration limit, Receiver to) throws KafkaFailure {
-        if (end != null) {
-            throw end;
+        if (fatalError != null) {
+            throw fatalError;
         }
         receiver = to;
         if (mustRejoin) {
@@ -285,11 +285,11 @@ final class LibrdkafkaClient implements KafkaClient {
         } else if (error == Librdkafka.GROUP_AUTHORIZATION_FAILED) {
             refusal = errorText(error);
         } else if (error == Librdkafka.FATAL) {
-            end = KafkaFailure.fenced(message.errorText(), properties);
+            fatalError = KafkaFailure.fenced(message.errorText(), properties);
             // The library has given up its partitions without a rebalance.
             to.onPartitionsRevoked(List.copyOf(assigned), true);
             assigned.clear();
-            throw end;
+            throw fatalError;
         } else if (partition.topic().isEmpty()) {
             // The error is one of the whole client: most often the group refuses it, and the library reports that at
             // each attempt.
@@ -394,14 +394,15 @@ final class LibrdkafkaClient implements KafkaClient {
         Map<String, String> uncommitted = new HashMap<>(properties);
         uncommitted.keySet().removeAll(Set.of("group.id", "group.instance.id"));
         uncommitted.put("isolation.level", "read_uncommitted");
-        try (Arena its = Arena.ofShared()) {
-            MemorySegment asking = open(uncommitted, its);
+        try (Arena clientArena = Arena.ofShared()) {
+            MemorySegment secondClient = open(uncommitted, clientArena);
             try {
-                library.poll.call(asking, 0); // fetches the token for a login with OAUTHBEARER
-                return query(asking, library.offsetsForTimes, partitions, Librdkafka.LATEST, "high watermarks").stream()
+                library.poll.call(secondClient, 0); // fetches the token for a login with OAUTHBEARER
+                return query(secondClient, library.offsetsForTimes, partitions, Librdkafka.LATEST, "high watermarks")
+                        .stream()
                         .collect(Collectors.toMap(Element::partition, Element::offset));
             } finally {
-                library.destroyClient.call(asking);
+                library.destroyClient.call(secondClient);
             }
         }
     }
@@ -505,13 +506,13 @@ final class LibrdkafkaClient implements KafkaClient {
     public void close() {
         fetcher.close();
         drainQueue();
-        if (KafkaClientOpener.hasOwnInstanceId(properties) && end == null) {
+        if (KafkaClientOpener.hasOwnInstanceId(properties) && fatalError == null) {
             leaveGroup();
         }
         library.closeConsumer.call(client);
         library.destroyClient.call(client);
         arena.close();
-        if (!isMember && end == null) {
+        if (!isMember && fatalError == null) {
             queries.removeMember();
         }
         queries.close();

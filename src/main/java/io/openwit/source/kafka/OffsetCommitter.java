@@ -57,7 +57,7 @@ final class OffsetCommitter {
     }
 
     /// Puts off the next commit, because a member joins its group again after it has given up partitions. A commit
-    /// must not cross that join.
+    /// during that join would carry the old generation of the group, and fail.
     void postpone() {
         nextNanos += Math.max(0, clocks.monotonicNanos() + REJOIN_NANOS - nextNanos);
     }
@@ -66,22 +66,22 @@ final class OffsetCommitter {
     ///
     /// @param wait whether to return only when the broker has confirmed it
     /// @throws Invariant.Broken a partition's progress fails [PartitionReadState#checkCommit], and is not sent
-    void commit(Collection<PartitionReadState> readers, boolean wait) throws KafkaFailure {
+    void commit(Collection<PartitionReadState> states, boolean wait) throws KafkaFailure {
         Map<PartitionReadState, PartitionProgress> chunk = new HashMap<>();
         int chars = 0;
-        for (PartitionReadState reader : readers) {
-            PartitionProgress progress = isOffsetOnly ? reader.progress().offsetOnly() : reader.progress();
-            if (progress.equals(reader.committed())) {
+        for (PartitionReadState state : states) {
+            PartitionProgress progress = isOffsetOnly ? state.progress().offsetOnly() : state.progress();
+            if (progress.equals(state.committed())) {
                 continue;
             }
-            reader.checkCommit(progress);
+            state.checkCommit(progress);
             int partitionChars = PARTITION_CHARS + progress.metadata().length();
             if (chars + partitionChars > MAX_CHARS) {
                 send(chunk, wait);
                 chunk.clear();
                 chars = 0;
             }
-            chunk.put(reader, progress);
+            chunk.put(state, progress);
             chars += partitionChars;
         }
         if (!chunk.isEmpty()) {
@@ -91,13 +91,13 @@ final class OffsetCommitter {
         }
     }
 
-    private void send(Map<PartitionReadState, PartitionProgress> readers, boolean wait) throws KafkaFailure {
+    private void send(Map<PartitionReadState, PartitionProgress> states, boolean wait) throws KafkaFailure {
         if (!hasUnconfirmedCommit) {
             hasUnconfirmedCommit = true;
             sentNanos = clocks.monotonicNanos();
         }
         Map<KafkaPartition, PartitionProgress> offsets = new HashMap<>();
-        readers.forEach((reader, progress) -> offsets.put(reader.partition(), progress));
+        states.forEach((state, progress) -> offsets.put(state.partition(), progress));
         try {
             client.commit(offsets, wait);
         } catch (KafkaFailure e) {
@@ -105,18 +105,18 @@ final class OffsetCommitter {
                 throw e;
             }
             isOffsetOnly = true;
-            readers.replaceAll((_, progress) -> progress.offsetOnly());
-            send(readers, wait);
+            states.replaceAll((_, progress) -> progress.offsetOnly());
+            send(states, wait);
             return;
         }
         if (wait) {
-            readers.forEach(this::onConfirmed);
+            states.forEach(this::onConfirmed);
         }
     }
 
     /// Notes that the broker has confirmed the progress of a partition.
-    void onConfirmed(PartitionReadState reader, PartitionProgress progress) {
-        reader.committed(progress);
+    void onConfirmed(PartitionReadState state, PartitionProgress progress) {
+        state.committed(progress);
         if (hasUnconfirmedCommit) {
             telemetry.metrics().kafkaCommitSeconds.observe((clocks.monotonicNanos() - sentNanos) / 1e9);
             clearAwaited();

@@ -38,8 +38,8 @@ final class PartitionReadState {
     /// How often our own code has failed on a record, by its offset.
     private final Map<Long, Integer> errors = new HashMap<>();
 
-    /// The offsets that the [RejectedRecordWriter] holds, whose limit bounds their number. With [#runs], they give
-    /// [#checkCommit] an account beside [#offsets].
+    /// The offsets that the [RejectedRecordWriter] holds, whose limit bounds their number. [#checkCommit] uses them
+    /// and [#runs] as an independent check of [#offsets].
     private final Set<Long> pendingDeadLetters = new HashSet<>();
 
     /// The offset of the last commit that [#checkCommit] passed.
@@ -52,7 +52,7 @@ final class PartitionReadState {
     private long heldBytes;
 
     /// How many fetches in a row found the next batch damaged.
-    private int damages;
+    private int damagedFetches;
 
     /// Distinguishes topics of the same name. Null until the group or the brokers have given the id.
     private @Nullable TopicId topic;
@@ -130,11 +130,11 @@ final class PartitionReadState {
         return topic;
     }
 
-    void topicId(TopicId its) {
-        topic = its;
+    void topicId(TopicId id) {
+        topic = id;
     }
 
-    /// The lowest offset that the client may bring next, unless the brokers lose the partition's end.
+    /// The lowest offset that the client may bring next, unless the brokers truncate the partition's log.
     long position() {
         return position;
     }
@@ -144,7 +144,7 @@ final class PartitionReadState {
         reached(offset);
         offsets.fetched(offset);
         position = offset + 1;
-        damages = 0;
+        damagedFetches = 0;
     }
 
     /// Notes that no record comes before `offset`. Records there that had to be read again are gone, because compaction
@@ -175,7 +175,7 @@ final class PartitionReadState {
         return offsets.stateOf(offset);
     }
 
-    void inFlight(long offset) {
+    void markInFlight(long offset) {
         offsets.set(offset, State.IN_FLIGHT);
     }
 
@@ -189,7 +189,7 @@ final class PartitionReadState {
 
     /// Notes that the writer of dead letters has got a record.
     void markDeadLetterPending(long offset) {
-        inFlight(offset);
+        markInFlight(offset);
         pendingDeadLetters.add(offset);
     }
 
@@ -214,8 +214,8 @@ final class PartitionReadState {
     /// Notes that the next batch is damaged.
     ///
     /// @return how often in a row; 0 while an earlier record is not settled
-    int damaged() {
-        return position == offsets.next() ? ++damages : 0;
+    int countDamagedFetch() {
+        return position == offsets.next() ? ++damagedFetches : 0;
     }
 
     @Nullable
@@ -229,9 +229,9 @@ final class PartitionReadState {
     }
 
     /// Continues after a damaged batch whose end has been found. Its records are lost.
-    void lose(DamagedKafkaBatchEndFinder batch) {
+    void skipDamagedBatch(DamagedKafkaBatchEndFinder batch) {
         damaged = null;
-        damages = 0;
+        damagedFetches = 0;
         position = offsets.next();
         skipTo(batch.end());
     }
@@ -338,17 +338,17 @@ final class PartitionReadState {
 
     /// Checks that a commit covers no record that is in flight, waits to be read again, or has not been read.
     ///
-    /// The checks use only what this reader has done, and nothing that the brokers say. After a rebalance, a reset of
-    /// offsets, a truncation or a recreated topic, the partition has a new reader, so none of these can break them.
+    /// The checks use only what this object has recorded, and nothing from the brokers. After a rebalance, a reset of
+    /// offsets, a truncation or a recreated topic, the partition has a new state, so none of these can break them.
     void checkCommit(PartitionProgress progress) {
         long next = progress.next();
         BitSet settled = progress.settled();
-        LongConsumer checkOpen = offset -> {
+        LongConsumer checkNotCovered = offset -> {
             boolean isCovered = offset < next || offset - next < settled.length() && settled.get((int) (offset - next));
             Invariant.check(!isCovered, "a Kafka commit at %d covers offset %d, which is in flight", next, offset);
         };
-        pendingDeadLetters.forEach(checkOpen::accept);
-        runs.forEachOffset(checkOpen);
+        pendingDeadLetters.forEach(checkNotCovered::accept);
+        runs.forEachOffset(checkNotCovered);
         long toRead = offsets.toRead();
         Invariant.check(next <= toRead, "a Kafka commit at %d covers offset %d, which is still to read", next, toRead);
         Invariant.check(next >= lastCheckedOffset, "a Kafka commit went back from %d to %d", lastCheckedOffset, next);

@@ -12,8 +12,8 @@ import java.util.Queue;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// The runs of one partition, from the fetch to the verdict. A run is open, then queued, then in flight. If the gateway
-/// refuses it, it is queued again, so nothing is fetched twice. Not thread-safe.
+/// The runs of one partition, until their records are accepted or rejected. A run is open, then queued, then in
+/// flight. A run that is *refused* (throttled or unavailable) is queued again, and not fetched twice. Not thread-safe.
 final class PartitionRuns {
     private final Map<TopicMapping.Stream, FetchedRun> open = new HashMap<>();
     private final Queue<FetchedRun> queued =
@@ -54,8 +54,8 @@ final class PartitionRuns {
 
     /// The next run to submit, which is in flight from then on; null if none is due.
     ///
-    /// Points wait for the answer to the run before them. Workers, connections and retries could change their order
-    /// otherwise, and backends reject a point that follows a newer one.
+    /// A run of metrics waits for the answer to the run before it. Workers, connections and retries could change their
+    /// order otherwise, and backends reject a data point that follows a newer one.
     @Nullable
     FetchedRun takeDue(long now) {
         FetchedRun next = queued.peek();
@@ -72,10 +72,10 @@ final class PartitionRuns {
         return next;
     }
 
-    /// Removes a run whose records all have their verdicts.
+    /// Removes a run whose records are all accepted or rejected.
     void finish(FetchedRun run) {
         inFlight.remove(run);
-        // An answer to a run that was submitted before the refusal says nothing about the room.
+        // A run that was submitted before the refused one does not show that the gateway has capacity again.
         isRefused &= !queued.isEmpty() && queued.element().records().offset(0) < run.records().offset(0);
         throttled = queued.isEmpty() ? null : throttled;
     }
@@ -112,7 +112,7 @@ final class PartitionRuns {
         return !inFlight.isEmpty();
     }
 
-    /// Visits the offsets of all records that have no verdict yet.
+    /// Visits the offsets of all records that are neither accepted nor rejected yet.
     void forEachOffset(LongConsumer visitor) {
         List.of(open.values(), queued, inFlight).forEach(runs -> runs.forEach(run -> run.forEachOffset(visitor)));
     }

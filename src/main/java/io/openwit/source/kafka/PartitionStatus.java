@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 /// @param tenant empty if each record names its own
 /// @param position offset that is read next; negative if it is not known yet
 /// @param committed offset at which another member would continue; negative if nothing has been committed
-/// @param end the high watermark; empty if the partition's leader has not told it lately
+/// @param end the high watermark; empty if the partition's leader has not reported it lately
 public record PartitionStatus(
         KafkaPartition partition,
         String rule,

@@ -85,7 +85,7 @@ final class RecreatedTopicWatch {
 
     private Set<KafkaPartition> assigned() {
         Set<KafkaPartition> all = new HashSet<>(startOffsets.unplaced());
-        partitions.all().forEach(reader -> all.add(reader.partition()));
+        partitions.all().forEach(state -> all.add(state.partition()));
         return all;
     }
 
@@ -99,7 +99,7 @@ final class RecreatedTopicWatch {
         readAnewBefore = Set.copyOf(readAnew);
         asked = new HashMap<>();
         partitions.all()
-                .forEach(reader -> reader.unsettledRange().ifPresent(range -> asked.put(reader.partition(), range)));
+                .forEach(state -> state.unsettledRange().ifPresent(range -> asked.put(state.partition(), range)));
         answer = client.topicIds(topics);
     }
 
@@ -112,8 +112,8 @@ final class RecreatedTopicWatch {
             if (id == null) {
                 continue;
             }
-            PartitionReadState reader = partitions.find(partition);
-            Known its = lastKnown(partition, reader, id);
+            PartitionReadState state = partitions.find(partition);
+            Known its = lastKnown(partition, state, id);
             if (its == null) {
                 continue;
             }
@@ -130,8 +130,8 @@ final class RecreatedTopicWatch {
                 }
             }
             ids.put(partition, its);
-            if (reader != null) {
-                reader.topicId(its.now);
+            if (state != null) {
+                state.topicId(its.now);
             }
         }
         known = asked;
@@ -145,13 +145,13 @@ final class RecreatedTopicWatch {
     /// Reports the topics that were recreated while the node was down, unless the group has committed the new id. In
     /// that case another member has seen the change.
     private void compareWithLastRun(Map<String, TopicId> theirs) {
-        partitions.all().stream().collect(Collectors.groupingBy(reader -> reader.partition().topic()))
-                .forEach((topic, readers) -> {
+        partitions.all().stream().collect(Collectors.groupingBy(state -> state.partition().topic()))
+                .forEach((topic, states) -> {
                     TopicId id = theirs.get(topic);
                     if (id != null && knownTopics.update(topic, id)
-                            && readers.stream().noneMatch(reader -> id.equals(reader.topicId()))) {
+                            && states.stream().noneMatch(state -> id.equals(state.topicId()))) {
                         lost.addUnknown(topic, "was deleted and created again while this node did not read it");
-                        readers.stream().map(PartitionReadState::partition).filter(startOffsets::hasSkipped)
+                        states.stream().map(PartitionReadState::partition).filter(startOffsets::hasSkipped)
                                 .forEach(partition -> restart(partition, null));
                     }
                 });
@@ -166,9 +166,9 @@ final class RecreatedTopicWatch {
 
     /// The id that was known until now. For a partition that was just assigned, it is the id that the previous member
     /// committed. Null if the brokers contradict that id for the first time, because a broker may lag behind.
-    private @Nullable Known lastKnown(KafkaPartition partition, @Nullable PartitionReadState reader, TopicId id) {
+    private @Nullable Known lastKnown(KafkaPartition partition, @Nullable PartitionReadState state, TopicId id) {
         Known its = ids.get(partition);
-        TopicId committedId = reader == null ? null : reader.topicId();
+        TopicId committedId = state == null ? null : state.topicId();
         if (committedId == null || its != null && (committedId.equals(its.now) || committedId.equals(its.before))) {
             return its == null ? new Known(id, null) : its;
         }

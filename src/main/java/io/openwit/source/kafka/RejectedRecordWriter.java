@@ -50,7 +50,7 @@ final class RejectedRecordWriter {
     /// that record.
     private final Map<KafkaPartition, Long> withoutRoom = new HashMap<>();
 
-    private record Waiting(PartitionReadState reader, long offset, InputDeadLetter deadLetter) {}
+    private record Waiting(PartitionReadState state, long offset, InputDeadLetter deadLetter) {}
 
     /// @param kept indexes in `records` of those that there was room for; completes when they are forced
     private record Write(List<Waiting> records, Future<BitSet> kept) {}
@@ -71,32 +71,32 @@ final class RejectedRecordWriter {
     }
 
     /// @param record copied within the limits of [KafkaDeadLetterConverter]
-    void add(PartitionReadState reader, KafkaRecord record, String reason) {
+    void add(PartitionReadState state, KafkaRecord record, String reason) {
         long offset = record.offset();
-        if (partitions.find(reader.partition()) != reader) {
+        if (partitions.find(state.partition()) != state) {
             return; // the next reader of the partition fetches the record again
         }
-        if (reader.rule().stopsOnError()) {
-            reader.refetch(offset);
-            if (reader.firstUnsettledOffset() == offset) {
-                partitions.stop(reader, offset, reason);
+        if (state.rule().stopsOnError()) {
+            state.refetch(offset);
+            if (state.firstUnsettledOffset() == offset) {
+                partitions.stop(state, offset, reason);
             } else {
                 // The operator may move the group past this record, so all earlier records have to be settled first.
-                partitions.pause(reader, WAIT_FOR_OTHERS, "records before a rejected one are in flight");
+                partitions.pause(state, WAIT_FOR_OTHERS, "records before a rejected one are in flight");
             }
             return;
         }
         if (waitingBytes >= MAX_BYTES) {
-            reader.refetch(offset);
-            partitions.pause(reader, WAIT_FOR_DISK, "dead letters wait for the disk");
+            state.refetch(offset);
+            partitions.pause(state, WAIT_FOR_DISK, "dead letters wait for the disk");
             return;
         }
-        InputDeadLetter asSent = KafkaDeadLetterConverter.of(record, reader.rule(), reason, clocks.wallNanos());
+        InputDeadLetter asSent = KafkaDeadLetterConverter.of(record, state.rule(), reason, clocks.wallNanos());
         // After a failure of our own, some rows may be stored. Only the unchanged record is recognised as their retry.
         InputDeadLetter deadLetter =
-                reader.hasFailed(offset) ? asSent : KafkaDeadLetterConverter.redacted(asSent, gateway);
-        reader.markDeadLetterPending(offset);
-        waiting.add(new Waiting(reader, offset, deadLetter));
+                state.hasFailed(offset) ? asSent : KafkaDeadLetterConverter.redacted(asSent, gateway);
+        state.markDeadLetterPending(offset);
+        waiting.add(new Waiting(state, offset, deadLetter));
         waitingBytes += deadLetter.payload().bytes();
     }
 
@@ -160,10 +160,10 @@ final class RejectedRecordWriter {
                         + " of them";
         for (int i = 0; i < done.records.size(); i++) {
             Waiting each = done.records.get(i);
-            each.reader.clearDeadLetterPending(each.offset);
+            each.state.clearDeadLetterPending(each.offset);
             if (kept.get(i)) {
-                each.reader.markSettled(each.offset);
-                telemetry.metrics().kafkaRecords.labelValues(each.reader.partition().topic(), "dead_letter").inc();
+                each.state.markSettled(each.offset);
+                telemetry.metrics().kafkaRecords.labelValues(each.state.partition().topic(), "dead_letter").inc();
             } else {
                 putOff(each, trouble);
             }
@@ -171,9 +171,9 @@ final class RejectedRecordWriter {
     }
 
     private void putOff(Waiting each, String trouble) {
-        KafkaPartition partition = each.reader.partition();
-        each.reader.refetch(each.offset);
-        partitions.pause(each.reader, NO_ROOM_PAUSE, "a record cannot be kept as a dead letter");
+        KafkaPartition partition = each.state.partition();
+        each.state.refetch(each.offset);
+        partitions.pause(each.state, NO_ROOM_PAUSE, "a record cannot be kept as a dead letter");
         if (withoutRoom.putIfAbsent(partition, each.offset) == null) {
             String what = partition + " offset " + each.offset + ": " + each.deadLetter.reason();
             telemetry.alarms().raise(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString(), trouble + ": " + what);
@@ -181,8 +181,8 @@ final class RejectedRecordWriter {
     }
 
     private boolean isOver(KafkaPartition partition, long offset) {
-        PartitionReadState reader = partitions.find(partition);
-        boolean isOver = reader == null || reader.firstUnsettledOffset() > offset;
+        PartitionReadState state = partitions.find(partition);
+        boolean isOver = state == null || state.firstUnsettledOffset() > offset;
         if (isOver) {
             telemetry.alarms().clear(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString());
         }

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Collects fetched records in runs, submits the runs to the gateway, and settles each record by its outcome.
 ///
+/// A *rejected* record is invalid, and is not retried. A *refused* run was throttled or found no ingest node, and is
+/// submitted again.
+///
 /// Owned by the thread that polls Kafka. The gateway answers on its own threads, and [#settleAnswers] takes the answers
 /// over.
 final class RunSubmitter {
@@ -46,7 +49,7 @@ final class RunSubmitter {
     /// `group.min.session.timeout.ms`.
     private static final Duration MIN_SESSION = Duration.ofSeconds(6);
 
-    /// Its client fetches on until it learns that, which takes less than this.
+    /// The longest time for which a consumer keeps fetching before it notices that it has lost its partitions.
     private static final Duration LOSS_DETECTION_LIMIT = Duration.ofSeconds(30);
 
     private final Gateway gateway;
@@ -60,17 +63,17 @@ final class RunSubmitter {
     private volatile boolean expectsAnswers = true;
 
     /// The partitions that hold runs, including those that have been revoked or given a new start offset.
-    private final Set<PartitionReadState> holders = new LinkedHashSet<>();
+    private final Set<PartitionReadState> partitionsWithRuns = new LinkedHashSet<>();
 
     /// The internal error that was logged last. All records of a batch have the same one.
     private @Nullable Throwable loggedError;
 
     private long submittedNanos;
-    private long suspectUntilNanos;
+    private long ownershipUncertainUntilNanos;
 
     private volatile boolean isClosed;
 
-    private record Answer(PartitionReadState reader, FetchedRun run, Outcome outcome) {}
+    private record Answer(PartitionReadState state, FetchedRun run, Outcome outcome) {}
 
     RunSubmitter(Gateway gateway, AssignedPartitions partitions, FetchLimiter limiter,
             RejectedRecordWriter rejectedRecords, Clocks clocks, Metrics metrics) {
@@ -81,41 +84,41 @@ final class RunSubmitter {
         this.clocks = clocks;
         this.metrics = metrics;
         submittedNanos = clocks.monotonicNanos();
-        suspectUntilNanos = submittedNanos;
+        ownershipUncertainUntilNanos = submittedNanos;
     }
 
     /// Adds a record to the open run of its partition, tenant and signal.
-    void add(PartitionReadState reader, KafkaRecord record) {
+    void add(PartitionReadState state, KafkaRecord record) {
         try {
             ByteBuffer value = record.value();
             if (value == null || !value.hasRemaining()) {
-                metrics.kafkaRecords.labelValues(reader.partition().topic(), "empty").inc();
-                reader.markSettled(record.offset());
+                metrics.kafkaRecords.labelValues(state.partition().topic(), "empty").inc();
+                state.markSettled(record.offset());
             } else {
-                add(reader, record, value);
+                add(state, record, value);
             }
         } catch (BodyRejectedException e) {
             switch (e.outcome()) {
-                case Rejected(_, String why) -> rejectedRecords.add(reader, record, why);
-                case Throttled(_, Duration pause, String why) -> fetchLater(reader, record.offset(), pause, why);
-                case Accepted _,Unavailable _ -> onError(reader, record, e);
+                case Rejected(_, String why) -> rejectedRecords.add(state, record, why);
+                case Throttled(_, Duration pause, String why) -> fetchLater(state, record.offset(), pause, why);
+                case Accepted _,Unavailable _ -> onError(state, record, e);
             }
         } catch (RuntimeException e) {
-            onError(reader, record, e);
+            onError(state, record, e);
         }
     }
 
-    private void add(PartitionReadState reader, KafkaRecord record, ByteBuffer value) throws BodyRejectedException {
+    private void add(PartitionReadState state, KafkaRecord record, ByteBuffer value) throws BodyRejectedException {
         List<KafkaRecord.Header> headers = record.headers();
         TopicMapping.Stream stream;
         try {
-            stream = reader.streamOf(headers);
+            stream = state.streamOf(headers);
         } catch (IllegalArgumentException e) {
-            rejectedRecords.add(reader, record, String.valueOf(e.getMessage()));
+            rejectedRecords.add(state, record, String.valueOf(e.getMessage()));
             return;
         }
         if (RequestBodyCompression.ofStart(value) == RequestBodyCompression.IDENTITY) {
-            add(reader, stream, record, headers, value, null);
+            add(state, stream, record, headers, value, null);
             return;
         }
         byte[] large; // the buffer may never have room for such a value twice
@@ -123,27 +126,27 @@ final class RunSubmitter {
             plain.write(value.duplicate());
             BodyReader.unpackValue(plain);
             if (plain.length() <= plain.maxReplaceableBytes() / 2) {
-                add(reader, stream, record, headers, ByteBuffer.wrap(plain.array(), 0, plain.length()), value);
+                add(state, stream, record, headers, ByteBuffer.wrap(plain.array(), 0, plain.length()), value);
                 return;
             }
             large = Arrays.copyOf(plain.array(), plain.length());
         }
-        add(reader, stream, record, headers, ByteBuffer.wrap(large), value);
+        add(state, stream, record, headers, ByteBuffer.wrap(large), value);
     }
 
-    private void add(PartitionReadState reader, TopicMapping.Stream stream, KafkaRecord record,
-            List<KafkaRecord.Header> headers, ByteBuffer value, @Nullable ByteBuffer packed)
+    private void add(PartitionReadState state, TopicMapping.Stream stream, KafkaRecord record,
+            List<KafkaRecord.Header> headers, ByteBuffer value, @Nullable ByteBuffer compressed)
             throws BodyRejectedException {
         long offset = record.offset();
         // A record that has failed before gets a batch of its own, so that no record is rejected because of another.
-        boolean isApart = reader.hasFailed(offset);
-        FetchedRun run = reader.runs().findOpen(stream);
+        boolean needsOwnBatch = state.hasFailed(offset);
+        FetchedRun run = state.runs().findOpen(stream);
         // A run is probably as large as the one before it, and its body would be copied whenever it grows.
         int expectedBytes = run == null ? 0 : Math.min(run.records().body().length(), RecordRun.MAX_BYTES);
         boolean isNew = false;
-        if (run == null || isApart || !run.hasRoomFor(offset, value)) {
-            RecordRun records = gateway.newRun(reader.assignment(), stream.tenant(), KafkaSource.SOURCE);
-            run = new FetchedRun(reader.partition(), stream, records, isApart);
+        if (run == null || needsOwnBatch || !run.hasRoomFor(offset, value)) {
+            RecordRun records = gateway.newRun(state.assignment(), stream.tenant(), KafkaSource.SOURCE);
+            run = new FetchedRun(state.partition(), stream, records, needsOwnBatch);
             isNew = true;
         }
         long before = run.bytes();
@@ -151,68 +154,68 @@ final class RunSubmitter {
             if (isNew) {
                 run.records().body().expect(expectedBytes);
             }
-            run.add(record, headers, value, packed);
+            run.add(record, headers, value, compressed);
         } finally {
             if (run.records().size() == 0) {
                 run.records().body().close();
             }
         }
-        limiter.hold(reader, run.bytes() - before);
-        reader.inFlight(offset);
+        limiter.hold(state, run.bytes() - before);
+        state.markInFlight(offset);
         if (isNew) {
-            holders.add(reader);
-            reader.runs().open(run);
+            partitionsWithRuns.add(state);
+            state.runs().open(run);
         }
     }
 
     /// Submits the runs that are due, and drops those of partitions that this node reads no more.
     ///
-    /// @param withOpen whether the open runs take no further records
-    void submitDue(boolean withOpen) {
+    /// @param closeOpenRuns whether the open runs take no further records
+    void submitDue(boolean closeOpenRuns) {
         long now = clocks.monotonicNanos();
         if (now - submittedNanos >= MIN_SESSION.toNanos()) {
-            suspectUntilNanos = now + LOSS_DETECTION_LIMIT.toNanos();
+            ownershipUncertainUntilNanos = now + LOSS_DETECTION_LIMIT.toNanos();
         }
         submittedNanos = now;
-        for (PartitionReadState reader : holders) {
-            if (partitions.find(reader.partition()) != reader) {
-                dropUnsentRuns(reader);
-            } else if (withOpen && !reader.runs().isRefused()) {
-                reader.runs().queueOpen();
+        for (PartitionReadState state : partitionsWithRuns) {
+            if (partitions.find(state.partition()) != state) {
+                dropUnsentRuns(state);
+            } else if (closeOpenRuns && !state.runs().isRefused()) {
+                state.runs().queueOpen();
             }
-            while (reader.runs().takeDue(now) instanceof FetchedRun run) {
-                submit(reader, run);
+            while (state.runs().takeDue(now) instanceof FetchedRun run) {
+                submit(state, run);
                 settleAnswers(); // a quota refuses at once, and would refuse the next runs too
             }
         }
-        holders.removeIf(reader -> reader.heldBytes() == 0);
+        partitionsWithRuns.removeIf(state -> state.heldBytes() == 0);
         metrics.kafkaHeldBytes.set(limiter.bytes());
     }
 
-    private void submit(PartitionReadState reader, FetchedRun run) {
-        ExportRequest request = run.request(reader.rule(), gateway);
-        if (submittedNanos - suspectUntilNanos < 0) {
-            reader.assignment().markPossiblyStored(Objects.requireNonNull(request.record()));
+    private void submit(PartitionReadState state, FetchedRun run) {
+        ExportRequest request = run.request(state.rule(), gateway);
+        if (submittedNanos - ownershipUncertainUntilNanos < 0) {
+            state.assignment().markPossiblyStored(Objects.requireNonNull(request.record()));
         }
         gateway.submit(request, run.records()).outcome().thenAccept(outcome -> {
             request.trace().end(outcome);
-            answers.add(new Answer(reader, run, outcome));
+            answers.add(new Answer(state, run, outcome));
             answered.wake();
             dropAnswers();
         });
     }
 
     /// Drops the runs of a partition that are not in flight. Their records are fetched again.
-    void dropUnsentRuns(PartitionReadState reader) {
-        for (FetchedRun run : reader.runs().takeUnsent()) {
-            run.forEachOffset(reader::refetch);
-            release(reader, run);
-            partitions.pause(reader, UNAVAILABLE_PAUSE, "other partitions need the memory of its refused records");
+    void dropUnsentRuns(PartitionReadState state) {
+        for (FetchedRun run : state.runs().takeUnsent()) {
+            run.forEachOffset(state::refetch);
+            release(state, run);
+            partitions.pause(state, UNAVAILABLE_PAUSE, "other partitions need the memory of its refused records");
         }
     }
 
-    private void release(PartitionReadState reader, FetchedRun run) {
-        limiter.hold(reader, -run.bytes());
+    private void release(PartitionReadState state, FetchedRun run) {
+        limiter.hold(state, -run.bytes());
         run.records().body().close();
     }
 
@@ -222,11 +225,11 @@ final class RunSubmitter {
     }
 
     /// Waits until these partitions have no run in flight, but no longer than the limit.
-    void awaitAnswers(Collection<PartitionReadState> readers, Duration limit) {
+    void awaitAnswers(Collection<PartitionReadState> states, Duration limit) {
         long end = clocks.monotonicNanos() + limit.toNanos();
         settleAnswers();
         while (expectsAnswers && clocks.monotonicNanos() - end < 0
-                && readers.stream().anyMatch(reader -> reader.runs().hasInFlight())) {
+                && states.stream().anyMatch(state -> state.runs().hasInFlight())) {
             answered.await(end - clocks.monotonicNanos());
             settleAnswers();
         }
@@ -240,26 +243,26 @@ final class RunSubmitter {
 
     void settleAnswers() {
         for (Answer answer = answers.poll(); answer != null; answer = answers.poll()) {
-            settle(answer.reader, answer.run, answer.outcome);
+            settle(answer.state, answer.run, answer.outcome);
         }
     }
 
-    private void settle(PartitionReadState reader, FetchedRun run, Outcome ofRun) {
+    private void settle(PartitionReadState state, FetchedRun run, Outcome runOutcome) {
         RecordRun records = run.records();
         Outcome refusal = null;
         int accepted = 0;
         int end;
         for (int i = records.next(0); i < records.size(); i = records.next(end)) {
             end = i + 1;
-            Outcome outcome = records.outcome(i, ofRun);
+            Outcome outcome = records.outcome(i, runOutcome);
             switch (outcome) {
                 case Accepted _ -> {
                     end = records.endOfSameOutcome(i);
-                    reader.markSettled(records.offset(i), records.offset(end - 1));
+                    state.markSettled(records.offset(i), records.offset(end - 1));
                     accepted += end - i;
                 }
-                case Rejected(_, String why) -> rejectedRecords.add(reader, run.record(i), why);
-                case Unavailable(_, Throwable error) when error != null -> onError(reader, run.record(i), error);
+                case Rejected(_, String why) -> rejectedRecords.add(state, run.record(i), why);
+                case Unavailable(_, Throwable error) when error != null -> onError(state, run.record(i), error);
                 case Throttled _,Unavailable _ -> {
                     refusal = outcome;
                     continue;
@@ -267,49 +270,49 @@ final class RunSubmitter {
             }
             records.remove(i, end);
         }
-        metrics.kafkaRecords.labelValues(reader.partition().topic(), "accepted").inc(accepted);
+        metrics.kafkaRecords.labelValues(state.partition().topic(), "accepted").inc(accepted);
         if (refusal instanceof Throttled(_, Duration pause, String why)) {
-            retry(reader, run, pause, why, true);
+            retry(state, run, pause, why, true);
         } else if (refusal instanceof Unavailable(String why, _)) {
-            retry(reader, run, UNAVAILABLE_PAUSE, why, false);
+            retry(state, run, UNAVAILABLE_PAUSE, why, false);
         } else {
-            reader.runs().finish(run);
-            release(reader, run);
+            state.runs().finish(run);
+            release(state, run);
         }
     }
 
-    private void retry(PartitionReadState reader, FetchedRun run, Duration pause, String why, boolean isThrottled) {
-        if (!reader.runs().isRefused()) {
-            metrics.kafkaPauses.labelValues(reader.partition().topic()).inc();
+    private void retry(PartitionReadState state, FetchedRun run, Duration pause, String why, boolean isThrottled) {
+        if (!state.runs().isRefused()) {
+            metrics.kafkaPauses.labelValues(state.partition().topic()).inc();
         }
-        reader.runs().retry(run, clocks.monotonicNanos() + pause.toNanos(), isThrottled);
-        reader.setWaitReason(why, clocks.wallNanos());
+        state.runs().retry(run, clocks.monotonicNanos() + pause.toNanos(), isThrottled);
+        state.setWaitReason(why, clocks.wallNanos());
     }
 
     /// Tries a record again on which our own code has failed. After [#MAX_TRIES] the record counts as rejected.
-    private void onError(PartitionReadState reader, KafkaRecord record, Throwable error) {
-        int tries = reader.countInternalError(record.offset());
+    private void onError(PartitionReadState state, KafkaRecord record, Throwable error) {
+        int tries = state.countInternalError(record.offset());
         if (tries == 1 && error != loggedError) {
             loggedError = error;
-            String what = "internal error, record not accepted: " + reader.partition() + " offset " + record.offset();
+            String what = "internal error, record not accepted: " + state.partition() + " offset " + record.offset();
             LOG.log(Level.SEVERE, what, error);
         }
         String reason = "internal error in OpenWit: " + FailureText.of(error);
         if (tries < MAX_TRIES) {
-            fetchLater(reader, record.offset(), UNAVAILABLE_PAUSE, reason);
+            fetchLater(state, record.offset(), UNAVAILABLE_PAUSE, reason);
         } else {
-            rejectedRecords.add(reader, record, reason);
+            rejectedRecords.add(state, record, reason);
         }
     }
 
-    private void fetchLater(PartitionReadState reader, long offset, Duration pause, String why) {
-        reader.refetch(offset);
-        partitions.pause(reader, pause, why);
+    private void fetchLater(PartitionReadState state, long offset, Duration pause, String why) {
+        state.refetch(offset);
+        partitions.pause(state, pause, why);
     }
 
     /// Frees all runs, also those that the gateway answers later.
     void close() {
-        holders.forEach(this::dropUnsentRuns);
+        partitionsWithRuns.forEach(this::dropUnsentRuns);
         metrics.kafkaHeldBytes.set(0);
         isClosed = true;
         dropAnswers();

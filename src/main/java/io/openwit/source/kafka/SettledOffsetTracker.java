@@ -24,7 +24,7 @@ final class SettledOffsetTracker {
     /// The offset after the last record that came.
     private long end;
 
-    /// The first offset of [#unsettled], or [#end] if no record is open.
+    /// The first offset of [#unsettled], or [#end] if that set is empty.
     private long next;
 
     /// The offset of bit 0 in the sets below; not after [#next].
@@ -63,7 +63,7 @@ final class SettledOffsetTracker {
         return !unsettled.isEmpty();
     }
 
-    /// Whether a record is so far after the first unsettled one that a commit could not tell that it is settled.
+    /// Whether a record is so far after the first unsettled one that a commit's metadata could not list it.
     boolean isTooFar(long offset) {
         return hasUnsettled() && offset - next >= PartitionProgress.MAX_AHEAD;
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// Shows the lag of each partition, and raises an alarm for each partition that is not being read. Not thread-safe.
 ///
 /// Both clients retry most faults in silence, so this class asks for evidence instead of waiting for errors. A
-/// partition is being read if its first unsettled record advances, or if it is at an end that its leader has just told.
+/// partition is being read if its first unsettled record advances, or if it is at an end that its leader just reported.
 /// The rule applies to the partitions of this node, and to those that no member of the group has.
 ///
 /// An end comes from a fetch or from a [BrokerTopicMetadata], and expires. Without an end, a partition has no lag.
@@ -75,7 +75,7 @@ final class StalledPartitionWatch {
         private long readNanos;
 
         /// The state in which the partition was read at the last check; null before it has begun.
-        private @Nullable PartitionReadState reader;
+        private @Nullable PartitionReadState state;
 
         /// The first unsettled record at the last check.
         private long next = -1;
@@ -110,11 +110,11 @@ final class StalledPartitionWatch {
     }
 
     /// Notes that the source has had no room for further records.
-    void saturated() {
+    void onNoRoom() {
         isSaturated = true;
     }
 
-    /// The partition's high watermark; empty if its leader has not told it lately.
+    /// The partition's high watermark; empty if its leader has not reported it lately.
     OptionalLong end(KafkaPartition partition) {
         Evidence evidence = watched.get(partition);
         long end = Math.max(metadata.ends().getOrDefault(partition, -1L), evidence == null ? -1 : evidence.fetchedEnd);
@@ -131,16 +131,16 @@ final class StalledPartitionWatch {
 
         Map<String, List<KafkaPartition>> stalled = new LinkedHashMap<>();
         watched.forEach((partition, evidence) -> {
-            PartitionReadState reader = partitions.find(partition);
+            PartitionReadState state = partitions.find(partition);
             if (now - evidence.fetchedNanos >= LIMIT_NANOS) {
                 evidence.fetchedEnd = -1;
             }
-            if (reader != null) {
-                gather(reader, evidence, now);
-                partitions.updateLagMetric(reader, end(partition));
+            if (state != null) {
+                gather(state, evidence, now);
+                partitions.updateLagMetric(state, end(partition));
             }
             if (now - evidence.readNanos >= LIMIT_NANOS && !hasOtherAlarm(partition)) {
-                stalled.computeIfAbsent(cause(partition, reader), _ -> new ArrayList<>()).add(partition);
+                stalled.computeIfAbsent(cause(partition, state), _ -> new ArrayList<>()).add(partition);
             }
         });
         telemetry.alarms().set(Alarm.KAFKA_PARTITION_STALLED, "", describe(stalled));
@@ -185,18 +185,18 @@ final class StalledPartitionWatch {
         }
     }
 
-    private void gather(PartitionReadState reader, Evidence evidence, long now) {
-        KafkaPartition partition = reader.partition();
-        if (evidence.reader != null && evidence.reader != reader) {
+    private void gather(PartitionReadState state, Evidence evidence, long now) {
+        KafkaPartition partition = state.partition();
+        if (evidence.state != null && evidence.state != state) {
             // The topic was recreated or the partition truncated, so the known ends are wrong.
             evidence.fetchedEnd = -1;
             metadata = BrokerTopicMetadata.NONE;
             needsSurvey = true;
         }
-        evidence.reader = reader;
+        evidence.state = state;
         OptionalLong fetched = client.end(partition);
-        fetched.ifPresent(reader::setEndOffset);
-        boolean hasFetchedEnd = reader.takeFetched() && fetched.isPresent();
+        fetched.ifPresent(state::setEndOffset);
+        boolean hasFetchedEnd = state.takeFetched() && fetched.isPresent();
         if (hasFetchedEnd) {
             evidence.fetchedEnd = fetched.getAsLong();
             evidence.fetchedNanos = now;
@@ -204,21 +204,21 @@ final class StalledPartitionWatch {
         boolean hasNewEnd = hasFetchedEnd || (surveyNanos == now && metadata.ends().containsKey(partition));
         // In a backlog of many partitions, each waits for its turn to be fetched.
         boolean awaitsTurn =
-                isSaturated && hasNewEnd && !reader.paused() && reader.firstUnsettledOffset() == reader.position();
-        if (reader.firstUnsettledOffset() != evidence.next || awaitsTurn
-                || (hasNewEnd && reader.firstUnsettledOffset() >= end(partition).orElseThrow())) {
-            evidence.next = reader.firstUnsettledOffset();
+                isSaturated && hasNewEnd && !state.paused() && state.firstUnsettledOffset() == state.position();
+        if (state.firstUnsettledOffset() != evidence.next || awaitsTurn
+                || (hasNewEnd && state.firstUnsettledOffset() >= end(partition).orElseThrow())) {
+            evidence.next = state.firstUnsettledOffset();
             evidence.readNanos = now;
         }
         if (hasNewEnd) {
             evidence.quietSinceNanos = now;
         } else if (now - evidence.quietSinceNanos >= FETCH_AGAIN_NANOS) {
             evidence.quietSinceNanos = now;
-            partitions.seekToPosition(reader);
+            partitions.seekToPosition(state);
         }
     }
 
-    private String cause(KafkaPartition partition, @Nullable PartitionReadState reader) {
+    private String cause(KafkaPartition partition, @Nullable PartitionReadState state) {
         if (!assigned.contains(partition)) {
             return "not assigned to any member of the group";
         }
@@ -226,12 +226,12 @@ final class StalledPartitionWatch {
         if (end(partition).isEmpty()) {
             return leader.map(its -> "no answer from the leader (" + its + ")").orElse("no leader");
         }
-        if (reader == null) {
+        if (state == null) {
             return "not begun; the log says why";
         }
-        return reader.status(OptionalLong.empty()).pause()
+        return state.status(OptionalLong.empty()).pause()
                 .map(pause -> "paused: " + pause.why())
-                .orElse(reader.heldBytes() > 0
+                .orElse(state.heldBytes() > 0
                         ? "records wait for the WAL, or for the answer of an ingest node"
                         : "no records come from the leader (" + leader.orElse("none") + "); a transaction may be open");
     }

@@ -32,7 +32,7 @@ final class StartOffsetChooser {
     /// Progress of a partition that is read from its first record, whatever the group has committed.
     private static final PartitionProgress BEGINNING = new PartitionProgress(-2, "");
 
-    /// The text of a commit that says where a partition ended when the group began with `auto_offset_reset: latest`.
+    /// Commit metadata that records where a partition ended when the group began with `auto_offset_reset: latest`.
     private static final String AT_LATEST = "openwit:latest";
 
     private static final long PAUSE_NANOS = 1_000_000_000L;
@@ -102,26 +102,26 @@ final class StartOffsetChooser {
     }
 
     /// Remembers what was not read of a partition that the node reads no more.
-    void onRemoved(PartitionReadState reader) {
-        skipped.remove(reader.partition());
-        if (reader.committed() != null) {
-            reader.unsettledRange().ifPresent(range -> unread.put(reader.partition(), range));
+    void onRemoved(PartitionReadState state) {
+        skipped.remove(state.partition());
+        if (state.committed() != null) {
+            state.unsettledRange().ifPresent(range -> unread.put(state.partition(), range));
         }
     }
 
     /// Reads a partition again from `offset`, because the brokers have lost its end and given the offsets to new
     /// records.
-    void seekBack(PartitionReadState reader, long offset) {
-        KafkaPartition partition = reader.partition();
+    void seekBack(PartitionReadState state, long offset) {
+        KafkaPartition partition = state.partition();
         LOG.log(Level.WARNING, "the brokers have lost the end of a partition: {0} read again from={1}", new Object[] {
             partition, Long.toString(offset)
         });
-        long unsettled = Math.max(offset, reader.firstUnsettledOffset());
-        if (unsettled < reader.position()) {
+        long unsettled = Math.max(offset, state.firstUnsettledOffset());
+        if (unsettled < state.position()) {
             String why = "the brokers have lost the partition's end; some of these records may be stored nevertheless";
-            lost.add(partition, unsettled, reader.position() - 1, why);
+            lost.add(partition, unsettled, state.position() - 1, why);
         }
-        unplaced.put(partition, new PartitionProgress(offset, "").withTopicId(reader.topicId()));
+        unplaced.put(partition, new PartitionProgress(offset, "").withTopicId(state.topicId()));
     }
 
     /// Reads a partition of a recreated topic from its beginning, whatever the group has committed.
@@ -205,12 +205,12 @@ final class StartOffsetChooser {
             for (KafkaPartition partition : due) {
                 Range range = requireNonNull(ranges.get(partition));
                 long end = ends.getOrDefault(partition, range.end());
-                PartitionReadState reader = begin(partition, range, end, committed.get(partition));
+                PartitionReadState state = begin(partition, range, end, committed.get(partition));
                 if (retries.containsKey(partition)) {
                     retries.clear(); // the same broker may answer for the others again
                 }
                 remove(partition);
-                begun.accept(reader);
+                begun.accept(state);
             }
             together = Math.min(MAX_TOGETHER, 2 * together);
         } catch (KafkaFailure e) {
@@ -314,9 +314,9 @@ final class StartOffsetChooser {
             lost.add(partition, wanted, known.lastUnsettledBefore(begin), why);
         }
         LOG.log(Level.INFO, "partition assigned: {0} from={1}", new Object[] {partition, begin});
-        boolean holds = isKnown && !hasShrunk;
-        PartitionProgress progress = holds ? known : new PartitionProgress(begin, "");
+        boolean isProgressValid = isKnown && !hasShrunk;
+        PartitionProgress progress = isProgressValid ? known : new PartitionProgress(begin, "");
         return new PartitionReadState(
-                partition, ruleOf(partition).orElseThrow(), begin, end, progress, holds && committed != null);
+                partition, ruleOf(partition).orElseThrow(), begin, end, progress, isProgressValid && committed != null);
     }
 }

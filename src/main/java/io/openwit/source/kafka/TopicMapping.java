@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// Tells which topics are read, what their records hold, and to which tenant they belong.
 ///
 /// A pattern is a topic's name with `*` and the placeholders `{signal}`, `{tenant}` and `{service}`, as in
-/// `otlp_{signal}_{tenant}`. If the name does not tell the signal or the tenant, the rule does, or the record's headers
+/// `otlp_{signal}_{tenant}`. If the name does not give the signal or the tenant, the rule does, or the record's headers
 /// `signal` and `tenant`. If a name can be divided in several ways, `*` takes as much and a placeholder as little as it
 /// can, from left to right.
 public final class TopicMapping {
@@ -68,9 +68,9 @@ public final class TopicMapping {
         this(pattern, format, signal, tenant, null, fromHeader, null, stopsOnError);
     }
 
-    /// @param signal null if the topic's name or a header tells it
-    /// @param tenant null if the topic's name or a header tells it; `default` if neither does
-    /// @param service for rows without one; null if the topic's name tells it, or nothing does
+    /// @param signal null if the topic's name or a header gives it
+    /// @param tenant null if the topic's name or a header gives it; `default` if neither does
+    /// @param service for rows without one; null if the topic's name gives it, or nothing does
     /// @param fromHeader whether to read the record's headers
     /// @param stopsOnError whether a rejected record stops its partition instead of becoming a dead letter
     /// @throws IllegalArgumentException the rule leaves a record's signal open, or the pattern cannot be a topic's name
@@ -156,7 +156,7 @@ public final class TopicMapping {
 
     /// The signal and the tenant of a record in a matching topic.
     ///
-    /// @throws IllegalArgumentException the record does not tell them; the message says what is missing
+    /// @throws IllegalArgumentException the record does not give them; the message says what is missing
     public Stream streamOf(String topic, List<KafkaRecord.Header> headers) {
         return streams(topic).of(headers);
     }
@@ -197,7 +197,7 @@ public final class TopicMapping {
         return name.matches() ? name.group("service") : null;
     }
 
-    /// As [#streamOf], but empty if the record does not tell its signal or tenant.
+    /// As [#streamOf], but empty if the record does not give its signal or tenant.
     Optional<Stream> findStream(String topic, List<KafkaRecord.Header> headers) {
         try {
             return Optional.of(streamOf(topic, headers));

@@ -20,7 +20,7 @@ public final class OtherInstallationCheck {
     private static final Logger LOG = Logger.getLogger(OtherInstallationCheck.class.getName());
 
     /// The holder is alone when its name has stayed for this many looks in a row.
-    private static final int QUIET_LOOKS = 5;
+    private static final int QUIET_POLLS = 5;
 
     /// The first other name is that of the previous holder, and the second may be a late write of it.
     private static final int SHARED_AT_NAMES = 3;
@@ -38,7 +38,7 @@ public final class OtherInstallationCheck {
 
     private final Lake lake;
     private final String holder;
-    private int quietLooks;
+    private int quietPolls;
     private int otherNames;
 
     OtherInstallationCheck(Lake lake, String holder) {
@@ -50,9 +50,9 @@ public final class OtherInstallationCheck {
     void check() throws IOException {
         String found = read(lake);
         boolean isOwn = found.startsWith(holder + " ");
-        quietLooks = isOwn ? Math.min(quietLooks + 1, QUIET_LOOKS) : 0;
-        int names = quietLooks == QUIET_LOOKS ? 0 : otherNames + (isOwn ? 0 : 1);
-        String line = holder + (quietLooks == QUIET_LOOKS ? ALONE : names >= SHARED_AT_NAMES ? SHARED : NEW);
+        quietPolls = isOwn ? Math.min(quietPolls + 1, QUIET_POLLS) : 0;
+        int names = quietPolls == QUIET_POLLS ? 0 : otherNames + (isOwn ? 0 : 1);
+        String line = holder + (quietPolls == QUIET_POLLS ? ALONE : names >= SHARED_AT_NAMES ? SHARED : NEW);
         if (!line.equals(found)) {
             lake.objects().put(urlIn(lake), ObjectUploadBody.of(line.getBytes(UTF_8)));
         }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// reads it, and the housekeeper goes on meanwhile.
 public final class ParquetHousekeeper implements Stepper {
     private static final Logger LOG = Logger.getLogger(ParquetHousekeeper.class.getName());
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(10);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
     private static final Duration RETRY = Duration.ofMinutes(1);
 
     /// The subject of `storage-retention-failed` for the size limits.
@@ -51,7 +51,7 @@ public final class ParquetHousekeeper implements Stepper {
     private final MergeQueue merges = new MergeQueue();
     private final long startNanos;
     private final Job rounds;
-    private final Job looks;
+    private final Job checks;
     private final Job limits;
 
     /// Visits each partition once after a start: marks its files, finds those that are not merged, and reads their
@@ -75,7 +75,8 @@ public final class ParquetHousekeeper implements Stepper {
         rounds = Job.inRounds(Duration.ZERO, store.clocks, this::round).retrying(new Backoff(RETRY, RETRY)).alarm(
                 alarms, Alarm.STORAGE_COMPACTION_FAILED, "", 1,
                 e -> "Parquet files cannot be listed or deleted: " + FailureText.of(e));
-        looks = Job.every(LOOK_EVERY, store.clocks, this::dropDays).alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, "", 1,
+        checks = Job.every(CHECK_INTERVAL, store.clocks, this::dropDays).alarm(alarms, Alarm.STORAGE_RETENTION_FAILED,
+                "", 1,
                 e -> "no days are dropped, because the first day to keep cannot be saved: " + FailureText.of(e));
         limits = Job.every(Duration.ZERO, store.clocks, sizeWatch::limit)
                 .alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, SIZE, 1,
@@ -100,8 +101,8 @@ public final class ParquetHousekeeper implements Stepper {
         long now = store.clocks.monotonicNanos();
         // No merge follows a failed deletion, because the file of a failed merge must not overlap with a later one.
         boolean hasWorked = deleteUnread();
-        if (looks.isDue()) {
-            looks.step();
+        if (checks.isDue()) {
+            checks.step();
             runChecks(now);
             sizeWatch.watch(now);
         }
@@ -204,7 +205,7 @@ public final class ParquetHousekeeper implements Stepper {
                         merges.again(partition);
                     }
                 }
-                case POSTPONE -> merges.retryAt(partition, now + LOOK_EVERY.toNanos());
+                case POSTPONE -> merges.retryAt(partition, now + CHECK_INTERVAL.toNanos());
                 case GIVE_UP -> {
                 }
             }

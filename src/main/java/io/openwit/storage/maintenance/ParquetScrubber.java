@@ -70,9 +70,9 @@ public final class ParquetScrubber implements OnDemandStepper {
         Backoff minute = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
         rebuild = Job.inRounds(Duration.ZERO, store.clocks, new ConvertedBatchBitmapRebuilder(store)::round)
                 .retrying(minute)
-                .saying(e -> "the index of batches is rebuilt further in a minute: " + FailureText.of(e));
+                .describingFailure(e -> "the index of batches is rebuilt further in a minute: " + FailureText.of(e));
         checks = Job.inRounds(Duration.ZERO, store.clocks, this::checkInPace).retrying(minute)
-                .saying(e -> "the scrub continues in a minute: " + FailureText.of(e));
+                .describingFailure(e -> "the scrub continues in a minute: " + FailureText.of(e));
         notBeforeNanos = store.clocks.monotonicNanos();
         savedNanos = notBeforeNanos;
     }

@@ -146,7 +146,7 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
             try {
                 return TaskWaiter.await(task, QueryFailedException.class);
             } catch (IllegalArgumentException e) {
-                // Otherwise `serve` would blame the ticket, and this node would not log its own mistake.
+                // Otherwise `serve` would blame the ticket, and this node would not log its own error.
                 throw new IllegalStateException("staged rows cannot be copied", e);
             }
         }

@@ -65,7 +65,7 @@ public final class StoragePeerAnnouncer implements Stepper {
         random.nextBytes(bytes);
         secret = HexFormat.of().formatHex(bytes);
         this.threads = threads;
-        job = Job.every(EVERY, store.clocks, this::announce).saying(
+        job = Job.every(EVERY, store.clocks, this::announce).describingFailure(
                 e -> "this node cannot announce itself to the queries of others, and tries again: " + e.getMessage());
     }
 

@@ -32,10 +32,10 @@ public final class OtherStorageEndpointsFile {
     /// Replaced as a whole, so that a query does not wait for the disk.
     private volatile Map<NodeId, Notice> notices;
 
-    private record Notice(long heardNanos, List<String> others) {
+    private record Notice(long lastSeenNanos, List<String> others) {
         /// The age counts in both directions, because the clock may have been set back.
         boolean isWithin(Duration age, long nowNanos) {
-            return Math.abs(nowNanos - heardNanos) < age.toNanos();
+            return Math.abs(nowNanos - lastSeenNanos) < age.toNanos();
         }
     }
 
@@ -85,7 +85,7 @@ public final class OtherStorageEndpointsFile {
     /// Best effort, because the sender repeats its notice.
     private void write(Map<NodeId, Notice> all) {
         List<String> lines = all.entrySet().stream()
-                .map(each -> each.getKey() + " " + each.getValue().heardNanos + " "
+                .map(each -> each.getKey() + " " + each.getValue().lastSeenNanos + " "
                         + String.join(" ", each.getValue().others))
                 .toList();
         try {

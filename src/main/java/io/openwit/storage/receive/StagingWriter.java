@@ -58,7 +58,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     private static final int MAX_GROUP_BATCHES = 1024;
 
     /// Limits the nodes that wait for the answer to their epoch. Each node tells it once, when it starts.
-    private static final int MAX_TOLD = 1024;
+    private static final int MAX_ANNOUNCEMENTS = 1024;
 
     private static final long STREAM_LOOKS_UP_NANOS = 100_000_000;
 
@@ -78,7 +78,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     private final StagingFileRoller stagingFiles;
     private final Telemetry telemetry;
     private final Wakeup wakeup;
-    private final BlockingQueue<Told> told = new ArrayBlockingQueue<>(MAX_TOLD);
+    private final BlockingQueue<Announcement> announcements = new ArrayBlockingQueue<>(MAX_ANNOUNCEMENTS);
 
     /// Limited by [#bytesInFlight]. Any thread may add to the queue, but only one at a time may take from it.
     private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
@@ -118,7 +118,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     /// The highest epoch of the node. It is on disk.
     record Highest(long epoch) implements EpochAnswer {}
 
-    private record Told(SenderEpochAnnouncement sender, Consumer<EpochAnswer> answer) {}
+    private record Announcement(SenderEpochAnnouncement sender, Consumer<EpochAnswer> answer) {}
 
     /// @param random for the nonces of staging files
     public StagingWriter(StorageOnDisk store, RandomGenerator random) throws IOException {
@@ -208,10 +208,10 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     ///
     /// @param answer called once, on the staging writer's thread, or at once if too many nodes wait
     public void learn(SenderEpochAnnouncement sender, Consumer<EpochAnswer> answer) {
-        if (told.offer(new Told(sender, answer))) {
+        if (announcements.offer(new Announcement(sender, answer))) {
             wakeup.wake();
         } else {
-            answer.accept(new NotNow(MAX_TOLD + " nodes tell their epoch, which is the limit"));
+            answer.accept(new NotNow(MAX_ANNOUNCEMENTS + " nodes tell their epoch, which is the limit"));
         }
     }
 
@@ -263,9 +263,9 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     }
 
     private void learn() {
-        List<Told> all = new ArrayList<>();
-        told.drainTo(all);
-        for (Told each : all) {
+        List<Announcement> all = new ArrayList<>();
+        announcements.drainTo(all);
+        for (Announcement each : all) {
             NodeId sender = each.sender.sender();
             EpochAnswer answer;
             try {

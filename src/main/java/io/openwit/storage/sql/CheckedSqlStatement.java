@@ -92,7 +92,7 @@ record CheckedSqlStatement(
             if (DuckDbEngine.isFatal(e)) {
                 throw e;
             }
-            // If the constant is a mistake, the statement itself fails too, with a message that fits it.
+            // If the constant is an error, the statement itself fails too, with a message that fits it.
             connection.rollback();
             return Map.of();
         }

@@ -36,7 +36,7 @@ final class IngestThrottleAlarms {
     /// Odd while the writer is inside a step.
     private final AtomicLong progress = new AtomicLong();
 
-    /// The progress at the last look, and since when it is unchanged.
+    /// The progress at the last check, and since when it is unchanged.
     private long seenProgress;
     private long seenNanos;
 

@@ -319,7 +319,7 @@ public abstract sealed class OpenBatchColumns permits LogColumns, PointColumns, 
             }
         }
         partClosed = true;
-        fingerprints.tellApart(partFirstRow, ordinals);
+        fingerprints.distinguishEqualRows(partFirstRow, ordinals);
         nextKeptRow = partFirstRow;
     }
 

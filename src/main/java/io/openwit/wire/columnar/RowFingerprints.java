@@ -89,7 +89,7 @@ final class RowFingerprints {
 
     /// Makes the fingerprints of equal rows from `firstRow` on different: mixes in the number of equal rows before. The
     /// first one does not change. Each Kafka record counts for itself.
-    void tellApart(int firstRow, EqualRowNumbering ordinals) {
+    void distinguishEqualRows(int firstRow, EqualRowNumbering ordinals) {
         for (int row = firstRow; row < count; row++) {
             boolean isInside = row > firstRow && row + 1 < count;
             if (isInside && records[row - 1] < records[row] && records[row] < records[row + 1]) {

@@ -31,7 +31,7 @@ public final class Condition {
         patterns = parser.patterns();
     }
 
-    /// @throws IllegalArgumentException the message names the mistake and its place in the text
+    /// @throws IllegalArgumentException the message names the error and its place in the text
     public static Condition parse(Signal signal, String text) {
         return new Condition(signal, text);
     }

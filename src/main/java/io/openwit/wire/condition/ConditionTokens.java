@@ -129,7 +129,7 @@ final class ConditionTokens {
             return;
         }
         if (!matcher.region(from, condition.length()).lookingAt()) {
-            throw mistake(from, switch (condition.charAt(from)) {
+            throw error(from, switch (condition.charAt(from)) {
                 case '\'', '"' -> "the quote is not closed";
                 case '.' -> "write an attribute as attributes['KEY'] or resource['KEY']";
                 default -> condition.startsWith("->", from) ? "write ->> with the whole path, such as '$.user.id'"
@@ -145,25 +145,25 @@ final class ConditionTokens {
 
     void checkLevel(int level) {
         if (level > MAX_LEVELS) {
-            throw mistake(from, "it has more than " + MAX_LEVELS + " levels");
+            throw error(from, "it has more than " + MAX_LEVELS + " levels");
         }
     }
 
-    /// Gives the mistake of a test or a call its place.
+    /// Gives the error of a test or a call its place.
     <T> T made(int position, Supplier<T> making) {
         try {
             return making.get();
         } catch (IllegalArgumentException e) {
-            throw mistake(position, String.valueOf(e.getMessage()));
+            throw error(position, String.valueOf(e.getMessage()));
         }
     }
 
     IllegalArgumentException expected(String what) {
-        return mistake(from, "expected " + what);
+        return error(from, "expected " + what);
     }
 
     /// @param position in the condition, from 0
-    IllegalArgumentException mistake(int position, String what) {
+    IllegalArgumentException error(int position, String what) {
         String rest = condition.substring(position).replaceAll("[\\p{Cntrl} ]+", " ").strip();
         String place = rest.isEmpty()
                 ? "at its end"

@@ -62,7 +62,7 @@ final class OperandParser {
             parts.add(plain(level));
         }
         if (tokens.is("->>")) {
-            throw tokens.mistake(tokens.position(),
+            throw tokens.error(tokens.position(),
                     "SQL would read the JSON of all that is joined: write (x ->> 'path')"
                             + " in brackets");
         }
@@ -79,7 +79,7 @@ final class OperandParser {
 
     private Operand plain(int level) {
         if (tokens.is("null")) {
-            throw tokens.mistake(tokens.position(), "no value equals null: write `is null` or `is not null`");
+            throw tokens.error(tokens.position(), "no value equals null: write `is null` or `is not null`");
         }
         if (tokens.take("true")) {
             return truth(true);
@@ -115,7 +115,7 @@ final class OperandParser {
         boolean isDouble = digits.contains("e");
         int limit = digits.contains(".") ? OperandValue.EXACT_DIGITS : MAX_INTEGER_DIGITS;
         if (isDouble ? Double.isInfinite(Double.parseDouble(digits)) : digitsOf(new BigDecimal(digits)) > limit) {
-            throw tokens.mistake(position, "the number is too large, or has more than " + limit + " digits");
+            throw tokens.error(position, "the number is too large, or has more than " + limit + " digits");
         }
         boolean isWhole = !isDouble && !digits.contains(".");
         return new Operand.Literal(
@@ -141,7 +141,7 @@ final class OperandParser {
         int position = tokens.position();
         String name = tokens.text();
         if (!SqlFunctions.NAMES.contains(name)) {
-            throw tokens.mistake(position, ConditionParser.FUNCTIONS.contains(name)
+            throw tokens.error(position, ConditionParser.FUNCTIONS.contains(name)
                     ? name + " is a test, and gives no value"
                     : "there is no function " + name.replaceAll("\\p{Cntrl}", " ") + "; the nearest known one is "
                             + NameSuggester.of(name, Stream.concat(SqlFunctions.NAMES.stream(),
@@ -164,7 +164,7 @@ final class OperandParser {
         if (ConditionColumns.MAPS.contains(name)) {
             tokens.advance();
             if (!tokens.take("[")) {
-                throw tokens.mistake(position, "write " + name + "['KEY']");
+                throw tokens.error(position, "write " + name + "['KEY']");
             }
             String key = tokens.expect(Kind.TEXT, "a key in single quotes");
             tokens.expect("]");
@@ -172,7 +172,7 @@ final class OperandParser {
         }
         ScalarType type = columns.get(name);
         if (type == null) {
-            throw tokens.mistake(position, ConditionColumns.whyNot(signal, name + tokens.restOfPath()));
+            throw tokens.error(position, ConditionColumns.whyNot(signal, name + tokens.restOfPath()));
         }
         tokens.advance();
         return new Operand.Column(name, type);

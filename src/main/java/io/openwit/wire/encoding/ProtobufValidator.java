@@ -52,7 +52,7 @@ public final class ProtobufValidator {
     }
 
     /// The fields of a request, at any depth, that have an unknown number or another type than OTLP says. If the
-    /// request is malformed, only those before the mistake.
+    /// request is malformed, only those before the error.
     public UnknownFields unknownFields(Signal signal, int from, int end) {
         unknown.clear();
         isRequest(signal, from, end);

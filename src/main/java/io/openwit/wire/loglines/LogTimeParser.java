@@ -253,7 +253,7 @@ final class LogTimeParser {
         int minute = number(text, 14, 16);
         int second = number(text, 17, 19);
         int year = number(text, 0, 4);
-        // Leap seconds and mistakes are left to the pattern.
+        // Leap seconds and errors are left to the pattern.
         if (year < FIRST_YEAR || year > LAST_YEAR || month < 1 || month > 12 || hour > 23 || minute > 59 || second > 59
                 || day < 1 || day > Month.of(month).length(Year.isLeap(year))) {
             return NONE;

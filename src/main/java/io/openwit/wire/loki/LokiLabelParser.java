@@ -22,7 +22,7 @@ final class LokiLabelParser {
         this.body = body;
     }
 
-    /// Passes the labels on, up to the first mistake.
+    /// Passes the labels on, up to the first error.
     ///
     /// @return whether the whole text was read
     boolean read(long text, LokiStreamOtlpWriter streams) throws MalformedRequestException {

@@ -45,7 +45,7 @@ public record CustomRedactionPattern(String written, Pattern pattern, boolean is
     /// With one of these outside a [#LITERAL], a pattern can read more than the start of a text.
     private static final Pattern READS_ON = Pattern.compile("^[^^]|[|*+]|,}");
 
-    /// @throws IllegalArgumentException the message names the mistake
+    /// @throws IllegalArgumentException the message names the error
     public static CustomRedactionPattern of(String written) {
         boolean hangsCompiler = IGNORES_CASE.matcher(written).find() && UNFOLDABLE.matcher(written).find();
         if (hangsCompiler) {

@@ -109,7 +109,7 @@ class PemFileTest {
     void mistakesInBothFilesAreReportedAtOnce() throws Exception {
         assertThatThrownBy(() -> identity("nothing", "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAA==\n"
                 + "-----END ENCRYPTED PRIVATE KEY-----\n"))
-                .isInstanceOfSatisfying(InvalidConfigFileException.class, mistaken -> assertThat(mistaken.mistakes())
+                .isInstanceOfSatisfying(InvalidConfigFileException.class, mistaken -> assertThat(mistaken.errors())
                         .satisfiesExactly(
                                 first -> assertThat(first).startsWith("cert.pem: has no certificate"),
                                 second -> assertThat(second).startsWith("key.pem:1: the key is encrypted")));
@@ -151,7 +151,7 @@ class PemFileTest {
                 Optional.of(Path.of("none.pem")),
                 Optional.of(Path.of("none.key")),
                 Optional.of(authorities))
-                .mistakes())
+                .errors())
                 .satisfiesExactly(
                         first -> assertThat(first).isEqualTo("none.pem: the file does not exist"),
                         second -> assertThat(second).isEqualTo("none.key: the file does not exist"),

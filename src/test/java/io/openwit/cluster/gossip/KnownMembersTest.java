@@ -112,10 +112,10 @@ class KnownMembersTest {
         members.alive(member("n1", 5), "n1.5", "a:1");
         clocks.passSeconds(3);
         members.onPacket("b:1");
-        assertThat(n1().heardNanos()).isEqualTo(clocks.wallNanos() - 3_000_000_000L);
+        assertThat(n1().lastSeenNanos()).isEqualTo(clocks.wallNanos() - 3_000_000_000L);
 
         members.onPacket("a:1");
-        assertThat(n1().heardNanos()).isEqualTo(clocks.wallNanos());
+        assertThat(n1().lastSeenNanos()).isEqualTo(clocks.wallNanos());
     }
 
     @Test

@@ -103,7 +103,7 @@ class ConfigTest {
 
     @Test
     void sizeLimitsOfStorageAreRefusedWithALake() throws Exception {
-        assertThat(mistakes("lake.warehouse: file:///srv/lake\n"
+        assertThat(errors("lake.warehouse: file:///srv/lake\n"
                 + "storage_node.retention: {max_bytes: 50GB, tenants: {a: {max_bytes: 5GB}, b: {days: 3}}}\n"))
                 .satisfiesExactly(
                         all -> assertThat(all).contains("storage_node.retention.max_bytes cannot apply to a lake"),
@@ -115,7 +115,7 @@ class ConfigTest {
         assertThat(LakeConfigCheck.warning(read("object_store.endpoint: http://store_1:9000/\n"))).isEmpty();
         assertThat(LakeConfigCheck.warning(read("object_store.endpoint: https://s3.1234-team/telemetry\n")))
                 .get().asString().contains("has the path /telemetry");
-        assertThat(mistakes("object_store.endpoint: https://store_1\n"))
+        assertThat(errors("object_store.endpoint: https://store_1\n"))
                 .singleElement().asString().contains("underscore");
     }
 
@@ -123,9 +123,9 @@ class ConfigTest {
     void copyOfTheWalNeedsADirectoryOfItsOwn() throws Exception {
         String copy = "processing.wal.copy.url: s3://b/data/\n";
 
-        assertThat(mistakes(copy + "archive.url: s3://b/data\n"))
+        assertThat(errors(copy + "archive.url: s3://b/data\n"))
                 .singleElement().asString().contains("such as s3://b/data/wal", "also has archive.url");
-        assertThat(mistakes(copy + "lake.warehouse: s3://b/data/lake\n"))
+        assertThat(errors(copy + "lake.warehouse: s3://b/data/lake\n"))
                 .singleElement().asString().contains("also has lake.warehouse");
         assertThat(read(copy + "archive.url: s3://b/data2\nlake.warehouse: s3://b\n").get(IngestSettings.WAL_COPY_URL))
                 .isPresent();
@@ -142,7 +142,7 @@ class ConfigTest {
         assertThat(LakeConfigCheck.advertised(read(all + "lake.advertise_address: s1.example:19401\n")))
                 .contains(new HostPort("s1.example", 19401));
         for (String wrong : List.of("0.0.0.0", "s1.example:port")) {
-            assertThat(mistakes(all + "lake.advertise_address: " + wrong + "\n"))
+            assertThat(errors(all + "lake.advertise_address: " + wrong + "\n"))
                     .singleElement().asString().contains("lake.advertise_address must be HOST or HOST:PORT");
         }
     }
@@ -205,7 +205,7 @@ class ConfigTest {
 
     @Test
     void anUnknownKeyIsNamedWithItsLineAndTheNearestKnownOne() throws IOException {
-        assertThat(mistakes("""
+        assertThat(errors("""
                 node:
                   id: n1
                 ingestion:
@@ -230,18 +230,18 @@ class ConfigTest {
         "ingestion: {wal: {max_bytes: 9}}, processing.wal",
     })
     void theNearestKeyIsWhatWasMeant(String yaml, String nearest) throws IOException {
-        assertThat(mistakes(yaml)).hasSize(1).first().asString().endsWith("is " + nearest);
+        assertThat(errors(yaml)).hasSize(1).first().asString().endsWith("is " + nearest);
     }
 
     @Test
     void allMistakesAreFoundNotOnlyTheFirst() throws IOException {
-        assertThat(mistakes("""
+        assertThat(errors("""
                 nod: 1
                 admin: {port: 65536}
                 ingestion: 5
                 archive:
                   enabled: yes
-                """)).hasSize(4).allMatch(mistake -> mistake.startsWith(file + ":"));
+                """)).hasSize(4).allMatch(error -> error.startsWith(file + ":"));
     }
 
     @ParameterizedTest
@@ -302,7 +302,7 @@ class ConfigTest {
         assertThat(config.get(PostgresSettings.POSTGRES)).contains("host=h password=${x}");
         assertThat(read("node.id: ${env:NODE}-${env:ZONE:-a}", Map.of("NODE", "n9")).get(NodeSettings.NODE_ID_KEY)
                 .value()).isEqualTo("n9-a");
-        assertThat(mistakes("node:\n  id: ${NODE}\n", Map.of("NODE", "x\nadmin: {port: 1}")))
+        assertThat(errors("node:\n  id: ${NODE}\n", Map.of("NODE", "x\nadmin: {port: 1}")))
                 .hasSize(1)
                 .first()
                 .asString()
@@ -311,7 +311,7 @@ class ConfigTest {
 
     @Test
     void aVariableThatIsNotSetIsAMistakeWithItsLine() throws IOException {
-        assertThat(mistakes("node:\n  id: ${NOBODY}\n"))
+        assertThat(errors("node:\n  id: ${NOBODY}\n"))
                 .containsExactly(
                         file + ":2: the environment variable NOBODY is not set (${NOBODY:-default} gives it a"
                                 + " default)");
@@ -330,7 +330,7 @@ class ConfigTest {
                 "'validation.schemas:\n  - tenant: *\n    signal: logs'|put quotes around a text that begins with *",
             })
     void aDocumentThatIsNoConfigurationIsRefusedWithItsLine(String yaml, String expected) throws IOException {
-        assertThat(mistakes(yaml)).first().asString().startsWith(file.toString()).contains(expected);
+        assertThat(errors(yaml)).first().asString().startsWith(file.toString()).contains(expected);
     }
 
     @Test
@@ -342,7 +342,7 @@ class ConfigTest {
 
     @Test
     void aYesForFromHeaderIsNotTakenAsFalse() throws IOException {
-        assertThat(mistakes("""
+        assertThat(errors("""
                 ingestion:
                   sources: {kafka: {enabled: true}}
                   kafka: {brokers: "b:9092", topics: [{pattern: logs, signal: logs, from_header: yes}]}
@@ -466,7 +466,7 @@ class ConfigTest {
         Signed other = authority.sign("other");
         Path empty = Files.writeString(directory.resolve("empty.pem"), "");
 
-        assertThat(mistakes("""
+        assertThat(errors("""
                 ingestion:
                   grpc: {tls: {enabled: true}}
                   http:
@@ -701,24 +701,24 @@ class ConfigTest {
         String text = Files.readString(sample);
         Config config = CrossKeyChecks.read(Optional.of(sample), List.of(), Optional.empty(), _ -> null);
 
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         for (Config.Setting<?> setting : config.settings()) {
             boolean written = !setting.origin().equals(Config.DEFAULT);
             if (written != setting.key().effective()) {
-                mistakes.add(setting.name() + (written ? " has no effect" : " is missing"));
+                errors.add(setting.name() + (written ? " has no effect" : " is missing"));
             }
             if (!setting.value().equals(setting.key().defaultValue())) {
-                mistakes.add(setting.name() + " is " + setting.shown());
+                errors.add(setting.name() + " is " + setting.shown());
             }
         }
         for (String name : ConfigKeys.names()) {
             // Of a key such as `processing.dedup.tenants.<tenant>.enabled` the sample has the empty section `tenants`.
             String section = name.replaceFirst("\\.<.*", "");
             if (!section.equals(name) && !text.contains(section.substring(section.lastIndexOf('.') + 1) + ": {}\n")) {
-                mistakes.add(section + " is missing");
+                errors.add(section + " is missing");
             }
         }
-        assertThat(mistakes).isEmpty();
+        assertThat(errors).isEmpty();
     }
 
     private Config read() throws ConfigException {
@@ -738,16 +738,16 @@ class ConfigTest {
         return CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), environment::get);
     }
 
-    private List<String> mistakes(String yaml) throws IOException {
-        return mistakes(yaml, Map.of());
+    private List<String> errors(String yaml) throws IOException {
+        return errors(yaml, Map.of());
     }
 
-    private List<String> mistakes(String yaml, Map<String, String> environment) throws IOException {
-        return catchThrowableOfType(ConfigException.class, () -> read(yaml, environment)).mistakes();
+    private List<String> errors(String yaml, Map<String, String> environment) throws IOException {
+        return catchThrowableOfType(ConfigException.class, () -> read(yaml, environment)).errors();
     }
 
     private static List<String> mistakesOfSets(String... sets) {
-        return catchThrowableOfType(ConfigException.class, () -> read(List.of(sets))).mistakes();
+        return catchThrowableOfType(ConfigException.class, () -> read(List.of(sets))).errors();
     }
 
     private void write(String yaml) {

@@ -129,7 +129,7 @@ class OutputConfigFactoryTest {
             signal: logs, per_minute: 1, where: bod = 1    | the nearest known one is body
             """)
     void aMistakeInACapIsNamedWithItsLine(String entry, String message) {
-        assertThat(mistakes("outputs:\n- name: x\n  flight.endpoint: b\n  select.cap: [{" + entry + "}]"))
+        assertThat(errors("outputs:\n- name: x\n  flight.endpoint: b\n  select.cap: [{" + entry + "}]"))
                 .singleElement().asString().contains("openwit.yaml:4", message);
     }
 
@@ -369,7 +369,7 @@ class OutputConfigFactoryTest {
             flight.endpoint: b, sample: 0.5                                | the nearest known one is select.sample
             """)
     void aMistakeIsExplainedOnceAndShowsNoSecret(String keys, String explanation) {
-        assertThat(mistakes("", "outputs=[{name: x, " + keys + "}]"))
+        assertThat(errors("", "outputs=[{name: x, " + keys + "}]"))
                 .singleElement()
                 .asString()
                 .startsWith("--set: outputs[x]: ")
@@ -379,7 +379,7 @@ class OutputConfigFactoryTest {
 
     @Test
     void allMistakesAreFoundWithTheirLines() {
-        assertThat(mistakes("""
+        assertThat(errors("""
                 outputs:
                   - name: vendor
                     otlp:
@@ -393,7 +393,7 @@ class OutputConfigFactoryTest {
                   - flight: {endpoint: b}
                   - http://u:s3cret@b
                 """))
-                .map(mistake -> mistake.replace(file() + ":", ""))
+                .map(error -> error.replace(file() + ":", ""))
                 .containsExactly(
                         "5: outputs[vendor]: unknown key otlp.compresion; the nearest known one is otlp.compression",
                         "7: outputs[vendor]: otlp.headers: Host is set by the output itself: remove it",
@@ -424,10 +424,10 @@ class OutputConfigFactoryTest {
                 "otlp.endpoint: https://********@a/otlp?********", "otlp.headers: {Key: ********}", "otlp.timeout: 30s",
                 "select.min_severity: INFO2");
         assertThat(shown + config.settings() + OutputConfigFactory.of(config)).doesNotContain(SECRET, "Basic");
-        assertThat(mistakes("", "outputs: [{otlp: {headers: {Key: s3cret}}}]").toString()).doesNotContain(SECRET);
-        assertThat(mistakes("", "outputs={otlp: {headers: {Key: s3cret}}}").toString()).doesNotContain(SECRET);
+        assertThat(errors("", "outputs: [{otlp: {headers: {Key: s3cret}}}]").toString()).doesNotContain(SECRET);
+        assertThat(errors("", "outputs={otlp: {headers: {Key: s3cret}}}").toString()).doesNotContain(SECRET);
         Files.writeString(directory.resolve("headers"), "A: \"b\"\nKey: *s3cret\n");
-        assertThat(mistakes("outputs: [{name: b, otlp: {endpoint: https://b, headers_file: DIR/headers}}]"))
+        assertThat(errors("outputs: [{name: b, otlp: {endpoint: https://b, headers_file: DIR/headers}}]"))
                 .singleElement().asString().contains("headers:2: not YAML").doesNotContain(SECRET);
     }
 
@@ -451,10 +451,10 @@ class OutputConfigFactoryTest {
         String output = "outputs=[{name: x, flight.endpoint: b}]";
         String ingest = "deployment.role: ingest\nmetastore.postgres.connection_string: postgresql://u:p@db/o\n";
 
-        assertThat(mistakes("handoff.enabled: false")).singleElement().asString().contains(":1: ", "go nowhere");
-        assertThat(mistakes("handoff: {enabled: false, flight.endpoints: [a]}", output))
+        assertThat(errors("handoff.enabled: false")).singleElement().asString().contains(":1: ", "go nowhere");
+        assertThat(errors("handoff: {enabled: false, flight.endpoints: [a]}", output))
                 .singleElement().asString().contains("handoff.flight names a server");
-        assertThat(mistakes(ingest, output)).singleElement().asString().contains("set handoff.enabled: false");
+        assertThat(errors(ingest, output)).singleElement().asString().contains("set handoff.enabled: false");
         assertThat(OutputConfigFactory.of(read(ingest + "handoff.enabled: false", output))).hasSize(1);
         assertThat(StorageEndpointConfigReader.isStorageInside(read("", output))).isTrue();
     }
@@ -476,8 +476,8 @@ class OutputConfigFactoryTest {
         String open = "security.allow_unauthenticated: true\n";
         String local = "outputs=[{name: x, otlp.endpoint: 'http://[::1]:4318'}]";
 
-        assertThat(mistakes(open + "ingestion.http.bind: '::'", local)).singleElement().asString().contains("own port");
-        assertThat(mistakes(open + "ingestion.http.bind: 192.0.2.1", local.replace("[::1]", "192.0.2.1"))).hasSize(1);
+        assertThat(errors(open + "ingestion.http.bind: '::'", local)).singleElement().asString().contains("own port");
+        assertThat(errors(open + "ingestion.http.bind: 192.0.2.1", local.replace("[::1]", "192.0.2.1"))).hasSize(1);
         assertThat(OutputConfigFactory.of(read(open + "ingestion.http.bind: 192.0.2.1", local))).hasSize(1);
         assertThat(
                 OutputConfigFactory.of(read("ingestion: {http.bind: localhost, sources.http.enabled: false}", local)))
@@ -509,7 +509,7 @@ class OutputConfigFactoryTest {
 
     @Test
     void aGapMustComeBeforeTheWalIsFull() {
-        assertThat(mistakes("processing.wal.max_bytes: 1GiB",
+        assertThat(errors("processing.wal.max_bytes: 1GiB",
                 "outputs=[{name: x, flight.endpoint: b, on_lag: gap, max_lag_bytes: 1GiB}]"))
                 .singleElement().asString().contains("max_lag_bytes must be 3 segments below");
     }
@@ -607,8 +607,8 @@ class OutputConfigFactoryTest {
         return ((Backend.Otlp) OutputConfigFactory.of(config).getFirst().backend()).endpoint();
     }
 
-    private List<String> mistakes(String yaml, String... sets) {
-        return catchThrowableOfType(ConfigException.class, () -> read(yaml, sets)).mistakes();
+    private List<String> errors(String yaml, String... sets) {
+        return catchThrowableOfType(ConfigException.class, () -> read(yaml, sets)).errors();
     }
 
     private Config read(String yaml, String... sets) throws ConfigException, IOException {

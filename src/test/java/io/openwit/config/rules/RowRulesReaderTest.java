@@ -98,7 +98,7 @@ class RowRulesReaderTest {
 
     @Test
     void everyMistakeIsFoundInOneRunWithItsLine() throws IOException {
-        assertThat(mistakes("""
+        assertThat(errors("""
                 validation:
                   schemas:
                     - tenant: acme
@@ -158,7 +158,7 @@ class RowRulesReaderTest {
 
     @Test
     void aKeyThatIsBothDroppedAndRenamedIsAMistake() throws IOException {
-        assertThat(mistakes("""
+        assertThat(errors("""
                 normalisation:
                   drop: [password, "internal.*"]
                   rename: {internal.id: id, password: secret, pass: word}
@@ -260,7 +260,7 @@ class RowRulesReaderTest {
         return CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), _ -> null);
     }
 
-    private List<String> mistakes(String yaml) throws IOException {
-        return catchThrowableOfType(ConfigException.class, () -> read(yaml)).mistakes();
+    private List<String> errors(String yaml) throws IOException {
+        return catchThrowableOfType(ConfigException.class, () -> read(yaml)).errors();
     }
 }

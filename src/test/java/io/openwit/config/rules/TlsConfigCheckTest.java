@@ -49,7 +49,7 @@ class TlsConfigCheckTest {
             assertThat(TlsConfigCheck.takesCertificates(config, server)).isFalse();
         });
         assertThat(warnings()).isEmpty();
-        assertThat(mistakes("ingest_node.bind=0.0.0.0")).singleElement().asString().contains("without a token");
+        assertThat(errors("ingest_node.bind=0.0.0.0")).singleElement().asString().contains("without a token");
     }
 
     @Test
@@ -119,12 +119,12 @@ class TlsConfigCheckTest {
 
     @Test
     void aMistakeIsReportedOnceUnderTheKeyThatHasIt() {
-        assertThat(mistakes("tls.key_path=")).containsExactly("--set: tls.enabled needs tls.key_path: a PEM file");
-        assertThat(mistakes("tls.cert_path=none.pem"))
+        assertThat(errors("tls.key_path=")).containsExactly("--set: tls.enabled needs tls.key_path: a PEM file");
+        assertThat(errors("tls.cert_path=none.pem"))
                 .containsExactly("--set: tls.cert_path: none.pem: the file does not exist");
-        assertThat(mistakes(MEMBER, ENDPOINT, "tls.ca_path=none.pem"))
+        assertThat(errors(MEMBER, ENDPOINT, "tls.ca_path=none.pem"))
                 .containsExactly("--set: tls.ca_path: none.pem: the file does not exist");
-        assertThat(mistakes("admin.tls.cert_path=" + node.certificate()))
+        assertThat(errors("admin.tls.cert_path=" + node.certificate()))
                 .containsExactly("--set: tls.enabled needs admin.tls.key_path: a PEM file");
     }
 
@@ -157,8 +157,8 @@ class TlsConfigCheckTest {
         return CrossKeyChecks.read(Optional.empty(), all, Optional.empty(), _ -> null);
     }
 
-    private List<String> mistakes(String... sets) {
-        return catchThrowableOfType(ConfigException.class, () -> read(sets)).mistakes();
+    private List<String> errors(String... sets) {
+        return catchThrowableOfType(ConfigException.class, () -> read(sets)).errors();
     }
 
     private List<String> warnings(String... sets) throws ConfigException {

@@ -287,7 +287,7 @@ final class SamplingNode implements AutoCloseable {
         }
 
         @Override
-        public boolean hasNews() {
+        public boolean hasPendingEvents() {
             return false;
         }
 

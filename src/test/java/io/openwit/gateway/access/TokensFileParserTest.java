@@ -91,11 +91,11 @@ class TokensFileParserTest {
                 """.formatted(HASH);
 
         assertThatThrownBy(() -> TokensFileParser.parse(FILE, yaml))
-                .isInstanceOfSatisfying(InvalidConfigFileException.class, e -> assertThat(e.mistakes())
+                .isInstanceOfSatisfying(InvalidConfigFileException.class, e -> assertThat(e.errors())
                         .hasSize(4)
-                        .anyMatch(mistake -> mistake.startsWith("tokens.yaml:2: no such signal: log"))
-                        .anyMatch(mistake -> mistake.startsWith("tokens.yaml:3: a token needs sha256"))
-                        .anyMatch(mistake -> mistake.startsWith("tokens.yaml:3: expires must be a time"))
-                        .anyMatch(mistake -> mistake.startsWith("tokens.yaml:5: unknown key rows")));
+                        .anyMatch(error -> error.startsWith("tokens.yaml:2: no such signal: log"))
+                        .anyMatch(error -> error.startsWith("tokens.yaml:3: a token needs sha256"))
+                        .anyMatch(error -> error.startsWith("tokens.yaml:3: expires must be a time"))
+                        .anyMatch(error -> error.startsWith("tokens.yaml:5: unknown key rows")));
     }
 }

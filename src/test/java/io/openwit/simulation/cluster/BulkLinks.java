@@ -39,7 +39,7 @@ final class BulkLinks implements IngestNodeRouteUpdater.Connector {
     private final Map<TenantId, Long> lastFailure = new HashMap<>();
     private Map<NodeId, Fitness> fitness = Map.of();
     private long lastChange;
-    private Map<NodeId, Long> heardNanos = Map.of();
+    private Map<NodeId, Long> lastSeenNanos = Map.of();
 
     BulkLinks(NodeId name, SimulatedProcess process, Supplier<ClusterView> view, Surroundings around) {
         this.name = name;
@@ -61,8 +61,8 @@ final class BulkLinks implements IngestNodeRouteUpdater.Connector {
     void tick() {
         links.values().forEach(BulkLink::connect);
         ClusterView seen = view.get();
-        heardNanos = seen.members().stream().collect(Collectors.toMap(
-                its -> its.member().node(), its -> its.heardNanos() - SimulatedProcess.FIRST_WALL_NANOS));
+        lastSeenNanos = seen.members().stream().collect(Collectors.toMap(
+                its -> its.member().node(), its -> its.lastSeenNanos() - SimulatedProcess.FIRST_WALL_NANOS));
         outOfReach.forEach(this::missed);
         outOfReach = outOfReach(seen);
         Set<NodeId> failing = new TreeSet<>(links.keySet());
@@ -109,6 +109,6 @@ final class BulkLinks implements IngestNodeRouteUpdater.Connector {
             }
         });
         long disturbed = Math.max(lastChange, lastFailure.getOrDefault(batch.header().tenant(), 0L));
-        return new Sending(origin, Row.of(batch), name, to, begun, missed, timeline.now() - disturbed, heardNanos);
+        return new Sending(origin, Row.of(batch), name, to, begun, missed, timeline.now() - disturbed, lastSeenNanos);
     }
 }

@@ -102,7 +102,7 @@ final class Excuses {
         Sending original = first.sending();
         boolean isDetour = original.calmNanos() < RETRY_WINDOW_NANOS || original.outOfReach().contains(second.node());
         boolean isOnItsWay =
-                retry.heardNanos().getOrDefault(original.from(), 0L) < original.begunNanos() + ANNOUNCE_NANOS;
+                retry.lastSeenNanos().getOrDefault(original.from(), 0L) < original.begunNanos() + ANNOUNCE_NANOS;
         return isDetour && isOnItsWay ? Optional.of(Twice.OVERLAP) : Optional.empty();
     }
 }

@@ -53,9 +53,9 @@ final class History {
     /// @param begunNanos when the gateway turned to this node, before its questions to the others
     /// @param outOfReach the ingest nodes that the gateway could not ask, or did not know, at some moment since then
     /// @param calmNanos how long ago the gateway last saw the ingest nodes change, or a batch of the tenant fail
-    /// @param heardNanos when each member said what the gateway had heard from it last
+    /// @param lastSeenNanos when each member said what the gateway had heard from it last
     record Sending(BatchId origin, List<Row> rows, NodeId from, NodeId to, long begunNanos, Set<NodeId> outOfReach,
-            long calmNanos, Map<NodeId, Long> heardNanos) {}
+            long calmNanos, Map<NodeId, Long> lastSeenNanos) {}
 
     /// A batch that is in a WAL, or may be because the process ended while it wrote.
     ///

@@ -101,7 +101,7 @@ final class KafkaTopic {
         final List<Request> records = new ArrayList<>();
         int committed;
         Reader reader;
-        long heardNanos;
+        long lastSeenNanos;
 
         Partition(int number) {
             this.number = number;
@@ -109,10 +109,10 @@ final class KafkaTopic {
 
         void tick() {
             if (reader != null && reader.gateway.isOpen() && reader.process.runs()) {
-                heardNanos = timeline.now();
+                lastSeenNanos = timeline.now();
                 committed = timeline.oneIn(6) ? reader.settled.nextClearBit(committed) : committed;
                 reader.fetch();
-            } else if (timeline.now() - heardNanos >= SESSION.toNanos()) {
+            } else if (timeline.now() - lastSeenNanos >= SESSION.toNanos()) {
                 assign();
             }
         }
@@ -126,7 +126,7 @@ final class KafkaTopic {
             Reader before = reader;
             reader = new Reader(this, running.get(timeline.random().nextInt(running.size())));
             members.add(reader.process);
-            heardNanos = timeline.now();
+            lastSeenNanos = timeline.now();
             if (before != null) {
                 Duration notice = before.process == reader.process ? Duration.ZERO : timeline.millis(0, 3_000);
                 before.process.after(notice, before.assignment::revoke);

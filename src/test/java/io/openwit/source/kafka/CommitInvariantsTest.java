@@ -168,8 +168,8 @@ class CommitInvariantsTest {
         }
     }
 
-    private void assertStopped(String message, ThrowingCallable mistake) {
-        assertThatThrownBy(mistake).isInstanceOf(Invariant.Broken.class).hasMessageContaining(message);
+    private void assertStopped(String message, ThrowingCallable error) {
+        assertThatThrownBy(error).isInstanceOf(Invariant.Broken.class).hasMessageContaining(message);
         assertThat(client.told).isEmpty();
     }
 }

@@ -56,7 +56,7 @@ class DamagedKafkaBatchEndFinderTest {
         if (damaged.get(asked)) {
             batch.damaged(starts.get(asked));
         } else {
-            batch.isBehind();
+            batch.onProbePastDamage();
         }
     }
 

@@ -15,6 +15,6 @@ final class KafkaKeys {
                 "ingestion.kafka.auto_offset_reset=" + (fromEarliest ? "earliest" : "latest"),
                 "ingestion.kafka.properties.auto.commit.interval.ms=" + commitInterval.toMillis());
         // The checks of a node would refuse so small a buffer.
-        return read.with(GatewaySettings.BUFFER_BYTES, maxBytesInFlight * KafkaSource.BUFFER_SHARE, "test");
+        return read.with(GatewaySettings.BUFFER_BYTES, maxBytesInFlight * KafkaSource.BUFFER_DIVISOR, "test");
     }
 }

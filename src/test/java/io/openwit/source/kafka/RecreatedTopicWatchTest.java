@@ -114,7 +114,7 @@ class RecreatedTopicWatchTest {
         say("one");
         say("other");
         initPositions();
-        partitions.all().forEach(reader -> reader.inFlight(10));
+        partitions.all().forEach(reader -> reader.markInFlight(10));
         say("one");
         say("other");
 
@@ -140,7 +140,7 @@ class RecreatedTopicWatchTest {
         say("one");
         client.range = new Range(0, 50);
         initPositions();
-        partitions.all().forEach(reader -> reader.inFlight(0));
+        partitions.all().forEach(reader -> reader.markInFlight(0));
         say("other");
 
         assertThat(toRead()).isEqualTo(1);
@@ -159,7 +159,7 @@ class RecreatedTopicWatchTest {
             if (id.equals("one")) {
                 client.range = new Range(0, 50);
                 initPositions();
-                partitions.all().forEach(reader -> reader.inFlight(0));
+                partitions.all().forEach(reader -> reader.markInFlight(0));
             }
             topics.check(now);
         }

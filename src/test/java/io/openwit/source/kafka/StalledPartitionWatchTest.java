@@ -115,7 +115,7 @@ class StalledPartitionWatchTest {
         brokersSay(Optional.of(LEADER), Map.of(OWN, 301L));
 
         for (int second = 0; second < 100; second++) {
-            watch.saturated();
+            watch.onNoRoom();
             pass(1);
         }
 

@@ -428,9 +428,9 @@ class SqlGuardTest {
     @Test
     void mistakesAreToldInOneLine() {
         assertThatThrownBy(() -> storage.json("select nosuch from logs"))
-                .isInstanceOfSatisfying(QueryFailedException.class, mistake -> {
-                    assertThat(mistake.reason()).isEqualTo(Reason.INVALID);
-                    assertThat(mistake.getMessage()).contains("nosuch").doesNotContain("\n");
+                .isInstanceOfSatisfying(QueryFailedException.class, error -> {
+                    assertThat(error.reason()).isEqualTo(Reason.INVALID);
+                    assertThat(error.getMessage()).contains("nosuch").doesNotContain("\n");
                 });
         assertThatThrownBy(() -> storage.json("select cast(body as int) from logs"))
                 .isInstanceOf(QueryFailedException.class)

@@ -637,7 +637,7 @@ class IngestNodeTest {
         open();
         FollowerCursor storage = node.wal().follower("storage", true);
         FollowerCursor stalled = node.wal().follower("archive", true);
-        stalled.givesWay();
+        stalled.allowSkipping();
 
         for (int i = 0; stalled.lagBytes() < maxBytes * 3 / 4; i++) {
             assertThat(consume(TestBatches.ofBytes(new TenantId("big"), "big " + i, 60_000))).isEqualTo(accepted(1, 0));

@@ -53,7 +53,7 @@ final class BottleneckFinder {
     private static final int MAX_NAMED_ALARMS = 2;
 
     /// The reasons for which a client with wrong settings is rejected.
-    private static final Set<String> CLIENT_MISTAKES = Set.of(
+    private static final Set<String> CLIENT_ERRORS = Set.of(
             "unauthenticated", "forbidden", "malformed", "too_large", "unsupported", "not_found", "origin");
 
     private static final String RETRY = "clients are throttled";
@@ -85,7 +85,7 @@ final class BottleneckFinder {
                 .or(rules::alarms)
                 .or(rules::quota)
                 .or(rules::rejections)
-                .or(rules::clientMistakes)
+                .or(rules::clientErrors)
                 .orElseGet(rules::calm);
     }
 
@@ -324,11 +324,11 @@ final class BottleneckFinder {
     }
 
     /// Applies only while no row arrives, because a stray client is no reason to worry about a node that works.
-    private Optional<FlowVerdict> clientMistakes() {
+    private Optional<FlowVerdict> clientErrors() {
         return flow.gateway()
                 .filter(gateway -> gateway.rates().received() == 0)
                 .flatMap(gateway -> gateway.refusals().entrySet().stream()
-                        .filter(refusal -> refusal.getValue() > 0 && CLIENT_MISTAKES.contains(refusal.getKey()))
+                        .filter(refusal -> refusal.getValue() > 0 && CLIENT_ERRORS.contains(refusal.getKey()))
                         .max(Map.Entry.comparingByValue()))
                 .flatMap(refusal -> verdict(
                         Grade.WARN,

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 
 /// Shows what a redrive of one dead letter would store if the node had the rules of a draft.
 final class DeadLetterDryRun {
-    /// An answer names only the first mistakes of a draft.
-    private static final int MAX_MISTAKES = 5;
+    /// An answer names only the first errors of a draft.
+    private static final int MAX_ERRORS = 5;
 
     record Page(long accepted, long rejected, List<String> notes, List<DisplayedTelemetryRow.Fields> rows) {}
 
@@ -45,7 +45,7 @@ final class DeadLetterDryRun {
     /// The answer of `/api/rules/try`.
     ///
     /// @param present the node's configuration, with the rules that are in force
-    /// @throws IllegalArgumentException the draft has a mistake, or the dead letter has an [#obstacle]
+    /// @throws IllegalArgumentException the draft has an error, or the dead letter has an [#obstacle]
     static Page of(DeadLetterContent deadLetter, String draft, Config present, DryRun dryRun) throws IOException {
         Optional<String> obstacle = obstacle(deadLetter);
         if (obstacle.isPresent()) {
@@ -86,7 +86,7 @@ final class DeadLetterDryRun {
             return DraftRulesReader.apply(draft, present);
         } catch (ConfigException e) {
             throw new IllegalArgumentException(
-                    e.mistakes().stream().limit(MAX_MISTAKES).collect(Collectors.joining("; ")), e);
+                    e.errors().stream().limit(MAX_ERRORS).collect(Collectors.joining("; ")), e);
         }
     }
 

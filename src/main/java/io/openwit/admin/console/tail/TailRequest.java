@@ -59,18 +59,18 @@ record TailRequest(
 
     private static Map<Signal, Condition> conditions(String text, Optional<Signal> only) {
         Map<Signal, Condition> conditions = new EnumMap<>(Signal.class);
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         for (Signal signal : only.map(List::of).orElse(List.of(Signal.values()))) {
             try {
                 conditions.put(signal, Condition.parse(signal, text));
             } catch (IllegalArgumentException e) {
-                mistakes.add(String.valueOf(e.getMessage()));
+                errors.add(String.valueOf(e.getMessage()));
             }
         }
         if (conditions.isEmpty()) {
-            // A signal that has the columns has found the real mistake.
-            throw new IllegalArgumentException("where: " + mistakes.stream()
-                    .filter(mistake -> !mistake.contains(" have no column ")).findFirst().orElse(mistakes.getFirst()));
+            // A signal that has the columns has found the real error.
+            throw new IllegalArgumentException("where: " + errors.stream()
+                    .filter(error -> !error.contains(" have no column ")).findFirst().orElse(errors.getFirst()));
         }
         return conditions;
     }

@@ -1,6 +1,6 @@
 package io.openwit.base.postgres.address;
 
-/// The connection string, or a file that belongs to it, has a mistake. The message begins with the key of the
+/// The connection string, or a file that belongs to it, has an error. The message begins with the key of the
 /// configuration, and never contains the password.
 public final class PostgresAddressException extends Exception {
     PostgresAddressException(String message) {

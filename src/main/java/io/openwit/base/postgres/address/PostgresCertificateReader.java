@@ -205,7 +205,7 @@ final class PostgresCertificateReader {
 
     private static String oneLine(Exception e) {
         return e instanceof InvalidConfigFileException file
-                ? String.join("; ", file.mistakes())
+                ? String.join("; ", file.errors())
                 : String.valueOf(e.getMessage());
     }
 }

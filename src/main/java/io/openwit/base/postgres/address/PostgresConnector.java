@@ -112,7 +112,7 @@ public final class PostgresConnector {
             }
             return password;
         } catch (InvalidConfigFileException e) {
-            throw new PostgresAddressException(PASSWORD_KEY + ": " + String.join("; ", e.mistakes()));
+            throw new PostgresAddressException(PASSWORD_KEY + ": " + String.join("; ", e.errors()));
         }
     }
 
@@ -156,8 +156,8 @@ public final class PostgresConnector {
         } catch (SQLException e) {
             // The driver says only that it cannot create PostgresTls, and not which file has gone bad.
             if (e.getCause() instanceof InvocationTargetException call
-                    && call.getCause() instanceof PostgresAddressException mistake) {
-                throw new SQLException(mistake.getMessage(), mistake);
+                    && call.getCause() instanceof PostgresAddressException error) {
+                throw new SQLException(error.getMessage(), error);
             }
             throw e;
         } catch (RuntimeException e) {

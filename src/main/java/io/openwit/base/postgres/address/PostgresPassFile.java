@@ -39,7 +39,7 @@ final class PostgresPassFile {
                     .map(line -> unescaped(line.group(wanted.size() + 1)))
                     .findFirst();
         } catch (InvalidConfigFileException e) {
-            throw PostgresAddressException.ofOption("passfile", "cannot be used: " + String.join("; ", e.mistakes()));
+            throw PostgresAddressException.ofOption("passfile", "cannot be used: " + String.join("; ", e.errors()));
         }
     }
 

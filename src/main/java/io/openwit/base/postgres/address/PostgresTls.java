@@ -28,7 +28,7 @@ public final class PostgresTls extends WrappedFactory {
     private final String[] protocols;
     private final boolean sendsName;
 
-    /// @throws PostgresAddressException a file has a mistake
+    /// @throws PostgresAddressException a file has an error
     public PostgresTls(Properties options) throws PostgresAddressException {
         protocols = protocols(options);
         sendsName = !options.getProperty("sslsni", "1").equals("0");

@@ -113,7 +113,7 @@ public final class MissingTimes implements ArchivedRows.Observer {
         }
     }
 
-    /// For further scans of the same selection, on any threads. It hears only what is deleted meanwhile.
+    /// For further scans of the same selection, on any threads. It records only what is deleted meanwhile.
     public ArchivedRows.Observer ofLaterScans() {
         return new ArchivedRows.Observer() {
             @Override

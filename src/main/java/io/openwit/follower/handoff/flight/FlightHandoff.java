@@ -153,7 +153,7 @@ public final class FlightHandoff implements HandoffProtocol {
             } else {
                 sendQueues.requestAnswers(sendQueue, now);
                 // A stream is often not ready for a moment, while gRPC writes its buffer to the socket.
-                if (!hasRoom || isFlooded() || now - next.sinceNanos() >= Handoff.READ_AHEAD_NANOS) {
+                if (!hasRoom || isFlooded() || now - next.sinceNanos() >= Handoff.CONGESTED_POLL_NANOS) {
                     chooser.readAhead(MAX_AHEAD, now);
                 }
                 return worked;
@@ -172,8 +172,8 @@ public final class FlightHandoff implements HandoffProtocol {
     }
 
     @Override
-    public boolean hasNews() {
-        return sendQueues.hasNews();
+    public boolean hasPendingEvents() {
+        return sendQueues.hasPendingEvents();
     }
 
     @Override
@@ -190,8 +190,8 @@ public final class FlightHandoff implements HandoffProtocol {
     public long nanosUntilDue(long now) {
         long wait = Long.MAX_VALUE;
         for (FlightSendQueue sendQueue : sendQueues) {
-            // A batch that waits for the writer of the dead letters holds up its send queue, and that writer sends
-            // news.
+            // A batch that waits for the writer of the dead letters holds up its send queue, and that writer wakes
+            // the handoff.
             FlightDelivery due = sendQueue.firstDue(now);
             if (due == null || due.history.finalRejection == null || context.deadLetters.hasRoom()) {
                 wait = Math.min(wait, sendQueue.nanosUntilDue(now));

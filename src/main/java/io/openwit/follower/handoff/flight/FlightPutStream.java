@@ -67,9 +67,9 @@ class FlightPutStream<B> {
     /// Opens the stream.
     ///
     /// @param events takes what the endpoint says on the stream
-    /// @param news called by gRPC's threads after an event, and when [#ready] becomes true
+    /// @param wakeHandoff called by gRPC's threads after an event, and when [#ready] becomes true
     FlightPutStream(FlightConnection connection, Metadata headers, Signal signal, Queue<Event<B>> events,
-            Runnable news) {
+            Runnable wakeHandoff) {
         this.signal = signal;
         config = connection.config;
         call = connection.newPut();
@@ -80,18 +80,18 @@ class FlightPutStream<B> {
                     @Override
                     public void onMessage(byte[] appMetadata) {
                         events.add(new Event.Answered<>(FlightPutStream.this, appMetadata));
-                        news.run();
+                        wakeHandoff.run();
                     }
 
                     @Override
                     public void onReady() {
-                        news.run();
+                        wakeHandoff.run();
                     }
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
                         events.add(new Event.Ended<>(FlightPutStream.this, status));
-                        news.run();
+                        wakeHandoff.run();
                     }
                 },
                 headers);

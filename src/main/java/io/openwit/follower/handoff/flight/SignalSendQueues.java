@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// The send queues to one endpoint. Opens their streams, sends batches, hears the answers, and breaks off streams that
+/// The send queues to one endpoint. Opens their streams, sends batches, polls the answers, and breaks off streams that
 /// are silent. When a stream ends, the batches that were in flight on it wait in a [FlightSendQueue] again.
 ///
 /// Owned by the handoff's thread.
@@ -143,12 +143,12 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
 
     // --- what the endpoint says
 
-    /// Whether the endpoint has said something that was not heard yet. Thread-safe.
-    boolean hasNews() {
+    /// Whether an answer of the endpoint waits to be handled. Thread-safe.
+    boolean hasPendingEvents() {
         return !events.isEmpty();
     }
 
-    /// Hears what the endpoint has said.
+    /// Handles the endpoint's answers.
     ///
     /// @return whether it has said anything
     boolean pollAnswers(long now) {

@@ -18,8 +18,8 @@ final class TimedFlightPutStream extends FlightPutStream<FlightDelivery> {
     TimedFlightPutStream(
             FlightConnection connection, Metadata headers, FlightSendQueue sendQueue,
             Queue<Event<FlightDelivery>> events,
-            Runnable news, long nowNanos) {
-        super(connection, headers, sendQueue.signal, events, news);
+            Runnable wakeHandoff, long nowNanos) {
+        super(connection, headers, sendQueue.signal, events, wakeHandoff);
         this.sendQueue = sendQueue;
         progressAtNanos = nowNanos;
         answeredSentAtNanos = nowNanos;

@@ -180,7 +180,7 @@ abstract class InFlightOtlpBatch {
         }
     }
 
-    /// Ends the sending. The batch hears of no further answer.
+    /// Ends the sending. Later answers are ignored.
     void withdraw() {
         isWithdrawn = true;
     }

@@ -120,7 +120,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         }
         // While rows wait, reading on only finds work for other queues, and moves the cursor away from these rows.
         if (!sender.isBusy() || now - nextAheadNanos >= 0) {
-            nextAheadNanos = now + Handoff.READ_AHEAD_NANOS;
+            nextAheadNanos = now + Handoff.CONGESTED_POLL_NANOS;
             worked |= readAhead(now);
         }
         worked |= sender.send(now);
@@ -259,8 +259,8 @@ public final class OtlpHandoff implements HandoffProtocol {
     // --- state
 
     @Override
-    public boolean hasNews() {
-        return sender.hasNews();
+    public boolean hasPendingEvents() {
+        return sender.hasPendingEvents();
     }
 
     @Override

@@ -17,17 +17,18 @@ final class OtlpRequestPreparer {
     private final OtlpRequestPool pool;
     private final OtlpRequestFiller filler;
     private final Encoding encoding;
-    private final Runnable news;
+    private final Runnable wakeHandoff;
 
     /// One more than the pool has threads, so that an output with a slow backend leaves buffers to the others.
     private final int maxHeld;
     private int held;
 
-    /// @param news called by a thread of the pool when it has finished requests
-    OtlpRequestPreparer(OtlpRequestPool pool, OtlpBackendConfig endpoint, OtlpRequestFiller filler, Runnable news) {
+    /// @param wakeHandoff called by a thread of the pool when it has finished requests
+    OtlpRequestPreparer(OtlpRequestPool pool, OtlpBackendConfig endpoint, OtlpRequestFiller filler,
+            Runnable wakeHandoff) {
         this.pool = pool;
         this.filler = filler;
-        this.news = news;
+        this.wakeHandoff = wakeHandoff;
         encoding = endpoint.compression();
         // The memory of the pool does not hold larger requests.
         boolean fits = endpoint.maxRequestBytes() <= OtlpBackendConfig.DEFAULT_MAX_REQUEST_BYTES;
@@ -80,7 +81,7 @@ final class OtlpRequestPreparer {
             } else {
                 held++;
                 queue.prepared.add(next);
-                next.start(maxBytes, encoding, news);
+                next.start(maxBytes, encoding, wakeHandoff);
             }
         }
         return next != null;

@@ -71,7 +71,7 @@ final class OtlpSender implements AutoCloseable {
     private final int maxRejectedInARow;
     private final Observer observer;
     private final RandomGenerator random;
-    private final Runnable news;
+    private final Runnable wakeHandoff;
     private final boolean separatesTenants;
     private final OtlpRequestFiller filler = new OtlpRequestFiller();
     private final OtlpRequestPreparer preparer;
@@ -119,7 +119,7 @@ final class OtlpSender implements AutoCloseable {
 
     /// @param client owned by this from now on
     /// @param maxRejectedInARow as [#MAX_REJECTED_IN_A_ROW]
-    /// @param news called by other threads when a request has ended, or is prepared
+    /// @param wakeHandoff called by other threads when a request has ended, or is prepared
     OtlpSender(
             OtlpBackendConfig endpoint,
             OtlpClient client,
@@ -127,16 +127,16 @@ final class OtlpSender implements AutoCloseable {
             int maxRejectedInARow,
             Observer observer,
             RandomGenerator random,
-            Runnable news,
+            Runnable wakeHandoff,
             long now) {
         this.endpoint = endpoint;
         this.client = client;
         this.maxRejectedInARow = maxRejectedInARow;
         this.observer = observer;
         this.random = random;
-        this.news = news;
+        this.wakeHandoff = wakeHandoff;
         separatesTenants = endpoint.separatesTenants();
-        preparer = new OtlpRequestPreparer(pool, endpoint, filler, news);
+        preparer = new OtlpRequestPreparer(pool, endpoint, filler, wakeHandoff);
         compressor = new RequestCompressor(endpoint.maxRequestBytes());
         maxInFlightOfQueue = Math.clamp(endpoint.maxInFlightBytes() / OtlpBackendConfig.DEFAULT_MAX_REQUEST_BYTES,
                 MIN_IN_FLIGHT_OF_QUEUE, MAX_IN_FLIGHT);
@@ -266,7 +266,7 @@ final class OtlpSender implements AutoCloseable {
     private void transmit(OutputRowQueue queue, ByteBuffer body, Function<BackendRequestOutcome, Ended> end) {
         client.send(queue.key.signal(), queue.key.tenant(), body, reply -> {
             ended.add(end.apply(reply));
-            news.run();
+            wakeHandoff.run();
         });
     }
 
@@ -420,7 +420,7 @@ final class OtlpSender implements AutoCloseable {
     // --- state
 
     /// Whether [#pollReplies] has something to do.
-    boolean hasNews() {
+    boolean hasPendingEvents() {
         return !ended.isEmpty();
     }
 

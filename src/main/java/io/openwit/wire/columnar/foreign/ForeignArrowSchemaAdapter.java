@@ -47,12 +47,12 @@ final class ForeignArrowSchemaAdapter {
     private static DecodedColumn expect(Kind kind, String expected, DecodedColumn found, String path)
             throws MalformedBatchException {
         if (found.kind() != kind) {
-            throw mistake(expected, found, path);
+            throw error(expected, found, path);
         }
         return found;
     }
 
-    private static MalformedBatchException mistake(String expected, DecodedColumn found, String path) {
+    private static MalformedBatchException error(String expected, DecodedColumn found, String path) {
         String is = switch (found.kind()) {
             case NULL -> "null";
             case TEXT -> "text";
@@ -182,15 +182,15 @@ final class ForeignArrowSchemaAdapter {
                 pair = pair.reversed();
             }
             if (pair.size() != 2 || !pair.get(0).name().equals("key") || !pair.get(1).name().equals("value")) {
-                throw mistake(expected, found, path);
+                throw error(expected, found, path);
             }
             map = with(found, Kind.MAP, List.of(with(found.elements(), Kind.STRUCT, pair))).named(name);
         }
         if (map.kind() != Kind.MAP) {
-            throw mistake(expected, found, path);
+            throw error(expected, found, path);
         }
         if (map.keys().kind() != Kind.TEXT && map.keys().kind() != Kind.NULL) {
-            throw mistake("text", map.keys(), path + ".key");
+            throw error("text", map.keys(), path + ".key");
         }
         rejectNulls(map, map.keys(), path + ".key");
         return map;

@@ -363,7 +363,7 @@ class ArchiveUploaderTest {
             append(i % 2 == 0 ? ACME : BETA, "row " + i);
             round();
             if (i == 64) {
-                assertThat(alarms().get("archive-full")).contains("wait for archive.url");
+                assertThat(alarms().get("archive-full")).contains("not yet uploaded to archive.url");
                 assertThat(new ArchiveReader(disk, data).bytes()).isLessThan(localBytes * 5 / 4);
             } else if (i % 20 == 0) {
                 restart();

@@ -4,7 +4,7 @@ import io.openwit.wire.encoding.TextTruncator;
 import java.util.Arrays;
 import java.util.regex.Pattern;
 
-/// What a backend's words say about a rejection, where its status misleads. Many backends answer 400 for any mistake,
+/// What a backend's words say about a rejection, where its status misleads. Many backends answer 400 for any error,
 /// and rows must not become dead letters because of a wrong path or compression.
 ///
 /// Sources: the Collector's `otlpreceiver` and `confighttp`, VictoriaMetrics' `protoparserutil` and `httpserver`,
