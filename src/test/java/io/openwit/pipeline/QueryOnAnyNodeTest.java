@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Real nodes of one lake, whose Flight ports have TLS.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class QueryOnAnyNodeTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final String COUNT = "select count(*) from logs";

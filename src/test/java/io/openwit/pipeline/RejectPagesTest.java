@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The paths behind the console's view of rejects, on one node. Each test has a tenant of its own, whose name is its
 /// token too.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class RejectPagesTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String OPERATOR = "operator";

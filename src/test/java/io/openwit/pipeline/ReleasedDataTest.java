@@ -62,6 +62,7 @@ class ReleasedDataTest {
     /// The node had counted the 200 spans of 100 traces, and all of them waited for its output. Ten have an error.
     @ParameterizedTest
     @ValueSource(strings = {"3fee4ea", "e53dbb3"})
+    @Tag(Effort.WIDE)
     void waitingTracesAreSentWholeAndCountersGoOn(String release, @TempDir Path directory) throws Exception {
         ReleasedData.unpack(release + "-shaping", directory);
         try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {

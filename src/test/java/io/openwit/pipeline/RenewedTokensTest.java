@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An operator replaces the token with which the nodes reach one another, while all of them run.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class RenewedTokensTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A node has had one endpoint, and then two, so that some tenants have batches on both. A restore gives each endpoint
 /// the batches that the node gave it.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class RestoreOfOneEndpointTest {
     private static final int TENANTS = 8;
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The operator removes a CA from the file of a running node.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class WithdrawnAuthorityTest {
     private static final List<String> SOURCES = List.of("grpc", "http", "bulk", "flight", "admin");
 

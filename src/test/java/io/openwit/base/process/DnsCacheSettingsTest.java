@@ -3,10 +3,13 @@ package io.openwit.base.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.cli.Main;
+import io.openwit.guards.Effort;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Needs a process, because the JDK reads the times of its cache once.
+@Tag(Effort.WIDE)
 class DnsCacheSettingsTest {
     @Test
     void theProgramRemembersAddressesAndFailuresOnlyForSeconds() throws Exception {

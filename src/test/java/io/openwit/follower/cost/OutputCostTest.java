@@ -13,7 +13,6 @@ import io.openwit.follower.cost.CostReport.Suggestion;
 import io.openwit.follower.cost.CostReport.Total;
 import io.openwit.follower.cost.Traffic.Sdk;
 import io.openwit.guards.Effort;
-import io.openwit.wire.otlp.OtlpRequests;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,10 +21,12 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The figures of `openwit cost` for an output.
+@Tag(Effort.WIDE)
 class OutputCostTest {
     private static final String KEEPING = "keep_traces: {spans: status_code = 2}";
 

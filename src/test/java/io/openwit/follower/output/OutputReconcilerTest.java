@@ -18,6 +18,7 @@ import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.guards.Effort;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
@@ -33,11 +34,13 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag(Effort.WIDE)
 class OutputReconcilerTest {
     private final Disk disk = new FileSystemDisk();
 

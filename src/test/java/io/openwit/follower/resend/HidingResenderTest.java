@@ -11,6 +11,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.cli.bench.BenchBatches;
 import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Resender;
+import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.write.OtlpWriter;
@@ -23,9 +24,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+@Tag(Effort.WIDE)
 class HidingResenderTest {
     @ParameterizedTest
     @EnumSource

@@ -23,6 +23,7 @@ import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
 import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputGap;
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;
 import io.openwit.wal.WalPosition;
 import java.io.IOException;
@@ -36,12 +37,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The commands that resend rows to an output, on the files of a real WAL and archive.
+@Tag(Effort.WIDE)
 class ResendToOutputTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final String KEY = "0123456789abcdef0123";

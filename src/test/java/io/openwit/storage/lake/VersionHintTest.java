@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The content of the metadata tells whether a catalog was restored from an older copy, whatever it calls the files.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class VersionHintTest {
     private static final String UUID_END = "-0000-4000-8000-000000000000";
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The clock of the node and of its Postgres was ahead, and is right again.
-@Tag(Effort.SLOW)
+@Tag(Effort.WIDE)
 class WrongClockTest {
     @TempDir
     Path dir;

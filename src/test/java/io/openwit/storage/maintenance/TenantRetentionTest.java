@@ -8,6 +8,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.gateway.FakeClocks;
+import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
@@ -33,9 +34,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Days for single tenants, and the size limits. Each batch makes one Parquet file, and all files have about one size.
+@Tag(Effort.WIDE)
 class TenantRetentionTest {
     private static final long DAY = Duration.ofDays(1).toNanos();
     private static final long NONE = RetentionConfig.NO_LIMIT;

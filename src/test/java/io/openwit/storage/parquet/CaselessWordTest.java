@@ -12,8 +12,10 @@ import java.sql.Statement;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag(Effort.WIDE)
 class CaselessWordTest {
     /// With the signs of Kelvin and Ångström, whose small letters are shorter.
     private static final int[] LETTERS = "aAbiIİıkK\u212AåÅ\u212BрРσΣς支1 𐐀𐐨".codePoints().toArray();

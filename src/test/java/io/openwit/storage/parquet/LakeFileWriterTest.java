@@ -8,6 +8,7 @@ import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -23,12 +24,14 @@ import java.util.Map;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 import org.apache.parquet.format.FieldRepetitionType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// A copy must equal the file that the lake gets from the same batches, in each level and each bit.
+@Tag(Effort.WIDE)
 class LakeFileWriterTest {
 
     private static final LocalDate DAY = LocalDate.of(2026, 1, 31);

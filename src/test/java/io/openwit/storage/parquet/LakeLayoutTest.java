@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The layout of files in the lake, as parquet-java reads it.
+@Tag(Effort.WIDE)
 class LakeLayoutTest {
     private static final LocalDate DAY = LocalDate.of(2026, 1, 1);
 
@@ -50,7 +51,6 @@ class LakeLayoutTest {
     /// The second size makes row groups that a merge copies.
     @ParameterizedTest
     @ValueSource(ints = {ParquetMerge.LARGE_ROWS - 100, ParquetMerge.LARGE_ROWS})
-    @Tag(Effort.WIDE)
     void idsKeepTheirBytesInDictionariesAndPlainPagesThroughAMerge(int rows) throws Exception {
         List<Map<String, Object>> spans = new ArrayList<>();
         for (int row = 0; row < rows; row++) {

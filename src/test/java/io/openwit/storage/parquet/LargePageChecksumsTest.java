@@ -7,6 +7,7 @@ import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
+import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.bytes.Bytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,10 +19,12 @@ import org.apache.parquet.format.CompressionCodec;
 import org.apache.parquet.format.PageHeader;
 import org.apache.parquet.format.PageType;
 import org.apache.parquet.format.Util;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The check of a large query skips only those bytes that the engine verifies by the checksum of zstd.
+@Tag(Effort.WIDE)
 class LargePageChecksumsTest {
     private final Disk disk = new FileSystemDisk();
     private final ByteBuffer buffer = ByteBuffer.allocate(4096);

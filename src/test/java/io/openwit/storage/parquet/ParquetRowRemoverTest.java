@@ -29,6 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// A file without some rows has all others as they were.
+@Tag(Effort.WIDE)
 class ParquetRowRemoverTest {
     private static final LakeFileRowRemover.Choice ODD = (_, batch) -> BatchId.parse(batch).sequence() % 2 == 1;
 
@@ -111,7 +112,6 @@ class ParquetRowRemoverTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void largeRowGroupWithTextsOutsideOfDictionariesLosesOnlyTheChosenRows() throws Exception {
         Batch large = BenchBatches.ofRequests(Signal.TRACES, 4, 3_000);
         Path source = write(Signal.TRACES, List.of(List.of(large, large, large)));

@@ -16,6 +16,7 @@ import io.openwit.base.tls.ServerTls;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
@@ -44,9 +45,11 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag(Effort.WIDE)
 class PeersTest {
     private static final String SILENT = ": the answer may lack the newest rows of storage nodes that do not answer: ";
 

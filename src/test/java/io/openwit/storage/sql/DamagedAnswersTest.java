@@ -24,10 +24,12 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What the real SQL engine answers when a Parquet file changes under it, and what its plans show.
+@Tag(Effort.WIDE)
 class DamagedAnswersTest {
     private static final String SUMS =
             "select count(*), sum(hash(body)), sum(epoch_ns(event_time)), sum(attributes['code']::int) from logs";

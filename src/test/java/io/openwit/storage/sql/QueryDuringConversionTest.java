@@ -12,9 +12,11 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag(Effort.WIDE)
 class QueryDuringConversionTest {
     private static final int BATCHES = Effort.of(10, 30);
     private static final int ROWS = 50;

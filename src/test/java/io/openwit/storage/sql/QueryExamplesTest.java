@@ -2,6 +2,7 @@ package io.openwit.storage.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredIncident;
 import java.io.IOException;
@@ -10,11 +11,13 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Queries of an engineer during an incident.
+@Tag(Effort.WIDE)
 class QueryExamplesTest {
     @TempDir
     static Path dir;

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests short statements that the engine would expand to huge ones. Each is only a little above its limit, so that a
 /// missing limit does not fill the machine's memory.
+@Tag(Effort.WIDE)
 class SqlGrowthTest {
     @TempDir
     static Path dir;
@@ -112,7 +113,6 @@ class SqlGrowthTest {
     }
 
     @Test
-    @Tag(Effort.WIDE)
     void longOrdinaryStatementsAreAnswered() throws QueryFailedException {
         String names = list(500, " ", i -> "when " + i + " then 'case " + i + "'");
         String steps = list(20, ", ", i -> "t" + (i + 1) + " as (from t" + i + " union from t" + i + ")");

@@ -3,6 +3,7 @@ package io.openwit.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import java.io.IOException;
@@ -10,10 +11,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A result is never in memory as a whole, and its errors and its time limit hold all the same.
+@Tag(Effort.WIDE)
 class StreamingQueryExecutorTest {
     /// More rows than any machine can hold.
     private static final String ENDLESS = "range(1000000000000000)";

@@ -7,6 +7,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
@@ -23,10 +24,12 @@ import org.apache.parquet.format.ColumnChunk;
 import org.apache.parquet.format.ColumnMetaData;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The statements have no condition on the words, so their counts show which files were read.
+@Tag(Effort.WIDE)
 class WordHintsTest {
     private static final long HOUR = Duration.ofHours(1).toNanos();
 

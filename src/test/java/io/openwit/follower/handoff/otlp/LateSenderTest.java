@@ -10,6 +10,7 @@ import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.otlp.SteppedOutput.Call;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,12 +20,14 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Logs of senders whose times differ share the requests in flight, and keep their order within each stream.
+@Tag(Effort.WIDE)
 class LateSenderTest {
     @TempDir
     Path data;

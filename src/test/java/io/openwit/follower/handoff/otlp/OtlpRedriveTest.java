@@ -23,6 +23,7 @@ import io.openwit.follower.deadletter.RedriveTarget;
 import io.openwit.follower.handoff.HandoffRecipient;
 import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.select.OutputRowSelection;
+import io.openwit.guards.Effort;
 import io.openwit.wire.otlp.OtlpRequests;
 import io.openwit.wire.otlp.Reading;
 import java.io.IOException;
@@ -39,10 +40,12 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends the dead letters of an OTLP output again.
+@Tag(Effort.WIDE)
 class OtlpRedriveTest {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 

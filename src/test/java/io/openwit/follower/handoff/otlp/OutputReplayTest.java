@@ -14,6 +14,7 @@ import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputGap;
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;
 import io.openwit.wal.WalPosition;
 import io.openwit.wire.otlp.OtlpRequests;
@@ -28,10 +29,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `wal replay` for a node that was lost while its output had a backlog. The commands read a copy of its files.
+@Tag(Effort.WIDE)
 class OutputReplayTest {
     @TempDir
     Path dir;
