@@ -165,7 +165,7 @@ final class KafkaBatchDelivery {
             mustClaim = false;
             known = claim.known();
             if (claim.isComplete() && known.isEmpty() && before.header().rows() == allRows) {
-                requests.forEach(request -> request.assignment().areNew(request.records()));
+                requests.forEach(request -> request.assignment().markNotStored(request.records()));
             }
         } else if (!isInDoubt && (hasIdentity || isPartlyKnown)) {
             known = node.lookUp(before.header(), isPartlyKnown);

@@ -126,24 +126,24 @@ final class RequestToColumnsReader {
     }
 
     private void count(RequestPartsBuilder inProgress) {
-        last.count();
+        last.countAttributes();
         Metrics metrics = shared.telemetry().metrics();
         TenantId tenant = inProgress.pending().request().caller().tenant();
         last.forEachHit((kind, hits) -> metrics.redactions.labelValues(metrics.tenant(tenant), kind).inc(hits));
         if (last != usual) {
-            last.publish();
+            last.publishCounts();
         }
     }
 
     /// Adds the attributes of the requests to the counters of their tenants.
     void publishCounts() {
-        usual.publish();
+        usual.publishCounts();
     }
 
     /// Releases the memory that an unusually large request needed.
     void trim() {
         if (usual.isLarge()) {
-            usual.publish();
+            usual.publishCounts();
             usual = newReader(limits);
         }
         last = usual;

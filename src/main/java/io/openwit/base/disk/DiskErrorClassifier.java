@@ -43,20 +43,20 @@ public final class DiskErrorClassifier {
 
     /// ENOSPC or EDQUOT: writing can continue when there is room again.
     public static boolean isFull(IOException e) {
-        return says(e, FULL);
+        return messageContainsAny(e, FULL);
     }
 
     /// EIO: the disk itself failed.
     public static boolean isBroken(IOException e) {
-        return says(e, BROKEN);
+        return messageContainsAny(e, BROKEN);
     }
 
     /// EROFS or ENOTDIR: another attempt at this path fails in the same way.
     public static boolean isUnwritable(IOException e) {
-        return says(e, UNWRITABLE);
+        return messageContainsAny(e, UNWRITABLE);
     }
 
-    private static boolean says(IOException e, List<String> texts) {
+    private static boolean messageContainsAny(IOException e, List<String> texts) {
         @Nullable
         String message = e instanceof FileSystemException at ? at.getReason() : e.getMessage();
         String lower = message == null ? "" : message.toLowerCase(Locale.ROOT);

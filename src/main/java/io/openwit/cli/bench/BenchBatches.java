@@ -82,8 +82,8 @@ public final class BenchBatches {
             } catch (MalformedRequestException e) {
                 throw new IllegalStateException("a request of the generator cannot be read: " + e.getMessage(), e);
             }
-            reader.count();
-            reader.publish();
+            reader.countAttributes();
+            reader.publishCounts();
             columns.endPart();
         }
 

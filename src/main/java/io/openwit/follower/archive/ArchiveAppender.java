@@ -188,7 +188,7 @@ final class ArchiveAppender implements ArchiveRetention.Writer {
         };
         gaps.listIn(day);
         day.append(frame, rows);
-        reach.archived(frame.arrivalNanos());
+        reach.onArchived(frame.arrivalNanos());
         uncommittedBytes += rows.remaining();
     }
 

@@ -120,20 +120,20 @@ final class ArchiveDayCatalogue {
 
     /// The result of reading a catalogue.
     ///
-    /// @param wholeBytes end of the last valid entry; 0 if the file is missing or not a catalogue
+    /// @param validBytes end of the last valid entry; 0 if the file is missing or not a catalogue
     /// @param fileBytes length of the file
-    record Read(ArchiveDayCatalogue catalogue, long wholeBytes, long fileBytes) {
+    record Read(ArchiveDayCatalogue catalogue, long validBytes, long fileBytes) {
         /// Whether the whole catalogue is valid.
-        boolean whole() {
-            return wholeBytes > 0 && wholeBytes == fileBytes;
+        boolean isIntact() {
+            return validBytes > 0 && validBytes == fileBytes;
         }
 
         /// Whether the invalid part is only the last entry of a compaction that a crash interrupted. This is so if
         /// every file of a past day matches the valid entries.
         ///
         /// @param dir the day's directory
-        boolean tornMerge(Disk disk, Path dir) throws IOException {
-            if (wholeBytes == 0 || fileBytes - wholeBytes > ArchiveCatalogueFormat.MAX_ENTRY_BYTES) {
+        boolean hasTornCompactionEntry(Disk disk, Path dir) throws IOException {
+            if (validBytes == 0 || fileBytes - validBytes > ArchiveCatalogueFormat.MAX_ENTRY_BYTES) {
                 return false;
             }
             Collection<Path> merged = catalogue.obsoleteFiles(dir);

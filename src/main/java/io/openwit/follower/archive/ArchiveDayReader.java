@@ -103,9 +103,9 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
 
     private void open(Consumer<ArchiveDamage> damages) throws IOException {
         ArchiveDayCatalogue.Read read = readCatalogue();
-        for (int attempt = 1; !day.whole(read, disk) && disk.exists(day.dir()); attempt++) {
+        for (int attempt = 1; !day.isIntact(read, disk) && disk.exists(day.dir()); attempt++) {
             if (attempt == ArchiveReader.MAX_ATTEMPTS) {
-                damages.accept(new ArchiveDamage(day.catalogue(), read.wholeBytes(), -1,
+                damages.accept(new ArchiveDamage(day.catalogue(), read.validBytes(), -1,
                         (read.fileBytes() == 0 ? "the catalogue is missing" : "the catalogue is damaged")
                                 + "; the content of the day is read from its files"));
                 readStreams(damages);
@@ -113,7 +113,7 @@ public final class ArchiveDayReader implements ArchivedRows.Source {
             }
             read = readCatalogue();
         }
-        end = Math.min(end, read.wholeBytes());
+        end = Math.min(end, read.validBytes());
         passedRows = 0;
         if (!files.withdrawnFiles(day.dir()).isEmpty()) {
             stops.clear(); // they count the rows of those files too

@@ -45,8 +45,8 @@ final class ArchiveDayScanner {
     /// Streams that contain batches which will be read from the WAL again, with the length of the part before them.
     final Map<Path, Long> cuts = new HashMap<>();
 
-    /// Streams whose rest has no entries, with the damage that hides it.
-    final Map<Path, ArchiveDamage> unlisted = new HashMap<>();
+    /// The files whose scan stopped at damage. Their later batches are missing from the catalogue.
+    final Map<Path, ArchiveDamage> partlyScannedFiles = new HashMap<>();
 
     interface Entries {
         void accept(ArchiveCatalogueEntry entry) throws IOException;
@@ -203,7 +203,7 @@ final class ArchiveDayScanner {
     }
 
     private void giveUp(ArchiveDamage damage) {
-        unlisted.put(damage.file(), damage);
+        partlyScannedFiles.put(damage.file(), damage);
         damages.accept(damage);
     }
 }

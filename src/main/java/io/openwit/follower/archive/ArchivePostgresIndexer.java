@@ -192,7 +192,7 @@ public final class ArchivePostgresIndexer implements OnDemandStepper {
             whole = followed.catalogue.readOn(file, bytes, (_, _) -> {});
             // An incomplete entry that was never forced is no damage: it is being written, or the disk is full.
             if (whole < bytes
-                    && !dayState.whole(new ArchiveDayCatalogue.Read(followed.catalogue, whole, bytes), disk)) {
+                    && !dayState.isIntact(new ArchiveDayCatalogue.Read(followed.catalogue, whole, bytes), disk)) {
                 damaged.add(day);
                 return false;
             }

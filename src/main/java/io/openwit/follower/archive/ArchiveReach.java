@@ -98,7 +98,7 @@ final class ArchiveReach {
         return arrivals.getMin();
     }
 
-    void archived(long arrivalNanos) {
+    void onArchived(long arrivalNanos) {
         oldestNanos = Math.min(oldestNanos, arrivalNanos);
     }
 

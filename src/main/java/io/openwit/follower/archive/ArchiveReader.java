@@ -50,11 +50,11 @@ public final class ArchiveReader {
             return dir.resolve(ArchiveCatalogueFormat.NAME);
         }
 
-        boolean whole(ArchiveDayCatalogue.Read read, Disk disk) throws IOException {
+        boolean isIntact(ArchiveDayCatalogue.Read read, Disk disk) throws IOException {
             if (open) {
-                return read.wholeBytes() >= sure || read.wholeBytes() > 0 && isOutdated(disk);
+                return read.validBytes() >= sure || read.validBytes() > 0 && isOutdated(disk);
             }
-            return read.whole() ? !read.catalogue().isCutShort(disk, dir) : read.tornMerge(disk, dir);
+            return read.isIntact() ? !read.catalogue().isCutShort(disk, dir) : read.hasTornCompactionEntry(disk, dir);
         }
 
         /// Whether an eviction has shortened the catalogue since the note was read, so that [#sure] does not apply.
@@ -195,7 +195,7 @@ public final class ArchiveReader {
     private List<Path> unknownStreams(LocalDate date) throws IOException {
         DayState dayState = dayState(date);
         ArchiveDayCatalogue.Read read = catalogue(dayState);
-        if (dayState.open() || !dayState.whole(read, disk)) {
+        if (dayState.open() || !dayState.isIntact(read, disk)) {
             return List.of();
         }
         Set<Path> known = new HashSet<>();
@@ -219,7 +219,7 @@ public final class ArchiveReader {
 
     private ArchiveDayCatalogue.Read catalogue(DayState dayState) throws IOException {
         ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, dayState.catalogue());
-        for (int i = 1; i < MAX_ATTEMPTS && !dayState.whole(read, disk); i++) {
+        for (int i = 1; i < MAX_ATTEMPTS && !dayState.isIntact(read, disk); i++) {
             read = ArchiveDayCatalogue.read(disk, dayState.catalogue());
         }
         return read;
@@ -228,7 +228,7 @@ public final class ArchiveReader {
     /// Whether a day's catalogue is intact, or the day has been deleted. It reads the whole catalogue.
     boolean isCatalogueWhole(LocalDate date) throws IOException {
         DayState dayState = dayState(date);
-        return dayState.whole(catalogue(dayState), disk) || !disk.exists(dayState.dir());
+        return dayState.isIntact(catalogue(dayState), disk) || !disk.exists(dayState.dir());
     }
 
     /// The day to which the node currently writes; empty if there is no note.

@@ -154,7 +154,7 @@ final class ArchiveRetention {
 
     /// Takes a whole day out of the archive by renaming its directory. [#deleteRenamedDays] then frees the space.
     ///
-    /// @param keepFromNanos the day must have ended by this time
+    /// @param keepFromNanos a past day must have ended by this time
     /// @param markerPrefix see [ArchiveReach#recordCutoff]
     /// @param key the configuration key of the limit, for the log
     private void deleteDay(LocalDate day, long keepFromNanos, String markerPrefix, String key) throws IOException {
@@ -234,7 +234,7 @@ final class ArchiveRetention {
     private ArchiveDayCatalogue recoverCatalogue(LocalDate day) throws IOException {
         Path dir = directoryOf(day);
         ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, dir.resolve(ArchiveCatalogueFormat.NAME));
-        if (read.whole() && read.catalogue().withdrawnFiles(dir).stream().noneMatch(disk::exists)) {
+        if (read.isIntact() && read.catalogue().withdrawnFiles(dir).stream().noneMatch(disk::exists)) {
             return read.catalogue();
         }
         deleteWithdrawnFiles(day, closeAndRepair(day));

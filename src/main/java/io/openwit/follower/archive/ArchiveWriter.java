@@ -91,7 +91,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     private final ArchiveRetention retention;
     private final ArchiveReach reach;
     private final ArchiveCompaction compaction;
-    private final Job compacting;
+    private final Job compactionJob;
     private final ArchiveGaps gaps;
     private final ArchiveStallAlarms stall;
     private final FollowerPacer pace;
@@ -116,7 +116,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         }
 
         /// Whether the bucket has this much of a file in which outputs record the rows that they have sent.
-        default boolean hasSentFile(SentFileName dayFolderName, long bytes) {
+        default boolean hasSentFile(SentFileName name, long bytes) {
             return true;
         }
 
@@ -142,7 +142,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         this.telemetry = telemetry;
         reach = new ArchiveReach(config, disk, telemetry);
         compaction = new ArchiveCompaction(config, disk, telemetry, this::reportDamage);
-        compacting = Job.inRounds(Duration.ZERO, clocks, compaction::step).retrying(COMPACTION_RETRY).alarm(
+        compactionJob = Job.inRounds(Duration.ZERO, clocks, compaction::step).retrying(COMPACTION_RETRY).alarm(
                 telemetry.alarms(), Alarm.ARCHIVE_COMPACTION_FAILING, "", 1, e -> config.dir() + ": " + e.getMessage()
                         + "; the small files of past days are kept, and compaction is retried");
         stall = new ArchiveStallAlarms(config, clocks, random, telemetry.alarms());
@@ -219,7 +219,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         if (!stall.isFailing() || !isRetentionDue()) {
             appender.recoverIfClosed();
         }
-        // Runs only after a commit, so that the archive makes progress even with a very small size limit.
+        // Runs only while no batch is uncommitted, so that the archive makes progress even with a tiny size limit.
         if (appender.uncommittedBatches() == 0 && isRetentionDue()) {
             enforceRetention();
         }
@@ -238,7 +238,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             earliestCommitNanos = done + COMMIT_PAUSE_FACTOR * (done - began);
         }
         // Compaction runs only when the archive has no backlog.
-        boolean compacted = frames < FRAMES_PER_STEP && compacting.step();
+        boolean compacted = frames < FRAMES_PER_STEP && compactionJob.step();
         return frames == FRAMES_PER_STEP || compacted;
     }
 

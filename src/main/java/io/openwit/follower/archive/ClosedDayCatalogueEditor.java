@@ -33,12 +33,12 @@ final class ClosedDayCatalogueEditor {
     static ArchiveDayCatalogue repair(Disk disk, Path dir, Consumer<String> damage) throws IOException {
         Path path = dir.resolve(ArchiveCatalogueFormat.NAME);
         ArchiveDayCatalogue.Read read = ArchiveDayCatalogue.read(disk, path);
-        if (!read.whole() || read.catalogue().isCutShort(disk, dir)) {
-            if (!read.whole() && read.tornMerge(disk, dir)) {
+        if (!read.isIntact() || read.catalogue().isCutShort(disk, dir)) {
+            if (!read.isIntact() && read.hasTornCompactionEntry(disk, dir)) {
                 LOG.info("archive catalogue truncated after its last valid entry: file=" + path + " from="
-                        + read.fileBytes() + " to=" + read.wholeBytes());
+                        + read.fileBytes() + " to=" + read.validBytes());
                 try (DiskFile catalogue = disk.open(path)) {
-                    catalogue.truncate(read.wholeBytes());
+                    catalogue.truncate(read.validBytes());
                     catalogue.force();
                 }
             } else {
@@ -85,7 +85,7 @@ final class ClosedDayCatalogueEditor {
                 file.force();
             }
         }
-        DamagedArchiveFileMarker.note(disk, dir, scan.unlisted);
+        DamagedArchiveFileMarker.note(disk, dir, scan.partlyScannedFiles);
         if (disk.exists(path)) {
             int number = 1;
             while (disk.exists(dir.resolve(ArchiveCatalogueFormat.NAME + ".damaged-" + number))) {

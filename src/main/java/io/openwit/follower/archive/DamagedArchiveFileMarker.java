@@ -18,14 +18,14 @@ final class DamagedArchiveFileMarker {
 
     /// Replaces the notes of a day. The new ones are durable when this returns.
     ///
-    /// @param unlisted the first damage that hides the rest of a stream, by the stream's path
-    static void note(Disk disk, Path dir, Map<Path, ArchiveDamage> unlisted) throws IOException {
-        for (ArchiveDamage damage : unlisted.values()) {
+    /// @param partlyScannedFiles the first damage that hides the rest of a stream, by the stream's path
+    static void note(Disk disk, Path dir, Map<Path, ArchiveDamage> partlyScannedFiles) throws IOException {
+        for (ArchiveDamage damage : partlyScannedFiles.values()) {
             String text = "damaged at " + damage.offset() + ": " + damage.what() + "\n";
             disk.replaceText(markerPathOf(damage.file()), text);
         }
         for (Path stream : noted(disk, dir)) {
-            if (!unlisted.containsKey(stream)) {
+            if (!partlyScannedFiles.containsKey(stream)) {
                 disk.delete(markerPathOf(stream));
             }
         }

@@ -206,7 +206,7 @@ public final class KeptTraceFinder implements Stepper {
 
     private boolean isWanted(Frame frame) {
         return !frame.headerOnly() && !frame.isErased() && selection.takes(frame.header().tenant())
-                && ids.looksAt(frame.header().signal());
+                && ids.hasConditionFor(frame.header().signal());
     }
 
     private void report(boolean hasStopped) throws IOException {

@@ -57,7 +57,7 @@ public final class PredictedTraces {
 
     /// The columns that [#note] needs; none if it has no use for such a batch.
     public Set<String> columns(TenantId tenant, Signal signal) {
-        return selection.takes(tenant) && conditions.looksAt(signal) ? conditions.columns(signal) : Set.of();
+        return selection.takes(tenant) && conditions.hasConditionFor(signal) ? conditions.columns(signal) : Set.of();
     }
 
     /// Takes one batch: the rows from `from` to before `end`.

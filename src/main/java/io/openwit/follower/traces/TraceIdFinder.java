@@ -54,7 +54,7 @@ final class TraceIdFinder {
         counted = new KeptTraceSet(MAX_COUNTED, random);
     }
 
-    boolean looksAt(Signal signal) {
+    boolean hasConditionFor(Signal signal) {
         return sampler.keeping().containsKey(signal) || dropping.containsKey(signal);
     }
 

@@ -51,7 +51,7 @@ final class UnreportedTraces {
         return ids.size >= USUAL_IDS;
     }
 
-    /// @param frame of a signal that the finder [TraceIdFinder#looksAt]
+    /// @param frame of a signal that the finder [TraceIdFinder#hasConditionFor]
     /// @param room how many more ids the output can remember
     void note(Frame frame, int room) {
         long arrival = frame.arrivalNanos();

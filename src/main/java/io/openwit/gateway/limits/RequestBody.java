@@ -185,7 +185,8 @@ public final class RequestBody implements AutoCloseable {
         }
     }
 
-    /// Most former bytes with which [#replace] can still write the largest request, if no other request holds permits.
+    /// The largest body that fits into the buffer for requests beside a second body of the maximum size, as [#replace]
+    /// needs it.
     public long maxReplaceableBytes() {
         long spare = permits.maxBytes() - maxBytes;
         return spare < BufferPool.FIRST_CAPACITY ? 0 : Long.highestOneBit(spare);

@@ -45,14 +45,14 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// many come, a run stays open for no longer. A shorter `batch_timeout_ms` replaces it.
     private static final Duration LINGER = Duration.ofMillis(100);
 
-    /// Fewer bytes than this in [#LINGER] are few.
-    private static final int FEW_BYTES = 256 << 10;
+    /// Fewer bytes than this in [#LINGER] count as low traffic.
+    private static final int LOW_TRAFFIC_BYTES = 256 << 10;
 
     /// Limits the wait for the records in flight when the node stops or loses partitions.
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
     /// Limits the wait for dead letters in a rebalance, because the whole group waits for it.
-    private static final Duration DEAD_LETTERS_LIMIT = Duration.ofSeconds(2);
+    private static final Duration DEAD_LETTER_FLUSH_TIMEOUT = Duration.ofSeconds(2);
 
     /// Records may take the buffer for requests divided by this, because the other sources need the rest.
     static final int BUFFER_DIVISOR = 3;
@@ -188,9 +188,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         } finally {
             isCollecting = current != null && now - collectingSinceNanos < lingerNanos;
         }
-        boolean areFew = wasCollecting && current == null && limiter.bytes() < FEW_BYTES;
+        boolean isLowTraffic = wasCollecting && current == null && limiter.bytes() < LOW_TRAFFIC_BYTES;
         runs.submitDue(!isCollecting);
-        if (areFew) {
+        if (isLowTraffic) {
             telemetry.loopTimes().enter(State.IDLE);
             LockSupport.parkNanos(this, lingerNanos);
         }
@@ -201,7 +201,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         boolean isCompleted = false;
         try {
             // The poll waits for records, or for the answers to those in flight. [#onRecord] ends the wait.
-            telemetry.loopTimes().enter(limiter.bytes() == 0 && !isHeldBack() ? State.IDLE : State.BLOCKED);
+            telemetry.loopTimes().enter(limiter.bytes() == 0 && !isAnyPartitionPaused() ? State.IDLE : State.BLOCKED);
             client.poll(limit, this);
             isCompleted = true;
         } finally {
@@ -226,7 +226,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     /// Whether a partition is paused, so that its records wait in Kafka.
-    private boolean isHeldBack() {
+    private boolean isAnyPartitionPaused() {
         return partitions.all().stream().anyMatch(PartitionReadState::paused);
     }
 
@@ -308,7 +308,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         // The next owner may have another WAL, so it must not read a record that this node is still storing.
         runs.awaitAnswers(revoked.stream().map(partitions::find).filter(Objects::nonNull).toList(),
                 lost ? Duration.ZERO : DRAIN_TIMEOUT);
-        rejectedRecords.flush(DEAD_LETTERS_LIMIT);
+        rejectedRecords.flush(DEAD_LETTER_FLUSH_TIMEOUT);
         revoked.forEach(startOffsets::remove);
         recreatedTopics.forget(revoked);
         stalledPartitions.revoked(revoked);

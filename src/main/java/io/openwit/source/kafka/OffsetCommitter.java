@@ -20,7 +20,7 @@ final class OffsetCommitter {
     /// If the broker confirms nothing for this long, an alarm is raised.
     private static final long CONFIRM_LIMIT_NANOS = 60_000_000_000L;
 
-    private static final long REJOIN_NANOS = 1_000_000_000L;
+    private static final long DELAY_AFTER_REVOKE_NANOS = 1_000_000_000L;
 
     private final KafkaClient client;
     private final Duration interval;
@@ -59,7 +59,7 @@ final class OffsetCommitter {
     /// Puts off the next commit, because a member joins its group again after it has given up partitions. A commit
     /// during that join would carry the old generation of the group, and fail.
     void postpone() {
-        nextNanos += Math.max(0, clocks.monotonicNanos() + REJOIN_NANOS - nextNanos);
+        nextNanos += Math.max(0, clocks.monotonicNanos() + DELAY_AFTER_REVOKE_NANOS - nextNanos);
     }
 
     /// Commits the progress that the broker has not confirmed yet.
@@ -87,7 +87,7 @@ final class OffsetCommitter {
         if (!chunk.isEmpty()) {
             send(chunk, wait);
         } else if (!wait) {
-            clearAwaited(); // the partitions of the awaited commit have been revoked
+            clearUnconfirmedCommit(); // the partitions of the awaited commit have been revoked
         }
     }
 
@@ -116,14 +116,14 @@ final class OffsetCommitter {
 
     /// Notes that the broker has confirmed the progress of a partition.
     void onConfirmed(PartitionReadState state, PartitionProgress progress) {
-        state.committed(progress);
+        state.setCommitted(progress);
         if (hasUnconfirmedCommit) {
             telemetry.metrics().kafkaCommitSeconds.observe((clocks.monotonicNanos() - sentNanos) / 1e9);
-            clearAwaited();
+            clearUnconfirmedCommit();
         }
     }
 
-    private void clearAwaited() {
+    private void clearUnconfirmedCommit() {
         hasUnconfirmedCommit = false;
         telemetry.alarms().clear(Alarm.KAFKA_COMMITS_FAIL);
     }

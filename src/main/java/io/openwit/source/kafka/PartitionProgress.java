@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /// How far a group has read a partition. The brokers keep it for the next member that reads the partition.
 ///
 /// @param next first record that is not settled
-/// @param metadata later records that are settled already, and the topic's id, in the format of [#of] and [#withTopicId]. Brokers
-///     may return any text, because other programs may commit, too.
+/// @param metadata later records that are settled already, and the topic's id, in the format of [#of] and
+///     [#withTopicId]. Brokers may return any text, because other programs may commit, too.
 record PartitionProgress(long next, String metadata) {
-    /// Limits how far after [#next] a settled record can be noted. Brokers keep texts of up to 4,096 characters
+    /// Limits how far after [#next] a settled record can be noted. Brokers keep metadata of up to 4,096 characters
     /// (`offset.metadata.max.bytes`).
     static final int MAX_AHEAD = 24_000;
 
@@ -26,8 +26,8 @@ record PartitionProgress(long next, String metadata) {
         return new PartitionProgress(next, prefix(next) + records);
     }
 
-    /// Repeats the offset in the text, because tools that copy a group to other brokers change the offset and keep the
-    /// text.
+    /// Repeats the offset in the metadata, because tools that copy a group to other brokers change the offset and keep
+    /// the metadata.
     private static String prefix(long next) {
         return VERSION + next + ':';
     }
@@ -48,7 +48,7 @@ record PartitionProgress(long next, String metadata) {
         return parts.length == 5 && metadata.startsWith(VERSION) ? new TopicId(parts[4], parts[3]) : null;
     }
 
-    /// The same offset without the text, for brokers that refuse the text.
+    /// The same offset without metadata, for brokers that refuse it.
     PartitionProgress offsetOnly() {
         return new PartitionProgress(next, "");
     }
@@ -64,7 +64,7 @@ record PartitionProgress(long next, String metadata) {
         return distance > MAX_AHEAD ? end - 1 : next + settled().previousClearBit((int) distance);
     }
 
-    /// The settled records as distances from [#next]. Empty if another program wrote the text, or if it belongs to
+    /// The settled records as distances from [#next]. Empty if another program wrote the metadata, or if it belongs to
     /// another offset.
     BitSet settled() {
         String prefix = prefix(next);

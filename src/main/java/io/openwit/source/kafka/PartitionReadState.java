@@ -75,7 +75,7 @@ final class PartitionReadState {
 
     /// The offset to commit when the partition paused last. If it resumes and pauses again at the same record, the
     /// status shows one long pause.
-    private long pausedAt = -1;
+    private long pausedAtOffset = -1;
 
     private long pausedSinceNanos;
     private String pausedWhy = "";
@@ -249,7 +249,7 @@ final class PartitionReadState {
     }
 
     /// Notes that the record has to be read again.
-    void refetch(long offset) {
+    void markForRefetch(long offset) {
         offsets.set(offset, State.TO_REFETCH);
     }
 
@@ -286,8 +286,8 @@ final class PartitionReadState {
     /// Makes the status show why the first unsettled record waits.
     void setWaitReason(String why, long wallNanos) {
         pausedWhy = why;
-        if (pausedAt != firstUnsettledOffset()) {
-            pausedAt = firstUnsettledOffset();
+        if (pausedAtOffset != firstUnsettledOffset()) {
+            pausedAtOffset = firstUnsettledOffset();
             pausedSinceNanos = wallNanos;
         }
     }
@@ -361,7 +361,7 @@ final class PartitionReadState {
         return committed;
     }
 
-    void committed(PartitionProgress progress) {
+    void setCommitted(PartitionProgress progress) {
         committed = progress;
     }
 
@@ -369,7 +369,8 @@ final class PartitionReadState {
     ///
     /// @param end of the partition, if it is known
     PartitionStatus status(OptionalLong end) {
-        boolean heldUp = paused || runs.isRefused() || offsets.hasUnsettled() && pausedAt == firstUnsettledOffset();
+        boolean heldUp =
+                paused || runs.isRefused() || offsets.hasUnsettled() && pausedAtOffset == firstUnsettledOffset();
         return new PartitionStatus(
                 partition,
                 rule.toString(),

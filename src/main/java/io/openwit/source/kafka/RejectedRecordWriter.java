@@ -74,10 +74,10 @@ final class RejectedRecordWriter {
     void add(PartitionReadState state, KafkaRecord record, String reason) {
         long offset = record.offset();
         if (partitions.find(state.partition()) != state) {
-            return; // the next reader of the partition fetches the record again
+            return; // the next owner of the partition fetches the record again
         }
         if (state.rule().stopsOnError()) {
-            state.refetch(offset);
+            state.markForRefetch(offset);
             if (state.firstUnsettledOffset() == offset) {
                 partitions.stop(state, offset, reason);
             } else {
@@ -87,7 +87,7 @@ final class RejectedRecordWriter {
             return;
         }
         if (waitingBytes >= MAX_BYTES) {
-            state.refetch(offset);
+            state.markForRefetch(offset);
             partitions.pause(state, WAIT_FOR_DISK, "dead letters wait for the disk");
             return;
         }
@@ -137,7 +137,7 @@ final class RejectedRecordWriter {
             waiting = new ArrayList<>();
             waitingBytes = 0;
         }
-        withoutRoom.entrySet().removeIf(entry -> isOver(entry.getKey(), entry.getValue()));
+        withoutRoom.entrySet().removeIf(entry -> clearAlarmIfPassed(entry.getKey(), entry.getValue()));
     }
 
     private Write begin(List<Waiting> records) {
@@ -154,7 +154,7 @@ final class RejectedRecordWriter {
     private void settle(Write done) {
         boolean failed = done.kept.state() == Future.State.FAILED;
         BitSet kept = failed ? new BitSet() : done.kept.resultNow();
-        String trouble = failed
+        String cause = failed
                 ? "dead letters cannot be written, so partitions wait: " + FailureText.of(done.kept.exceptionNow())
                 : "there is no room for dead letters, so partitions wait: raise deadletter.max_bytes, or redrive some"
                         + " of them";
@@ -165,27 +165,27 @@ final class RejectedRecordWriter {
                 each.state.markSettled(each.offset);
                 telemetry.metrics().kafkaRecords.labelValues(each.state.partition().topic(), "dead_letter").inc();
             } else {
-                putOff(each, trouble);
+                pauseAndRefetch(each, cause);
             }
         }
     }
 
-    private void putOff(Waiting each, String trouble) {
+    private void pauseAndRefetch(Waiting each, String cause) {
         KafkaPartition partition = each.state.partition();
-        each.state.refetch(each.offset);
+        each.state.markForRefetch(each.offset);
         partitions.pause(each.state, NO_ROOM_PAUSE, "a record cannot be kept as a dead letter");
         if (withoutRoom.putIfAbsent(partition, each.offset) == null) {
             String what = partition + " offset " + each.offset + ": " + each.deadLetter.reason();
-            telemetry.alarms().raise(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString(), trouble + ": " + what);
+            telemetry.alarms().raise(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString(), cause + ": " + what);
         }
     }
 
-    private boolean isOver(KafkaPartition partition, long offset) {
+    private boolean clearAlarmIfPassed(KafkaPartition partition, long offset) {
         PartitionReadState state = partitions.find(partition);
-        boolean isOver = state == null || state.firstUnsettledOffset() > offset;
-        if (isOver) {
+        boolean isPassed = state == null || state.firstUnsettledOffset() > offset;
+        if (isPassed) {
             telemetry.alarms().clear(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString());
         }
-        return isOver;
+        return isPassed;
     }
 }

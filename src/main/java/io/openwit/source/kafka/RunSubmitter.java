@@ -68,7 +68,9 @@ final class RunSubmitter {
     /// The internal error that was logged last. All records of a batch have the same one.
     private @Nullable Throwable loggedError;
 
-    private long submittedNanos;
+    /// When [#submitDue] last ran. A long gap means that the process was paused.
+    private long lastSubmitCheckNanos;
+
     private long ownershipUncertainUntilNanos;
 
     private volatile boolean isClosed;
@@ -83,8 +85,8 @@ final class RunSubmitter {
         this.rejectedRecords = rejectedRecords;
         this.clocks = clocks;
         this.metrics = metrics;
-        submittedNanos = clocks.monotonicNanos();
-        ownershipUncertainUntilNanos = submittedNanos;
+        lastSubmitCheckNanos = clocks.monotonicNanos();
+        ownershipUncertainUntilNanos = lastSubmitCheckNanos;
     }
 
     /// Adds a record to the open run of its partition, tenant and signal.
@@ -121,7 +123,9 @@ final class RunSubmitter {
             add(state, stream, record, headers, value, null);
             return;
         }
-        byte[] large; // the buffer may never have room for such a value twice
+        // The buffer for requests must hold both `plain` and the run's copy of it, and rounds their sizes up. So a
+        // value above half of the spare room is moved to the heap, and `plain` is closed before the run copies it.
+        byte[] large;
         try (RequestBody plain = gateway.admission().newBodyDespiteQuota(stream.tenant(), KafkaSource.SOURCE)) {
             plain.write(value.duplicate());
             BodyReader.unpackValue(plain);
@@ -173,10 +177,10 @@ final class RunSubmitter {
     /// @param closeOpenRuns whether the open runs take no further records
     void submitDue(boolean closeOpenRuns) {
         long now = clocks.monotonicNanos();
-        if (now - submittedNanos >= MIN_SESSION.toNanos()) {
+        if (now - lastSubmitCheckNanos >= MIN_SESSION.toNanos()) {
             ownershipUncertainUntilNanos = now + LOSS_DETECTION_LIMIT.toNanos();
         }
-        submittedNanos = now;
+        lastSubmitCheckNanos = now;
         for (PartitionReadState state : partitionsWithRuns) {
             if (partitions.find(state.partition()) != state) {
                 dropUnsentRuns(state);
@@ -194,7 +198,7 @@ final class RunSubmitter {
 
     private void submit(PartitionReadState state, FetchedRun run) {
         ExportRequest request = run.request(state.rule(), gateway);
-        if (submittedNanos - ownershipUncertainUntilNanos < 0) {
+        if (lastSubmitCheckNanos - ownershipUncertainUntilNanos < 0) {
             state.assignment().markPossiblyStored(Objects.requireNonNull(request.record()));
         }
         gateway.submit(request, run.records()).outcome().thenAccept(outcome -> {
@@ -208,7 +212,7 @@ final class RunSubmitter {
     /// Drops the runs of a partition that are not in flight. Their records are fetched again.
     void dropUnsentRuns(PartitionReadState state) {
         for (FetchedRun run : state.runs().takeUnsent()) {
-            run.forEachOffset(state::refetch);
+            run.forEachOffset(state::markForRefetch);
             release(state, run);
             partitions.pause(state, UNAVAILABLE_PAUSE, "other partitions need the memory of its refused records");
         }
@@ -306,7 +310,7 @@ final class RunSubmitter {
     }
 
     private void fetchLater(PartitionReadState state, long offset, Duration pause, String why) {
-        state.refetch(offset);
+        state.markForRefetch(offset);
         partitions.pause(state, pause, why);
     }
 

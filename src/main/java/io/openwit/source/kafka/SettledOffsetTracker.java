@@ -33,7 +33,7 @@ final class SettledOffsetTracker {
     /// The records that have come and are not settled.
     private BitSet unsettled = new BitSet();
 
-    private BitSet toReadAgain = new BitSet();
+    private BitSet toRefetch = new BitSet();
 
     /// The settled records. Those from [#end] on were settled before the partition was assigned.
     private BitSet settled;
@@ -55,7 +55,7 @@ final class SettledOffsetTracker {
 
     /// The offset to read next: the first record that has to be read again, or the one after the last.
     long toRead() {
-        return toReadAgain.isEmpty() ? end : base + toReadAgain.nextSetBit(0);
+        return toRefetch.isEmpty() ? end : base + toRefetch.nextSetBit(0);
     }
 
     /// Whether a record that came is not settled yet.
@@ -87,7 +87,7 @@ final class SettledOffsetTracker {
         if (!has(unsettled, offset)) {
             return State.SETTLED;
         }
-        return has(toReadAgain, offset) ? State.TO_REFETCH : State.IN_FLIGHT;
+        return has(toRefetch, offset) ? State.TO_REFETCH : State.IN_FLIGHT;
     }
 
     /// Sets the state of a record. A new record is added after all others; the caller has checked [#isTooFar].
@@ -120,7 +120,7 @@ final class SettledOffsetTracker {
     /// Skips the offsets between `from` and `to`, because they have no records. A record there that had to be read
     /// again counts as settled.
     void skipRange(long from, long to) {
-        for (int i = toReadAgain.nextSetBit(index(from)); i >= 0 && i < index(to); i = toReadAgain.nextSetBit(i + 1)) {
+        for (int i = toRefetch.nextSetBit(index(from)); i >= 0 && i < index(to); i = toRefetch.nextSetBit(i + 1)) {
             mark(i, State.SETTLED);
         }
         if (to > end) {
@@ -132,7 +132,7 @@ final class SettledOffsetTracker {
 
     private void mark(int index, State state) {
         unsettled.set(index, state != State.SETTLED);
-        toReadAgain.set(index, state == State.TO_REFETCH);
+        toRefetch.set(index, state == State.TO_REFETCH);
         settled.set(index, state == State.SETTLED);
     }
 
@@ -156,7 +156,7 @@ final class SettledOffsetTracker {
         next = offset;
         if (next - base >= SHIFT_OFFSETS) {
             unsettled = fromNext(unsettled);
-            toReadAgain = fromNext(toReadAgain);
+            toRefetch = fromNext(toRefetch);
             settled = fromNext(settled);
             base = next;
         }

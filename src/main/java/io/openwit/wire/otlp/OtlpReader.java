@@ -120,12 +120,12 @@ public final class OtlpReader {
     }
 
     /// Counts the attributes of the request that was read last. A request that is read again is counted once.
-    public void count() {
+    public void countAttributes() {
         row.validator.accept();
     }
 
     /// Adds what was counted to the counters of the tenants. It costs as much as reading a row.
-    public void publish() {
+    public void publishCounts() {
         row.validator.publish();
     }
 

@@ -51,7 +51,7 @@ class CommitInvariantsTest {
 
     @Test
     void aRecordInFlightIsNotListedAsSettledBehindTheOffset() {
-        reader.refetch(0);
+        reader.markForRefetch(0);
         settleTooEarly(reader, 1);
 
         assertStopped("a Kafka commit at 0 covers offset 1, which is in flight", this::commit);
@@ -61,7 +61,7 @@ class CommitInvariantsTest {
     void aRecordThatWaitsOrWasNeverReadIsNotCommitted() {
         assertStopped("offset 0, which is still to read",
                 () -> reader.checkCommit(new PartitionProgress(1, "")));
-        reader.refetch(0);
+        reader.markForRefetch(0);
         reader.markSettled(1);
         assertStopped("offset 0, which is still to read",
                 () -> reader.checkCommit(new PartitionProgress(2, "")));

@@ -31,7 +31,7 @@ class OffsetCommitterTest {
                 new PartitionReadState(new KafkaPartition("otlp_logs", number), RULE, 0, 0,
                         new PartitionProgress(0, ""), true);
         reader.fetched(0);
-        reader.refetch(0);
+        reader.markForRefetch(0);
         for (int offset = 1; offset <= settled; offset++) {
             reader.fetched(offset);
             reader.markSettled(offset);

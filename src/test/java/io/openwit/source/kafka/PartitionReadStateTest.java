@@ -29,7 +29,7 @@ class PartitionReadStateTest {
     @Test
     void aRecordThatIsTriedAgainIsShownToHoldThePartitionUpUntilItIsSettled() {
         reader.fetched(0);
-        reader.refetch(0);
+        reader.markForRefetch(0);
         reader.pauseUntil(1_000, "the node is busy", 0);
         reader.resumed(reader.resumeOffset(), 1_000);
 

@@ -159,7 +159,7 @@ class BulkTest {
             return new Accepted(batch.header().rows(), 0, 0, "");
         });
         long limit = 100_000;
-        IngestClient client = started(config(server, limit, Duration.ofSeconds(10)));
+        IngestClient client = started(config(server, limit, HANG_LIMIT));
 
         List<Future<Outcome>> answers = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
@@ -187,7 +187,7 @@ class BulkTest {
         IngestClientConfig config = config(server, 1000, Duration.ofMillis(300));
         IngestClient client = started(config);
         IngestClientStream stream = streamOf(client);
-        Future<Outcome> first = threads.submit(() -> stream.send(batch(1, 900), Duration.ofSeconds(30)));
+        Future<Outcome> first = threads.submit(() -> stream.send(batch(1, 900), HANG_LIMIT));
         await().until(() -> telemetry.metrics().bulkBytesInFlight.labelValues(config.address()).get() > 0);
 
         assertThat(client.consume(batch(1, 900))).isInstanceOf(Throttled.class);
@@ -205,12 +205,12 @@ class BulkTest {
             awaitLatch(first);
             return new Accepted(1, 0, 0, "");
         });
-        IngestClientStream stream = streamOf(started(config(server, 1000, Duration.ofSeconds(20))));
+        IngestClientStream stream = streamOf(started(config(server, 1000, HANG_LIMIT)));
         List<Thread> senders = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             String tenant = i < 19 ? "flood" : "other";
             Thread sender = Thread.startVirtualThread(
-                    () -> stream.send(batch(new TenantId(tenant), 1, 900), Duration.ofSeconds(20)));
+                    () -> stream.send(batch(new TenantId(tenant), 1, 900), HANG_LIMIT));
             await().until(() -> sender.getState() == Thread.State.TIMED_WAITING);
             senders.add(sender);
         }

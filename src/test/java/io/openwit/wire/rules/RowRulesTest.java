@@ -343,8 +343,8 @@ class RowRulesTest {
                         List.of(entry("size", 1), entry("k", "v")),
                         List.of(entry("size", "big"), entry("k", "v")),
                         List.of(entry("size", 2), entry("k", "v")))));
-                reading.reader.count();
-                reading.reader.publish();
+                reading.reader.countAttributes();
+                reading.reader.publishCounts();
             }
 
             assertThat(seen.keys()).extracting(AttributeTypeCounts::name).containsExactly("k", "size");
@@ -362,8 +362,8 @@ class RowRulesTest {
         reading.rules(RowRules.NONE, seen);
 
         reading.read(request(Signal.LOGS, List.of(List.of(entry("a", 1), entry("b", 1), entry("c", 1)))));
-        reading.reader.count();
-        reading.reader.publish();
+        reading.reader.countAttributes();
+        reading.reader.publishCounts();
 
         assertThat(seen.keys()).extracting(AttributeTypeCounts::name).containsExactly("a", "b");
         assertThat(seen.isComplete()).isFalse();
@@ -430,10 +430,10 @@ class RowRulesTest {
         byte[] malformed = Arrays.copyOf(request, request.length + 1);
 
         assertThatThrownBy(() -> reading.read(malformed)).isInstanceOf(MalformedRequestException.class);
-        reading.reader.publish();
+        reading.reader.publishCounts();
         reading.read(request);
-        reading.reader.count();
-        reading.reader.publish();
+        reading.reader.countAttributes();
+        reading.reader.publishCounts();
 
         assertThat(seen.keys().getFirst().types()).isEqualTo(Map.of("int", 100L));
     }
