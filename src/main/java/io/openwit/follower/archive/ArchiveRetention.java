@@ -154,7 +154,7 @@ final class ArchiveRetention {
 
     /// Takes a whole day out of the archive by renaming its directory. [#deleteRenamedDays] then frees the space.
     ///
-    /// @param keepFromNanos a past day must have ended by this time
+    /// @param keepFromNanos batches from this time on must be kept; used only by [#checkCutoff]
     /// @param markerPrefix see [ArchiveReach#recordCutoff]
     /// @param key the configuration key of the limit, for the log
     private void deleteDay(LocalDate day, long keepFromNanos, String markerPrefix, String key) throws IOException {

@@ -115,7 +115,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             return Long.MAX_VALUE;
         }
 
-        /// Whether the bucket has this much of a file in which outputs record the rows that they have sent.
+        /// Whether the first `bytes` bytes of this file are uploaded. Outputs record in it which rows they have sent.
         default boolean hasSentFile(SentFileName name, long bytes) {
             return true;
         }
@@ -242,7 +242,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         return frames == FRAMES_PER_STEP || compacted;
     }
 
-    /// @return number of frames read; [#FRAMES_PER_STEP] also if fewer have filled a piece
+    /// @return the number of frames read, or [#FRAMES_PER_STEP] if reading stopped early because the uncommitted bytes
+    ///     reached [ArchiveConfig#pieceBytes]
     private int appendFrames(long now) throws IOException {
         appender.recoverIfClosed();
         for (int i = 0; i < FRAMES_PER_STEP; i++) {

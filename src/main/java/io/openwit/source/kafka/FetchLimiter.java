@@ -32,10 +32,10 @@ final class FetchLimiter {
         this.maxBytes = maxBytes;
     }
 
-    /// @param more negative if runs have ended
-    void hold(PartitionReadState state, long more) {
-        bytes += more;
-        state.hold(more);
+    /// @param delta negative if runs have ended
+    void addHeldBytes(PartitionReadState state, long delta) {
+        bytes += delta;
+        state.addHeldBytes(delta);
     }
 
     long bytes() {
@@ -44,7 +44,7 @@ final class FetchLimiter {
 
     /// Whether the partition may get no further record.
     boolean isFull(PartitionReadState state) {
-        if (state.isTooFar(state.position())) {
+        if (state.exceedsCommitWindow(state.position())) {
             return true;
         }
         if (bytes < maxBytes / 2) {
@@ -72,11 +72,11 @@ final class FetchLimiter {
         }
         boolean mayPoll = true;
         for (PartitionReadState state : partitions.all()) {
-            boolean isRefused = state.runs().isRefused();
-            if (isRefused && bytes >= maxBytes && partitions.all().size() > 1) {
+            boolean isBackingOff = state.runs().isBackingOff();
+            if (isBackingOff && bytes >= maxBytes && partitions.all().size() > 1) {
                 evict.accept(state); // large records have taken the shares of other partitions
             } else if (!state.paused() && isFull(state)) {
-                if (isRefused || isThrottled(state) || now - polledNanos >= MAX_WAIT.toNanos()) {
+                if (isBackingOff || isThrottled(state) || now - polledNanos >= MAX_WAIT.toNanos()) {
                     partitions.pause(state, Duration.ZERO, FULL);
                 }
                 mayPoll &= state.paused();
@@ -89,7 +89,7 @@ final class FetchLimiter {
 
     /// Its limits are lower than those of [#isFull], because each resume costs a fetch.
     private boolean hasRoom(PartitionReadState state) {
-        if (state.isTooFar(state.resumeOffset())) {
+        if (state.exceedsCommitWindow(state.resumeOffset())) {
             return false;
         }
         return bytes < maxBytes / 4 || bytes < maxBytes && !isThrottled(state)

@@ -28,8 +28,8 @@ final class FetchedRun {
     private final RecordRun records;
     private final boolean needsOwnBatch;
 
-    /// For each record with a key, headers or a compressed value: its number, the length of these fields, and each
-    /// field behind its own length.
+    /// For each record with a key, headers or a compressed value: its index in the run, the total length of these
+    /// fields, and then each field with a length prefix.
     private final Bytes extras = new Bytes(0);
 
     /// A copy of a record.
@@ -96,25 +96,25 @@ final class FetchedRun {
     }
 
     /// A record as it was fetched. It is valid until the body is closed.
-    KafkaRecord record(int number) {
-        int from = records.start(number);
-        ByteBuffer value = ByteBuffer.wrap(records.body().array(), from, records.start(number + 1) - from);
+    KafkaRecord record(int index) {
+        int from = records.start(index);
+        ByteBuffer value = ByteBuffer.wrap(records.body().array(), from, records.start(index + 1) - from);
         ByteBuffer key = null;
         List<KafkaRecord.Header> headers = new ArrayList<>();
-        if (findExtras(number) instanceof ByteBuffer fields) {
+        if (findExtras(index) instanceof ByteBuffer fields) {
             key = take(fields);
             value = Objects.requireNonNullElse(take(fields), value);
             while (fields.hasRemaining()) {
                 headers.add(new KafkaRecord.Header(new String(takeBytes(fields), UTF_8), takeBytes(fields)));
             }
         }
-        return new CopiedRecord(partition, records.offset(number), records.timeMillis(number), key, value, headers);
+        return new CopiedRecord(partition, records.offset(index), records.timeMillis(index), key, value, headers);
     }
 
-    private @Nullable ByteBuffer findExtras(int number) {
+    private @Nullable ByteBuffer findExtras(int index) {
         ByteBuffer all = ByteBuffer.wrap(extras.array(), 0, extras.size()).order(LITTLE_ENDIAN);
         while (all.hasRemaining()) {
-            if (all.getInt() == number) {
+            if (all.getInt() == index) {
                 return take(all);
             }
             int length = all.getInt();

@@ -54,7 +54,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// Limits the wait for dead letters in a rebalance, because the whole group waits for it.
     private static final Duration DEAD_LETTER_FLUSH_TIMEOUT = Duration.ofSeconds(2);
 
-    /// Records may take the buffer for requests divided by this, because the other sources need the rest.
+    /// Records may use a third of the gateway's buffer for requests, because the other sources need the rest.
     static final int BUFFER_DIVISOR = 3;
 
     /// More records would only wait for the gateway's workers.
@@ -133,7 +133,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         return status;
     }
 
-    /// Whether only a new source can read on. Any thread may call this.
+    /// Whether the client has failed for good, so that this source must be recreated. Any thread may call this.
     public boolean needsReplacement() {
         return needsReplacement;
     }
@@ -271,7 +271,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             }
             case TO_REFETCH -> runs.add(state, record);
             case NEW -> {
-                if (state.isTooFar(record.offset())) {
+                if (state.exceedsCommitWindow(record.offset())) {
                     partitions.pause(state, Duration.ZERO, "too many records wait behind an unsettled one");
                 } else {
                     runs.add(state, record);

@@ -87,7 +87,7 @@ final class OffsetCommitter {
         if (!chunk.isEmpty()) {
             send(chunk, wait);
         } else if (!wait) {
-            clearUnconfirmedCommit(); // the partitions of the awaited commit have been revoked
+            clearUnconfirmedCommit(); // an unconfirmed commit can only be for partitions that were revoked since
         }
     }
 

@@ -183,7 +183,7 @@ final class PartitionReadState {
         return heldBytes;
     }
 
-    void hold(long bytes) {
+    void addHeldBytes(long bytes) {
         heldBytes += bytes;
     }
 
@@ -254,8 +254,8 @@ final class PartitionReadState {
     }
 
     /// Whether a record has to wait until an earlier one is settled.
-    boolean isTooFar(long offset) {
-        return offsets.isTooFar(offset);
+    boolean exceedsCommitWindow(long offset) {
+        return offsets.exceedsCommitWindow(offset);
     }
 
     // --- pauses
@@ -280,7 +280,7 @@ final class PartitionReadState {
 
     private void pause(String why, long wallNanos) {
         paused = true;
-        setWaitReason(runs.isRefused() && resumeNanos != NEVER ? pausedWhy : why, wallNanos);
+        setWaitReason(runs.isBackingOff() && resumeNanos != NEVER ? pausedWhy : why, wallNanos);
     }
 
     /// Makes the status show why the first unsettled record waits.
@@ -370,12 +370,12 @@ final class PartitionReadState {
     /// @param end of the partition, if it is known
     PartitionStatus status(OptionalLong end) {
         boolean heldUp =
-                paused || runs.isRefused() || offsets.hasUnsettled() && pausedAtOffset == firstUnsettledOffset();
+                paused || runs.isBackingOff() || offsets.hasUnsettled() && pausedAtOffset == firstUnsettledOffset();
         return new PartitionStatus(
                 partition,
                 rule.toString(),
                 Optional.ofNullable(stream).map(TopicMapping.Stream::tenant),
-                runs.isRefused() ? firstUnsettledOffset() : offsets.toRead(),
+                runs.isBackingOff() ? firstUnsettledOffset() : offsets.toRead(),
                 committed == null ? -1 : committed.next(),
                 end,
                 heldUp

@@ -24,7 +24,7 @@ final class PartitionRuns {
     private @Nullable FetchedRun newest;
 
     /// Whether the gateway's last answer was a refusal. Then one run at a time is tried, from [#retryNanos] on.
-    private boolean isRefused;
+    private boolean isBackingOff;
 
     private long retryNanos;
 
@@ -59,10 +59,10 @@ final class PartitionRuns {
     @Nullable
     FetchedRun takeDue(long now) {
         FetchedRun next = queued.peek();
-        if (next == null || isRefused && now - retryNanos < 0) {
+        if (next == null || isBackingOff && now - retryNanos < 0) {
             return null;
         }
-        boolean waits = isRefused ? !inFlight.isEmpty()
+        boolean waits = isBackingOff ? !inFlight.isEmpty()
                 : next.stream().signal() == Signal.METRICS
                         && inFlight.stream().anyMatch(earlier -> earlier.stream().equals(next.stream()));
         if (waits) {
@@ -76,7 +76,7 @@ final class PartitionRuns {
     void finish(FetchedRun run) {
         inFlight.remove(run);
         // A run that was submitted before the refused one does not show that the gateway has capacity again.
-        isRefused &= !queued.isEmpty() && queued.element().records().offset(0) < run.records().offset(0);
+        isBackingOff &= !queued.isEmpty() && queued.element().records().offset(0) < run.records().offset(0);
         throttled = queued.isEmpty() ? null : throttled;
     }
 
@@ -84,7 +84,7 @@ final class PartitionRuns {
     void retry(FetchedRun run, long atNanos, boolean isThrottled) {
         inFlight.remove(run);
         queued.add(run);
-        isRefused = true;
+        isBackingOff = true;
         retryNanos = atNanos;
         throttled = isThrottled ? run.stream().tenant() : throttled;
     }
@@ -94,13 +94,13 @@ final class PartitionRuns {
         queueOpen();
         List<FetchedRun> unsent = List.copyOf(queued);
         queued.clear();
-        isRefused = false;
+        isBackingOff = false;
         throttled = null;
         return unsent;
     }
 
-    boolean isRefused() {
-        return isRefused;
+    boolean isBackingOff() {
+        return isBackingOff;
     }
 
     @Nullable

@@ -92,7 +92,8 @@ final class RejectedRecordWriter {
             return;
         }
         InputDeadLetter asSent = KafkaDeadLetterConverter.of(record, state.rule(), reason, clocks.wallNanos());
-        // After a failure of our own, some rows may be stored. Only the unchanged record is recognised as their retry.
+        // After an internal error, some rows may already be stored. Such a record is not redacted, because a redrive
+        // detects those rows as duplicates only if the record is unchanged.
         InputDeadLetter deadLetter =
                 state.hasFailed(offset) ? asSent : KafkaDeadLetterConverter.redacted(asSent, gateway);
         state.markDeadLetterPending(offset);

@@ -164,7 +164,7 @@ final class RunSubmitter {
                 run.records().body().close();
             }
         }
-        limiter.hold(state, run.bytes() - before);
+        limiter.addHeldBytes(state, run.bytes() - before);
         state.markInFlight(offset);
         if (isNew) {
             partitionsWithRuns.add(state);
@@ -184,7 +184,7 @@ final class RunSubmitter {
         for (PartitionReadState state : partitionsWithRuns) {
             if (partitions.find(state.partition()) != state) {
                 dropUnsentRuns(state);
-            } else if (closeOpenRuns && !state.runs().isRefused()) {
+            } else if (closeOpenRuns && !state.runs().isBackingOff()) {
                 state.runs().queueOpen();
             }
             while (state.runs().takeDue(now) instanceof FetchedRun run) {
@@ -219,7 +219,7 @@ final class RunSubmitter {
     }
 
     private void release(PartitionReadState state, FetchedRun run) {
-        limiter.hold(state, -run.bytes());
+        limiter.addHeldBytes(state, -run.bytes());
         run.records().body().close();
     }
 
@@ -286,7 +286,7 @@ final class RunSubmitter {
     }
 
     private void retry(PartitionReadState state, FetchedRun run, Duration pause, String why, boolean isThrottled) {
-        if (!state.runs().isRefused()) {
+        if (!state.runs().isBackingOff()) {
             metrics.kafkaPauses.labelValues(state.partition().topic()).inc();
         }
         state.runs().retry(run, clocks.monotonicNanos() + pause.toNanos(), isThrottled);

@@ -64,7 +64,7 @@ final class SettledOffsetTracker {
     }
 
     /// Whether a record is so far after the first unsettled one that a commit's metadata could not list it.
-    boolean isTooFar(long offset) {
+    boolean exceedsCommitWindow(long offset) {
         return hasUnsettled() && offset - next >= PartitionProgress.MAX_AHEAD;
     }
 
@@ -90,7 +90,7 @@ final class SettledOffsetTracker {
         return has(toRefetch, offset) ? State.TO_REFETCH : State.IN_FLIGHT;
     }
 
-    /// Sets the state of a record. A new record is added after all others; the caller has checked [#isTooFar].
+    /// Sets the state of a record. A new record is added after all others; the caller has checked [#exceedsCommitWindow].
     void set(long offset, State state) {
         if (offset == end && state == State.IN_FLIGHT && hasUnsettled() && !has(settled, offset)) {
             unsettled.set(index(end++)); // the usual case, which moves nothing else

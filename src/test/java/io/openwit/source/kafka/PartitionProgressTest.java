@@ -62,7 +62,7 @@ class PartitionProgressTest {
         SettledOffsetTracker offsets = offsets(1L << 40);
         offsets.set(1L << 40, State.TO_REFETCH);
         long offset = (1L << 40) + 1;
-        while (!offsets.isTooFar(offset)) {
+        while (!offsets.exceedsCommitWindow(offset)) {
             settle(offsets, offset, offset);
             offset++;
         }

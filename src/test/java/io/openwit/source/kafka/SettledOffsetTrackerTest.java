@@ -41,7 +41,7 @@ class SettledOffsetTrackerTest {
         long far = 1L << 40;
         offsets.set(0, State.IN_FLIGHT);
         offsets.skipRange(1, far);
-        assertThat(offsets.isTooFar(far)).isTrue();
+        assertThat(offsets.exceedsCommitWindow(far)).isTrue();
 
         offsets.set(0, State.SETTLED);
         offsets.set(2 * far, State.TO_REFETCH);
