@@ -22,7 +22,7 @@ public final class KafkaAssignment {
         this.maxInFlight = maxInFlight;
     }
 
-    /// Ends the retries of this partition's batches. Its next owner finds out what they have stored.
+    /// Ends the retries of this partition's batches. Its next owner checks which records are already stored.
     public synchronized void revoke() {
         isRevoked = true;
     }

@@ -50,7 +50,7 @@ final class ArchiveAppender implements ArchiveRetention.Writer {
     private final ArchiveGaps gaps;
     private final ArchiveCompaction compaction;
     private final ArchiveReach reach;
-    private final ArchiveStallAlarms stall;
+    private final ArchiveHealth health;
     private final FrameDuplicateRemover duplicateRemover = new FrameDuplicateRemover();
     private final ArchiveStreamAppender streamAppender = new ArchiveStreamAppender();
     private final List<Arrived> uncommittedBatches = new ArrayList<>();
@@ -69,7 +69,7 @@ final class ArchiveAppender implements ArchiveRetention.Writer {
 
     ArchiveAppender(
             ArchiveConfig config, FollowerCursor follower, Disk disk, Telemetry telemetry, ArchiveGaps gaps,
-            ArchiveCompaction compaction, ArchiveReach reach, ArchiveStallAlarms stall) {
+            ArchiveCompaction compaction, ArchiveReach reach, ArchiveHealth health) {
         this.config = config;
         this.follower = follower;
         this.disk = disk;
@@ -77,7 +77,7 @@ final class ArchiveAppender implements ArchiveRetention.Writer {
         this.gaps = gaps;
         this.compaction = compaction;
         this.reach = reach;
-        this.stall = stall;
+        this.health = health;
         readTo = follower.durable();
         advancedTo = readTo;
         archivedBytes = readTo.bytes();
@@ -219,7 +219,8 @@ final class ArchiveAppender implements ArchiveRetention.Writer {
 
     private ArchiveDayWriter openDayWriter(LocalDate date, long catalogueBytes) throws IOException {
         return ArchiveDayWriter.open(
-                config, disk, streamAppender, date, catalogueBytes, lastForced, !stall.isFailing(), this::reportDamage);
+                config, disk, streamAppender, date, catalogueBytes, lastForced, !health.isFailing(),
+                this::reportDamage);
     }
 
     void commit() throws IOException {
@@ -239,7 +240,7 @@ final class ArchiveAppender implements ArchiveRetention.Writer {
         uncommittedBytes = 0;
         uncommittedBatches.forEach(batch -> telemetry.followed(ArchiveWriter.NAME, batch.id, batch.arrivalNanos));
         uncommittedBatches.clear();
-        stall.succeeded();
+        health.succeeded();
     }
 
     void advance(WalPosition position) {

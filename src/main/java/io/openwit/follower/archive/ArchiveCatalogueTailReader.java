@@ -58,7 +58,7 @@ public final class ArchiveCatalogueTailReader {
 
     /// A place between two entries.
     ///
-    /// @param bytes length of the catalogue before it, with the entries that evictions have removed
+    /// @param bytes the offset in the catalogue, as if eviction had never removed an entry
     /// @param digest of the entries before it
     public record Mark(long bytes, long digest) {
         public static final Mark START = new Mark(0, 0);

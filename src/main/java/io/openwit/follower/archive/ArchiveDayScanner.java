@@ -43,7 +43,7 @@ final class ArchiveDayScanner {
     final List<Path> redundant = new ArrayList<>();
 
     /// Streams that contain batches which will be read from the WAL again, with the length of the part before them.
-    final Map<Path, Long> cuts = new HashMap<>();
+    final Map<Path, Long> truncations = new HashMap<>();
 
     /// The files whose scan stopped at damage. Their later batches are missing from the catalogue.
     final Map<Path, ArchiveDamage> partlyScannedFiles = new HashMap<>();
@@ -158,7 +158,7 @@ final class ArchiveDayScanner {
             ArchivedBatchHeader archivedHeader = found.note();
             if (last != null && last.node().equals(archivedHeader.id().node())
                     && archivedHeader.id().compareTo(last) > 0) {
-                cuts.put(path, at);
+                truncations.put(path, at);
                 return false;
             }
             int length = found.noteBytes() + archivedHeader.bytes();

@@ -39,13 +39,13 @@ final class ArchiveGaps {
 
     ArchiveGaps(
             ArchiveConfig config, FollowerCursor follower, Disk disk, Clocks clocks, Telemetry telemetry,
-            ArchiveStallAlarms stall) {
+            ArchiveHealth health) {
         this.config = config;
         this.follower = follower;
         this.disk = disk;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        policy = new BacklogSkipPolicy(config.maxLagBytes(), follower, stall::isStalled, clocks);
+        policy = new BacklogSkipPolicy(config.maxLagBytes(), follower, health::isStalled, clocks);
         if (config.onLag() == ArchiveConfig.OnLag.GAP) {
             follower.allowSkipping();
         }

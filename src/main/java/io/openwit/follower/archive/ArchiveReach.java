@@ -65,7 +65,8 @@ final class ArchiveReach {
     /// @param keptFromNanos where `archive.retention.days` lets the archive begin
     void refresh(long nowNanos, boolean isClockTrusted, long keptFromNanos) throws IOException {
         if (isClockTrusted && reader.deletedBefore().orElse(0) > nowNanos) {
-            // The clock was ahead. Until that time came again, every restore would report deleted rows.
+            // The marker is in the future, because the clock was ahead. It is moved back to the present, or restores
+            // would report new rows as deleted.
             disk.create(config.dir().resolve(EXPIRED_BEFORE + nowNanos)).close();
             disk.syncDirectory(config.dir());
             deleteMarkersOutside(nowNanos, nowNanos);

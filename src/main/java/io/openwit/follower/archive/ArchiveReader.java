@@ -95,7 +95,8 @@ public final class ArchiveReader {
     /// The time of arrival before which retention has deleted or evicted rows, in ns since 1970; empty if it is not
     /// known to have deleted any. It has kept every batch that arrived at this time or later, and maybe some others.
     ///
-    /// The time is durable before a file is deleted. So a reader that asks after its work learns of all that it missed.
+    /// The time is durable before a file is deleted, unless the volume is full. So a call after a scan covers all files
+    /// that were deleted during the scan.
     public OptionalLong deletedBefore() throws IOException {
         return latestMarkerNanos("(" + EXPIRED_BEFORE + "|" + EVICTED_BEFORE + ")");
     }

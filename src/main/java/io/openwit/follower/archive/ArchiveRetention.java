@@ -328,7 +328,7 @@ final class ArchiveRetention {
         long firstSlot = SentFileName.slotOf(reach.emptyBeforeNanos());
         for (SentFileName name : SentRecordDirectory.names(disk, config.dir(), first)) {
             Path file = SentRecordDirectory.pathOf(config.dir(), name);
-            if (name.slot() < firstSlot && bucket.hasSentFile(name, disk.size(file))) {
+            if (name.slot() < firstSlot && bucket.isSentRecordUploaded(name, disk.size(file))) {
                 disk.delete(file);
             }
         }

@@ -41,7 +41,7 @@ import java.util.random.RandomGenerator;
 /// - [TenantArchiveFiles] erases a tenant.
 ///
 /// If the disk fails, only unforced data is lost. The archive closes the day, rewinds the follower and retries after a
-/// pause ([ArchiveStallAlarms]).
+/// pause ([ArchiveHealth]).
 ///
 /// Owned by the thread that steps it, except for [#archivedBytes] and [#isStalled].
 public final class ArchiveWriter implements Stepper, AutoCloseable {
@@ -93,7 +93,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     private final ArchiveCompaction compaction;
     private final Job compactionJob;
     private final ArchiveGaps gaps;
-    private final ArchiveStallAlarms stall;
+    private final ArchiveHealth health;
     private final FollowerPacer pace;
     private Bucket bucket = Bucket.NONE;
 
@@ -116,7 +116,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         }
 
         /// Whether the first `bytes` bytes of this file are uploaded. Outputs record in it which rows they have sent.
-        default boolean hasSentFile(SentFileName name, long bytes) {
+        default boolean isSentRecordUploaded(SentFileName name, long bytes) {
             return true;
         }
 
@@ -145,9 +145,9 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         compactionJob = Job.inRounds(Duration.ZERO, clocks, compaction::step).retrying(COMPACTION_RETRY).alarm(
                 telemetry.alarms(), Alarm.ARCHIVE_COMPACTION_FAILING, "", 1, e -> config.dir() + ": " + e.getMessage()
                         + "; the small files of past days are kept, and compaction is retried");
-        stall = new ArchiveStallAlarms(config, clocks, random, telemetry.alarms());
-        gaps = new ArchiveGaps(config, follower, disk, clocks, telemetry, stall);
-        appender = new ArchiveAppender(config, follower, disk, telemetry, gaps, compaction, reach, stall);
+        health = new ArchiveHealth(config, clocks, random, telemetry.alarms());
+        gaps = new ArchiveGaps(config, follower, disk, clocks, telemetry, health);
+        appender = new ArchiveAppender(config, follower, disk, telemetry, gaps, compaction, reach, health);
         retention = new ArchiveRetention(config, disk, telemetry.alarms(), reach, appender);
         commitDueNanos = clocks.monotonicNanos();
         earliestCommitNanos = commitDueNanos;
@@ -181,7 +181,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
 
     /// Whether the archive takes no batches, because it is full or its disk fails repeatedly. Thread-safe.
     public boolean isStalled() {
-        return stall.isStalled();
+        return health.isStalled();
     }
 
     @Override
@@ -190,7 +190,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         boolean worked = false;
         reach.updateMetrics(follower.nowNanos());
         try {
-            boolean due = stall.pauseNanos(now) == 0;
+            boolean due = health.pauseNanos(now) == 0;
             if (due && !gaps.isSkipping()) {
                 worked = work(now);
             }
@@ -201,8 +201,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
                 worked = true;
             }
             // A full archive commits no batches, so a step without a failure shows that the disk works.
-            if (due && stall.isFull()) {
-                stall.succeeded();
+            if (due && health.isFull()) {
+                health.succeeded();
             }
         } catch (IOException e) {
             onFailure(e);
@@ -216,7 +216,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
 
     private boolean work(long now) throws IOException {
         // After a failure, retention runs before recovery, because the cause may be a full disk.
-        if (!stall.isFailing() || !isRetentionDue()) {
+        if (!health.isFailing() || !isRetentionDue()) {
             appender.recoverIfClosed();
         }
         // Runs only while no batch is uncommitted, so that the archive makes progress even with a tiny size limit.
@@ -224,7 +224,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             enforceRetention();
         }
         long bytesBefore = appender.uncommittedBytes();
-        int frames = stall.isFull() || pace.isResting(now) ? 0 : appendFrames(now);
+        int frames = health.isFull() || pace.isResting(now) ? 0 : appendFrames(now);
         if (frames > 0) {
             pace.worked(now, appender.uncommittedBytes() - bytesBefore);
             if (frames < FRAMES_PER_STEP && commitDueNanos - now < pace.intervalNanos()) {
@@ -276,7 +276,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     /// new day begins, and at regular intervals. It also runs when no batches arrive.
     private boolean isRetentionDue() {
         long now = follower.nowNanos();
-        return now - lastRetentionNanos >= (stall.isFull() ? fullPauseNanos : RETENTION_INTERVAL_NANOS)
+        return now - lastRetentionNanos >= (health.isFull() ? fullPauseNanos : RETENTION_INTERVAL_NANOS)
                 || Math.floorDiv(now, DAY_NANOS) != Math.floorDiv(lastRetentionNanos, DAY_NANOS)
                 || appender.grownBytes() >= config.pieceBytes()
                 || appender.grownBytes() > 0 && retention.bytes() + appender.grownBytes() > config.maxBytes();
@@ -295,7 +295,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         appender.resetGrownBytes();
         lastRetentionNanos = now;
         fullPauseNanos = SECOND_NANOS + FULL_PAUSE_FACTOR * (clocks.monotonicNanos() - began);
-        stall.updateFull(retention.bytes(), blockedReason);
+        health.updateFull(retention.bytes(), blockedReason);
         gaps.updateAlarm();
     }
 
@@ -326,11 +326,11 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         if (appender.uncommittedBatches() > 0) {
             wait = Math.min(wait, Math.max(0, Math.max(commitDueNanos - now, earliestCommitNanos - now)));
         }
-        if (stall.pauseNanos(now) > 0) {
+        if (health.pauseNanos(now) > 0) {
             telemetry.loopTimes().enter(State.BLOCKED);
             // During this pause no batches are read; only the lag is checked.
-            Stepper.super.awaitWork(Math.min(Math.min(maxNanos, POLL_NANOS), stall.pauseNanos(now)));
-        } else if (stall.isFull()) {
+            Stepper.super.awaitWork(Math.min(Math.min(maxNanos, POLL_NANOS), health.pauseNanos(now)));
+        } else if (health.isFull()) {
             telemetry.loopTimes().enter(State.BLOCKED);
             Stepper.super.awaitWork(Math.min(wait, POLL_NANOS));
         } else if (!pace.rest(now, wait)) {
@@ -367,7 +367,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             appender.closeFiles();
         }
         files.erase(dayFolderName, this::reportDamage);
-        if (stall.isFull()) {
+        if (health.isFull()) {
             // Retention runs at once, and finds the room that was made.
             lastRetentionNanos = Long.MIN_VALUE / 2;
         }
@@ -379,6 +379,6 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
 
     private void onFailure(Throwable e) {
         appender.closeFiles();
-        stall.failed(e);
+        health.failed(e);
     }
 }

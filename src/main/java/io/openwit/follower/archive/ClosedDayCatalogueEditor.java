@@ -70,7 +70,7 @@ final class ClosedDayCatalogueEditor {
             writer.flush();
             file.force();
         }
-        for (Map.Entry<Path, Long> cut : scan.cuts.entrySet()) {
+        for (Map.Entry<Path, Long> cut : scan.truncations.entrySet()) {
             try (DiskFile stream = disk.open(cut.getKey())) {
                 LOG.info("archive file truncated to its synced length: file=" + cut.getKey() + " from="
                         + stream.size() + " to=" + cut.getValue());

@@ -68,7 +68,7 @@ final class AssignedPartitions {
         return states.get(partition);
     }
 
-    /// @return null if the partition is paused or not read, so that its records do not count
+    /// @return null if the partition is paused or not read, so that its records are ignored
     @Nullable
     PartitionReadState findReading(KafkaPartition partition) {
         if (recent == null || recentKey != partition) {
@@ -186,8 +186,8 @@ final class AssignedPartitions {
     void updateLagMetric(PartitionReadState state, OptionalLong end) {
         String[] labels = {state.partition().topic(), Integer.toString(state.partition().number())};
         end.ifPresentOrElse(
-                its -> telemetry.metrics().kafkaLag.labelValues(labels)
-                        .set(Math.max(0, its - state.firstUnsettledOffset())),
+                offset -> telemetry.metrics().kafkaLag.labelValues(labels)
+                        .set(Math.max(0, offset - state.firstUnsettledOffset())),
                 () -> telemetry.metrics().kafkaLag.remove(labels));
     }
 }

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 /// partition is full, the source does not poll, so the client stops fetching and keeps what it has. A pause makes
 /// librdkafka drop its last fetch, so only a partition that stays full is paused. Then the others go on.
 final class FetchLimiter {
-    /// How long the source may do without a poll.
+    /// How long the source may go without polling.
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
     private static final String FULL = "the limit of bytes in flight is reached";
@@ -55,15 +55,15 @@ final class FetchLimiter {
     }
 
     private boolean isThrottled(PartitionReadState state) {
-        return !throttled.isEmpty() && state.stream() instanceof TopicMapping.Stream its
-                && throttled.contains(its.tenant());
+        return !throttled.isEmpty() && state.stream() instanceof TopicMapping.Stream stream
+                && throttled.contains(stream.tenant());
     }
 
     /// Pauses the partitions that are full and stuck, and resumes those that have room again.
     ///
-    /// @param evict drops the unsent runs of a partition
+    /// @param dropUnsentRuns drops the unsent runs of a partition
     /// @return whether the source may poll
-    boolean pauseAndResume(long now, Consumer<PartitionReadState> evict) {
+    boolean pauseAndResume(long now, Consumer<PartitionReadState> dropUnsentRuns) {
         throttled.clear();
         for (PartitionReadState state : partitions.all()) {
             if (state.runs().throttledTenant() instanceof TenantId tenant) {
@@ -74,7 +74,7 @@ final class FetchLimiter {
         for (PartitionReadState state : partitions.all()) {
             boolean isBackingOff = state.runs().isBackingOff();
             if (isBackingOff && bytes >= maxBytes && partitions.all().size() > 1) {
-                evict.accept(state); // large records have taken the shares of other partitions
+                dropUnsentRuns.accept(state); // large records have taken the shares of other partitions
             } else if (!state.paused() && isFull(state)) {
                 if (isBackingOff || isThrottled(state) || now - polledNanos >= MAX_WAIT.toNanos()) {
                     partitions.pause(state, Duration.ZERO, FULL);
@@ -87,7 +87,7 @@ final class FetchLimiter {
         return mayPoll;
     }
 
-    /// Its limits are lower than those of [#isFull], because each resume costs a fetch.
+    /// Whether a paused partition may resume. The limits are lower than those of [#isFull], as a resume costs a fetch.
     private boolean hasRoom(PartitionReadState state) {
         if (state.exceedsCommitWindow(state.resumeOffset())) {
             return false;

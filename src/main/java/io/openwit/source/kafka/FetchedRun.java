@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// A [RecordRun] together with what only a dead letter needs: the keys and headers of its records. Owned by the thread
 /// that polls Kafka.
 final class FetchedRun {
-    /// The memory for a record's offset, time, end and outcome.
+    /// The memory for a record's offset, timestamp, end position in the body, and outcome.
     private static final int RECORD_BYTES = 24;
 
     private final KafkaPartition partition;

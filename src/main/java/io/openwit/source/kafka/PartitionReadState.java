@@ -29,7 +29,7 @@ final class PartitionReadState {
     private final PartitionRuns runs = new PartitionRuns();
     private final KafkaAssignment assignment;
 
-    /// The rule with the signal and the tenant that the topic's name gives.
+    /// Finds a record's tenant and signal, from the topic's name and the record's headers.
     private final TopicMapping.Streams streams;
 
     /// The signal and the tenant of all records; null if their headers decide.

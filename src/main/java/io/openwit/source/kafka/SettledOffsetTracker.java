@@ -90,7 +90,7 @@ final class SettledOffsetTracker {
         return has(toRefetch, offset) ? State.TO_REFETCH : State.IN_FLIGHT;
     }
 
-    /// Sets the state of a record. A new record is added after all others; the caller has checked [#exceedsCommitWindow].
+    /// Sets the state of a record. A new record comes after all others; the caller has checked [#exceedsCommitWindow].
     void set(long offset, State state) {
         if (offset == end && state == State.IN_FLIGHT && hasUnsettled() && !has(settled, offset)) {
             unsettled.set(index(end++)); // the usual case, which moves nothing else

@@ -213,7 +213,7 @@ public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
 
     /// Thread-safe.
     @Override
-    public boolean hasSentFile(SentFileName name, long bytes) {
+    public boolean isSentRecordUploaded(SentFileName name, long bytes) {
         return sentRecord.has(name, bytes);
     }
 

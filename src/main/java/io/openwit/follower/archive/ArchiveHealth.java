@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
 /// (`archive-failing`), or it is over its size limit and cannot evict (`archive-full`).
 ///
 /// Owned by the archive's thread, except for [#isStalled].
-final class ArchiveStallAlarms {
+final class ArchiveHealth {
     /// After this many consecutive failures the archive counts as stalled. The failures take some seconds.
     private static final int FAILURES_FOR_STALL = 5;
 
@@ -26,7 +26,7 @@ final class ArchiveStallAlarms {
     private long retryAtNanos;
 
     /// @param random randomizes the pauses after failures
-    ArchiveStallAlarms(ArchiveConfig config, Clocks clocks, RandomGenerator random, Alarms alarms) {
+    ArchiveHealth(ArchiveConfig config, Clocks clocks, RandomGenerator random, Alarms alarms) {
         this.config = config;
         this.clocks = clocks;
         this.random = random;
