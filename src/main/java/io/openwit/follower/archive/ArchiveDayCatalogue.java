@@ -308,7 +308,7 @@ final class ArchiveDayCatalogue {
         return files.values().stream().anyMatch(file -> file.path(dir).equals(path));
     }
 
-    /// Whether the streams of a past day have content that only entries after the last one can have described.
+    /// Whether the streams of a past day have data that the catalogue does not list.
     /// Checksums do not show a catalogue that was cut between two entries, or replaced by an older copy.
     ///
     /// @param dir the day's directory

@@ -62,8 +62,8 @@ final class ArchiveReach {
 
     /// Reads the markers and the oldest batch. Raises the alarm if eviction has deleted rows that have not expired.
     ///
-    /// @param keptFromNanos where `archive.retention.days` lets the archive begin
-    void refresh(long nowNanos, boolean isClockTrusted, long keptFromNanos) throws IOException {
+    /// @param retentionStartNanos where `archive.retention.days` lets the archive begin
+    void refresh(long nowNanos, boolean isClockTrusted, long retentionStartNanos) throws IOException {
         if (isClockTrusted && reader.deletedBefore().orElse(0) > nowNanos) {
             // The marker is in the future, because the clock was ahead. It is moved back to the present, or restores
             // would report new rows as deleted.
@@ -75,7 +75,7 @@ final class ArchiveReach {
         oldestNanos = findOldest();
         long evictedBefore = reader.latestMarkerNanos(EVICTED_BEFORE).orElse(Long.MIN_VALUE);
         telemetry.alarms().set(Alarm.ARCHIVE_REACH_SHORT, "", Optional.of(evictedBefore)
-                .filter(nanos -> nanos > keptFromNanos)
+                .filter(nanos -> nanos > retentionStartNanos)
                 .map(nanos -> "the archive has evicted the rows that arrived before "
                         + Instant.ofEpochSecond(0, nanos).truncatedTo(ChronoUnit.SECONDS)
                         + ", because archive.retention.max_bytes is " + config.maxBytes()

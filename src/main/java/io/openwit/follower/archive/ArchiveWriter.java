@@ -115,7 +115,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             return Long.MAX_VALUE;
         }
 
-        /// Whether the first `bytes` bytes of this file are uploaded. Outputs record in it which rows they have sent.
+        /// Whether the first `bytes` bytes of this file are uploaded. The file lists the rows that were forwarded to an
+        /// *output*, which is a backend outside OpenWit.
         default boolean isSentRecordUploaded(SentFileName name, long bytes) {
             return true;
         }

@@ -57,7 +57,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// Records may use a third of the gateway's buffer for requests, because the other sources need the rest.
     static final int BUFFER_DIVISOR = 3;
 
-    /// More records would only wait for the gateway's workers.
+    /// Limits the bytes of fetched, unsettled records. Further ones would only wait for the gateway's workers.
     private static final long BYTES_PER_PROCESSOR = 8 << 20;
 
     private final KafkaClient client;
@@ -149,7 +149,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             damagedBatches.step();
             startOffsets.initPositions(partitions::begin);
             commits.checkTimeout(now);
-            if (commits.takeDue(now)) {
+            if (commits.rescheduleIfDue(now)) {
                 commits.commit(partitions.all(), false);
                 partitions.clearRecoveredAlarms();
             }

@@ -48,7 +48,7 @@ final class OffsetCommitter {
     }
 
     /// Returns whether the next commit is due. If so, it also schedules the one after it.
-    boolean takeDue(long now) {
+    boolean rescheduleIfDue(long now) {
         if (now - nextNanos < 0) {
             return false;
         }

@@ -32,7 +32,9 @@ record PartitionProgress(long next, String metadata) {
         return VERSION + next + ':';
     }
 
-    /// Adds the topic's id, because the topic may be deleted and created again. Null if the id is not known yet.
+    /// Adds the topic's id, because the topic may be deleted and created again.
+    ///
+    /// @param topic null if it is not known yet; the progress is then unchanged
     PartitionProgress withTopicId(@Nullable TopicId topic) {
         if (topic == null) {
             return this;

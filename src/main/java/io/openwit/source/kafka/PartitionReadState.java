@@ -38,8 +38,8 @@ final class PartitionReadState {
     /// How often our own code has failed on a record, by its offset.
     private final Map<Long, Integer> errors = new HashMap<>();
 
-    /// The offsets that the [RejectedRecordWriter] holds, whose limit bounds their number. [#checkCommit] uses them
-    /// and [#runs] as an independent check of [#offsets].
+    /// The offsets whose dead letters are not yet forced; [RejectedRecordWriter] limits their number. [#checkCommit]
+    /// uses them and [#runs] as an independent check of [#offsets].
     private final Set<Long> pendingDeadLetters = new HashSet<>();
 
     /// The offset of the last commit that [#checkCommit] passed.

@@ -123,8 +123,8 @@ final class RunSubmitter {
             add(state, stream, record, headers, value, null);
             return;
         }
-        // The buffer for requests must hold both `plain` and the run's copy of it, and rounds their sizes up. So a
-        // value above half of the spare room is moved to the heap, and `plain` is closed before the run copies it.
+        // The buffer for requests must hold both `plain` and the run's copy, and rounding can double the size of each.
+        // So a large value is moved to the heap, and `plain` is closed before the run copies it.
         byte[] large;
         try (RequestBody plain = gateway.admission().newBodyDespiteQuota(stream.tenant(), KafkaSource.SOURCE)) {
             plain.write(value.duplicate());
