@@ -86,7 +86,7 @@ final class ArchiveRetention {
     /// Deletes the expired days, and then evicts until the archive fits.
     ///
     /// @param isClockTrusted false while the clock may be wrong; then no day expires
-    /// @return why the archive stays too large, if it does and must take no more batches
+    /// @return the reason if eviction is blocked and the archive is too large; it must then take no more batches
     Optional<String> enforce(long nowNanos, boolean isClockTrusted, Bucket bucket) {
         this.nowNanos = nowNanos;
         this.bucket = bucket;
@@ -94,11 +94,11 @@ final class ArchiveRetention {
         blockedReason = null;
         LocalDate today = ArchiveDayPaths.dateAt(nowNanos);
         LocalDate firstKept = today.minusDays(config.retentionDays() - 1L);
+        LocalDate expireBefore = isClockTrusted ? firstKept : LocalDate.MIN;
         try {
             // An earlier run may have been interrupted.
             deleteRenamedDays();
             measureSizes();
-            LocalDate expireBefore = isClockTrusted ? firstKept : LocalDate.MIN;
             for (LocalDate day : List.copyOf(bytesByDay.headMap(expireBefore).keySet())) {
                 deleteDay(day, startOf(firstKept), ArchiveReader.EXPIRED_BEFORE, "retention.days");
             }
@@ -117,7 +117,7 @@ final class ArchiveRetention {
         try {
             deleteRenamedDays();
             reach.refresh(nowNanos, isClockTrusted, startOf(firstKept));
-            deleteStaleSentRecord(today);
+            deleteStaleSentRecord(today, expireBefore);
         } catch (IOException e) {
             recordError(e);
         }
@@ -245,7 +245,7 @@ final class ArchiveRetention {
     ///
     /// The writer begins new files for all tenants each time the day has grown by a *piece*, a fixed share of the size
     /// limit. A cutoff between two pieces leaves all tenants the same time range, so up to two pieces more are evicted
-    /// to get to one.
+    /// to reach such a cutoff.
     ///
     /// @param files ordered by their last arrival
     /// @param keepFromNanos files with a batch of this time or later are kept
@@ -316,20 +316,25 @@ final class ArchiveRetention {
         }
     }
 
-    /// Deletes the sent record of deleted batches. Every run does so, because an output may record a batch late.
-    private void deleteStaleSentRecord(LocalDate today) throws IOException {
+    /// Deletes those files of the sent record that are about deleted batches, once they are uploaded or expired. Every
+    /// run does so, because an output may record a batch late.
+    private void deleteStaleSentRecord(LocalDate today, LocalDate expireBefore) throws IOException {
         LocalDate first = bytesByDay.isEmpty() ? today : bytesByDay.firstKey();
-        for (LocalDate day : SentRecordDirectory.days(disk, config.dir())) {
-            if (day.isBefore(first)) {
-                disk.deleteTree(SentRecordDirectory.folderOf(config.dir(), day));
-            }
-        }
         // Each file of the sent record covers one slot, which is a fixed interval of arrival times.
-        long firstSlot = SentFileName.slotOf(reach.emptyBeforeNanos());
-        for (SentFileName name : SentRecordDirectory.names(disk, config.dir(), first)) {
-            Path file = SentRecordDirectory.pathOf(config.dir(), name);
-            if (name.slot() < firstSlot && bucket.isSentRecordUploaded(name, disk.size(file))) {
-                disk.delete(file);
+        long firstSlot = SentFileName.slotOf(Math.max(startOf(first), reach.emptyBeforeNanos()));
+        for (LocalDate day : SentRecordDirectory.days(disk, config.dir())) {
+            if (day.isAfter(first)) {
+                break;
+            }
+            for (SentFileName name : SentRecordDirectory.names(disk, config.dir(), day)) {
+                Path file = SentRecordDirectory.pathOf(config.dir(), name);
+                if (name.slot() < firstSlot && bucket.isSentRecordUploaded(name, disk.size(file))) {
+                    disk.delete(file);
+                }
+            }
+            if (day.isBefore(first)
+                    && (day.isBefore(expireBefore) || SentRecordDirectory.names(disk, config.dir(), day).isEmpty())) {
+                disk.deleteTree(SentRecordDirectory.folderOf(config.dir(), day));
             }
         }
     }

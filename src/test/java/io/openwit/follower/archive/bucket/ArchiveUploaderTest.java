@@ -327,6 +327,27 @@ class ArchiveUploaderTest {
     }
 
     @Test
+    void theSentRecordOfAnEvictedDayStaysUntilItIsUploaded() throws Exception {
+        SentNote note = new SentNote(SentNote.Kind.PASSED, append(ACME, "a"), clocks.wallNanos(), new BitSet());
+        round();
+        try (SentRecordStore record = new SentRecordDirectory(
+                disk, data.resolve("archive"), new SentRecordOwner("vendor", "", "", false), random)) {
+            record.write(List.of(note));
+        }
+
+        localBytes = 1;
+        clocks.advanceMillis(DAY_MILLIS);
+        restart();
+        round();
+        assertThat(new ArchiveReader(disk, data.resolve("archive")).days()).isEmpty();
+        assertThat(files(bucket, ".sent")).hasSize(1);
+
+        clocks.advanceMillis(DAY_MILLIS);
+        round();
+        assertThat(SentRecordDirectory.days(disk, data.resolve("archive"))).isEmpty();
+    }
+
+    @Test
     void theOperatorIsToldOfRowsThatRetentionDeletesBeforeTheyAreUploaded() throws Exception {
         append(ACME, "shipped");
         round();
