@@ -137,7 +137,7 @@ final class NormalizeCommand extends Subcommand {
         if (request.length > maxBytes) {
             throw CommandException.failed("the request has more than " + maxBytes + " bytes, the limit of the gateway");
         }
-        RequestBodyCompression compression = RequestBodyCompression.ofStart(request, request.length);
+        RequestBodyCompression compression = RequestBodyCompression.detect(request, request.length);
         if (compression == RequestBodyCompression.IDENTITY || layers == RequestBodyCompression.MAX_LAYERS) {
             return request;
         }

@@ -67,12 +67,12 @@ public final class KafkaOffsetClaimer {
     private volatile List<Holder> holders = List.of();
     private volatile long alarmNanos;
 
-    /// When the gateway last reached no node at all. Then each node gets the whole limit to return.
+    /// When the gateway last reached no node at all. Each node then has [ClusterIngestNode#CLAIM_LIMIT] to return.
     private volatile long cutOffNanos;
 
     /// @param connection null if the node is known not to answer
     /// @param isAwaited whether records wait for its answer
-    /// @param hasStopped whether it is a standalone node that has stopped, and has committed its own records. Its
+    /// @param hasStopped whether the node is also a gateway, and has stopped after it committed its records. Its
     ///     partitions always move then, so its silence raises no alarm
     private record Holder(NodeId node, @Nullable Connection connection, boolean isAwaited, boolean hasStopped) {}
 
@@ -144,20 +144,20 @@ public final class KafkaOffsetClaimer {
 
     /// As [ClusterIngestNode#claim].
     ///
-    /// The batch's own node comes first. So of two gateways that claim at the same time, at least one loses its claim
-    /// at its own node, or sees the rows of the other.
-    Optional<Claim> claim(BatchHeader plain, Connection own, boolean isBatchYoung) {
+    /// The node that is to store the batch, `own`, is asked first. So of two gateways that claim at the same time, at
+    /// least one loses its claim at that node, or sees the rows of the other.
+    Optional<Claim> claim(BatchHeader plain, Connection own, boolean isWithinLimit) {
         turns.acquireUninterruptibly();
         try {
-            return claimInTurn(plain, own, isBatchYoung);
+            return claimInTurn(plain, own, isWithinLimit);
         } finally {
             turns.release();
         }
     }
 
-    private Optional<Claim> claimInTurn(BatchHeader plain, Connection own, boolean isBatchYoung) {
+    private Optional<Claim> claimInTurn(BatchHeader plain, Connection own, boolean isWithinLimit) {
         boolean mayWait =
-                isBatchYoung || clocks.monotonicNanos() - cutOffNanos < ClusterIngestNode.CLAIM_LIMIT.toNanos();
+                isWithinLimit || clocks.monotonicNanos() - cutOffNanos < ClusterIngestNode.CLAIM_LIMIT.toNanos();
         List<Holder> all = holders;
         // Without its own node the batch cannot be stored, so it loses nothing by waiting.
         if (all.stream().noneMatch(holder -> own.equals(holder.connection))) {

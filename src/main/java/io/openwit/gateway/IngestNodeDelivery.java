@@ -115,7 +115,7 @@ final class IngestNodeDelivery {
         BatchInDelivery inFlight = new BatchInDelivery(key, batch, parts, OpenBatch.rowsOf(parts), attempts, to, onEnd);
         if (to.node() instanceof AsyncBatchConsumer queue) {
             submit(queue, inFlight);
-        } else if (to.node() instanceof ClusterIngestNode && parts.stream().anyMatch(p -> p.request().isFetched())) {
+        } else if (to.node() instanceof ClusterIngestNode && parts.stream().anyMatch(p -> p.request().isFromKafka())) {
             onThread(onEnd, () -> onEnd.accept(deliverRecords(inFlight)));
         } else {
             onThread(onEnd, () -> end(inFlight, consume(to, batch)));

@@ -35,7 +35,7 @@ public final class KafkaAssignment {
         return records.first() < Math.max(inheritedEnd, possiblyStoredEnd);
     }
 
-    /// Notes that no ingest node has these records, so no earlier owner got [#maxInFlight] offsets beyond them.
+    /// Notes that no ingest node has these records. An earlier owner can have sent only [#maxInFlight] later offsets.
     synchronized void markNotStored(SourceRange records) {
         inheritedEnd = Math.min(inheritedEnd, records.last() + maxInFlight);
     }

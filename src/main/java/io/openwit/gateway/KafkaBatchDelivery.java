@@ -33,15 +33,17 @@ import org.jspecify.annotations.Nullable;
 
 /// Delivers one batch of Kafka records to a cluster, so that each row is stored once. Owned by one virtual thread.
 ///
+/// A batch's *origin* is the id that the gateway gives it. The storage role keeps one batch for each origin.
+///
 /// - A batch with an unknown outcome keeps its origin, and is sent until a node accepts it or a partition is revoked.
-/// - A node stores all rows or none, so storage can drop any second copy. The gateway removes duplicates beforehand.
+/// - An ingest node stores all rows or none, so all copies are equal. The gateway removes duplicates beforehand.
 /// - Records that may have been sent under another origin are first claimed at all ingest nodes.
 ///
 /// `docs/internals/decisions/0046-kafka-waits-for-certainty.md` shows why.
 final class KafkaBatchDelivery {
     private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofMillis(500));
 
-    /// The memory for a batch that is opened to remove rows.
+    /// The memory for a batch that is decoded to remove rows.
     static final long MAX_OPENED_BYTES = 512L << 20;
 
     private final GatewayDependencies shared;
@@ -72,7 +74,7 @@ final class KafkaBatchDelivery {
         this.jitter = jitter;
         this.newAttempts = newAttempts;
         this.batch = batch;
-        requests = parts.stream().map(Part::request).filter(PendingRequest::isFetched).toList();
+        requests = parts.stream().map(Part::request).filter(PendingRequest::isFromKafka).toList();
         allRows = batch.header().rows();
         mustClaim = requests.stream().anyMatch(request -> request.assignment().mayRepeat(request.records()));
     }
@@ -180,7 +182,7 @@ final class KafkaBatchDelivery {
     }
 
     /// Lets the batch be stored whole, although a producer has also sent some of its rows in other records. A silent
-    /// node may have the batch, so a new origin could double all other rows instead.
+    /// node may already have the batch. If the other rows were sent with a new origin, they would be stored twice.
     private void keepRepeats(Batch whole, RowMask known) {
         isPartlyKnown = false;
         if (known.count() == whole.header().rows()) {
@@ -208,7 +210,7 @@ final class KafkaBatchDelivery {
         kept.stream().forEach(row -> rest
                 .row(header.fingerprintHigh(row), header.fingerprintLow(row), header.matchesAlone(row))
                 .part(times[row], 0, 1, false));
-        // Opened rows are several times as large, so a gateway opens one batch at a time.
+        // Decoded rows are several times as large, so a gateway decodes one batch at a time.
         synchronized (shared) {
             DecodedBatchRows opened =
                     new SealedBatchDecoder(MAX_OPENED_BYTES).open(header.signal(), whole.rows().duplicate());

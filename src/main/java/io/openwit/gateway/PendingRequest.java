@@ -76,7 +76,7 @@ final class PendingRequest {
     }
 
     /// Whether this is a [#part] of a run. Only then does it have an [#assignment] and [#records].
-    boolean isFetched() {
+    boolean isFromKafka() {
         return assignment != null;
     }
 

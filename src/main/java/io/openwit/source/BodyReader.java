@@ -122,7 +122,7 @@ public final class BodyReader {
 
     /// Whether the first bytes of a body show a compression that [#unpack] undoes.
     public static boolean isPacked(RequestBody body) {
-        return RequestBodyCompression.ofStart(body.array(), body.length()) != RequestBodyCompression.IDENTITY;
+        return RequestBodyCompression.detect(body.array(), body.length()) != RequestBodyCompression.IDENTITY;
     }
 
     /// As [#decompress], for the compressions that a body has without declaring them.
@@ -131,7 +131,7 @@ public final class BodyReader {
             if (layers == RequestBodyCompression.MAX_LAYERS) {
                 throw new CorruptBodyException("the body is compressed more than " + layers + " times");
             }
-            decompress(new Packing(RequestBodyCompression.ofStart(body.array(), body.length()), false), body);
+            decompress(new Packing(RequestBodyCompression.detect(body.array(), body.length()), false), body);
         }
     }
 
@@ -173,7 +173,7 @@ public final class BodyReader {
     private boolean fill(RequestBody body, Packing packing, byte[] packed, int length, int limit)
             throws IOException, BodyRejectedException {
         // Older versions of vmagent label zstd as snappy. No valid block begins like zstd.
-        if (packing.mayBeBlock && RequestBodyCompression.ofStart(packed, length) == RequestBodyCompression.ZSTD) {
+        if (packing.mayBeBlock && RequestBodyCompression.detect(packed, length) == RequestBodyCompression.ZSTD) {
             return fill(body, new Packing(RequestBodyCompression.ZSTD, false), packed, length, limit);
         }
         SnappyBlock block = new SnappyBlock(packed, length);

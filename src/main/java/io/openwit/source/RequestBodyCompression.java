@@ -55,12 +55,12 @@ public enum RequestBodyCompression {
 
     /// Recognises gzip and zstd by their first bytes, with which no text and no OTLP request begins. Any other body is
     /// [#IDENTITY]. Source: RFC 1952; RFC 8878, also for the skippable frame with which `pzstd` begins.
-    public static RequestBodyCompression ofStart(byte[] body, int length) {
-        return ofStart(ByteBuffer.wrap(body, 0, length));
+    public static RequestBodyCompression detect(byte[] body, int length) {
+        return detect(ByteBuffer.wrap(body, 0, length));
     }
 
     /// The same for the remaining bytes of a big-endian buffer.
-    public static RequestBodyCompression ofStart(ByteBuffer body) {
+    public static RequestBodyCompression detect(ByteBuffer body) {
         int start = body.remaining() < Integer.BYTES ? 0 : body.getInt(body.position());
         if (start >>> 16 == 0x1F8B) {
             return GZIP;

@@ -12,8 +12,8 @@ import java.time.Duration;
 /// @param maxBytes limit for all segments and spares together, at least two segments; at the limit, appends are refused
 /// @param reserveBytes bytes that stay free on the volume; with less, no segment is created and no batch admitted
 /// @param syncOnWrite `false` skips only the force before a batch is acknowledged
-/// @param headsAge how long heads files are kept at least, by the age of the WAL: the length of the longest dedup
-///     window
+/// @param headsAge how long heads files, which hold the batch headers of deleted segments, are kept at least. It is
+///     the longest dedup window, by the age of the WAL
 /// @param tailBytes limit for the memory of the [WalTailCache]; with 0, followers read everything from the files
 public record WalConfig(
         Path directory,

@@ -265,7 +265,7 @@ public final class BatchHeader {
     /// For each row from Kafka that has no time of its own: the time of its record, in nanoseconds since 1970. Only
     /// that tells it from an equal row of a recreated topic. 0 for other rows, and from releases up to 0.7.0.
     ///
-    /// Design note: it stands in the `high` of parts that do not match, which earlier releases ignore.
+    /// Design note: it is stored in `high` of parts without [#partMatches], where earlier releases ignore it.
     public long[] recordTimes() {
         long[] times = new long[rows];
         for (int part = 0, row = 0; part < parts; row += partRows(part++)) {

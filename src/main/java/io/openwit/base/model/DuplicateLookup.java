@@ -22,7 +22,7 @@ public interface DuplicateLookup {
     /// The result if the node cannot be asked, or must not answer.
     Future<Optional<RowMask>> NO_ANSWER = CompletableFuture.completedFuture(Optional.empty());
 
-    /// Asks the node, without waiting for it. The lookup changes nothing on the node. Thread-safe.
+    /// Asks the node, without waiting for it. Only [BatchHeader#isExclusive] makes it change anything. Thread-safe.
     ///
     /// @param header its bytes must stay unchanged until the result is there, also if the caller stops waiting
     /// @return the rows that repeat a durable row, or empty if there is no answer. The future never fails. It has no

@@ -68,7 +68,7 @@ public record ImportInput(String label, Optional<String> name, long bytes, Insta
             byte[] start = in.readNBytes(SAMPLE_BYTES);
             PushbackInputStream whole = new PushbackInputStream(in, SAMPLE_BYTES);
             whole.unread(start);
-            RequestBodyCompression compression = RequestBodyCompression.ofStart(start, start.length);
+            RequestBodyCompression compression = RequestBodyCompression.detect(start, start.length);
             if (compression == RequestBodyCompression.IDENTITY || layer == RequestBodyCompression.MAX_LAYERS) {
                 InputStream text =
                         inUtf8(whole, Arrays.copyOf(start, start.length + ByteSink.SLACK_BYTES), start.length);

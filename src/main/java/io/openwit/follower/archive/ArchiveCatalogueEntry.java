@@ -22,8 +22,8 @@ public sealed interface ArchiveCatalogueEntry {
     ///
     /// @param id id of the batch
     /// @param position WAL position of the batch's frame, in bytes since the WAL began
-    /// @param offset offset of the batch's note in the file; the messages follow the note
-    /// @param length length of note and messages in bytes
+    /// @param offset offset of the batch's [ArchivedBatchHeader] in the file; the Arrow messages follow it
+    /// @param length length of header and messages in bytes
     /// @param rows number of rows, without duplicates
     /// @param minTimeNanos time of the earliest row, in ns since 1970; `Long.MAX_VALUE` if no row has a time
     /// @param maxTimeNanos time of the latest row; `Long.MIN_VALUE` if no row has a time

@@ -33,8 +33,8 @@ final class ArchiveCatalogueReader {
         return read(file, from, limit, Optional.empty(), entries);
     }
 
-    /// @param skimmed if present, one entry stands for the consecutive batches of a join that this selects alike. It is
-    ///     the last one, with the rows of all. The others are verified but not decoded, which is ten times as fast
+    /// @param skimmed if present, neighbours in a joined batch become one entry if this selects all or none of them:
+    ///     the last, with the rows of all. The others are verified but not decoded, which is ten times as fast
     static long read(DiskFile file, long from, long limit, Optional<ArchiveSelection> skimmed,
             ObjLongConsumer<ArchiveCatalogueEntry> entries) throws IOException {
         long at = from;

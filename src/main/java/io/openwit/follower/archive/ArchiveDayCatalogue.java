@@ -170,7 +170,7 @@ final class ArchiveDayCatalogue {
         }
     }
 
-    /// Adds the entries behind those of earlier calls.
+    /// Adds the entries after those of earlier calls.
     ///
     /// @param added receives each of them with its offset
     /// @return the end of the last valid entry within the limit; 0 if the file is not a catalogue

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A step polls while the [FetchLimiter] has room. The [RunSubmitter] passes the records to the gateway in runs, and
 /// settles them. Records are settled in any order, but committed in the order of their offsets. A record that is read
-/// again after a crash is dropped as a duplicate, because topic, partition, offset and content identify it.
+/// again after a crash is recognised by its topic, partition, offset and content, within the deduplication window.
+/// `KafkaRecordWindow` does that on an ingest node, and `KafkaBatchDelivery` across a cluster.
 public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoCloseable {
     static final String SOURCE = "kafka";
 
@@ -41,8 +42,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     private static final long STATUS_NANOS = 1_000_000_000L;
 
-    /// While few records come, the source polls only once in this time, so that they share runs and fetches. While
-    /// many come, a run stays open for no longer. A shorter `batch_timeout_ms` replaces it.
+    /// While few records come, the source polls only once in this time, so that they share runs and fetches. It is
+    /// also the longest time that a run stays open. A shorter `batch_timeout_ms` replaces it.
     private static final Duration LINGER = Duration.ofMillis(100);
 
     /// Fewer bytes than this in [#LINGER] count as low traffic.

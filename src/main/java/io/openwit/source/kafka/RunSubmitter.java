@@ -42,7 +42,7 @@ final class RunSubmitter {
 
     private static final Duration UNAVAILABLE_PAUSE = Duration.ofSeconds(1);
 
-    /// How often a record on which our own code fails is tried before `on_error` decides.
+    /// A record that causes an internal error is tried this often. Then `on_error` applies.
     private static final int MAX_TRIES = 4;
 
     /// A process that has stood still for this long may have lost its partitions. Source: the broker's default of
@@ -65,7 +65,7 @@ final class RunSubmitter {
     /// The partitions that hold runs, including those that have been revoked or given a new start offset.
     private final Set<PartitionReadState> partitionsWithRuns = new LinkedHashSet<>();
 
-    /// The internal error that was logged last. All records of a batch have the same one.
+    /// The internal error that was logged last. All records in one batch of the gateway have the same one.
     private @Nullable Throwable loggedError;
 
     /// When [#submitDue] last ran. A long gap means that the process was paused.
@@ -119,11 +119,11 @@ final class RunSubmitter {
             rejectedRecords.add(state, record, String.valueOf(e.getMessage()));
             return;
         }
-        if (RequestBodyCompression.ofStart(value) == RequestBodyCompression.IDENTITY) {
+        if (RequestBodyCompression.detect(value) == RequestBodyCompression.IDENTITY) {
             add(state, stream, record, headers, value, null);
             return;
         }
-        // The buffer for requests must hold both `plain` and the run's copy, and rounding can double the size of each.
+        // The buffer for requests must hold both `plain` and the run's copy, each rounded up to a power of two.
         // So a large value is moved to the heap, and `plain` is closed before the run copies it.
         byte[] large;
         try (RequestBody plain = gateway.admission().newBodyDespiteQuota(stream.tenant(), KafkaSource.SOURCE)) {
@@ -142,7 +142,7 @@ final class RunSubmitter {
             List<KafkaRecord.Header> headers, ByteBuffer value, @Nullable ByteBuffer compressed)
             throws BodyRejectedException {
         long offset = record.offset();
-        // A record that has failed before gets a batch of its own, so that no record is rejected because of another.
+        // The gateway batches a record alone if it has failed before, so no record is rejected because of another.
         boolean needsOwnBatch = state.hasFailed(offset);
         FetchedRun run = state.runs().findOpen(stream);
         // A run is probably as large as the one before it, and its body would be copied whenever it grows.

@@ -37,8 +37,8 @@ final class StartOffsetChooser {
 
     private static final long PAUSE_NANOS = 1_000_000_000L;
 
-    /// Limits how long a partition whose lookup failed waits before it is looked up again: this many times as long as
-    /// one lookup of all failed partitions takes. The node reads the other partitions meanwhile.
+    /// The longest pause before failed lookups are retried, as a multiple of the time that they took together. The node
+    /// reads the other partitions meanwhile.
     private static final int MAX_PAUSE_FACTOR = 10;
 
     /// Partitions in one lookup.
@@ -246,7 +246,7 @@ final class StartOffsetChooser {
         if (!known.isEmpty()) {
             return known;
         }
-        // Asks again after the ends, so that no end is after a record that another member has begun to read.
+        // Reads the group's offsets again: if another member has begun meanwhile, these ends would skip its records.
         Map<KafkaPartition, Range> ranges = client.ranges(all);
         Map<KafkaPartition, PartitionProgress> offsets = new HashMap<>(client.committed(all));
         if (offsets.isEmpty()) {

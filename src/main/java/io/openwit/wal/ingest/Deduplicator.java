@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 /// Decides for each row whether it repeats an earlier row in the WAL. Batches are checked in WAL order, by the thread
 /// `wal-writer`.
 ///
-/// If the fingerprint of a part is in the window of parts, all rows of the part are duplicates. Otherwise each row that
-/// can match alone is looked up in the window of rows. New fingerprints are added to the windows. They are removed
-/// again with [#withdraw] if their batch does not get into the WAL.
+/// A *part* is a range of rows that a retry repeats together; see [BatchHeader]. If its fingerprint is in the window of
+/// parts, all its rows are duplicates. Otherwise each row with an identity of its own, such as a span, is looked up in
+/// the window of rows. New fingerprints enter the windows; [#withdraw] removes them if the WAL does not take the batch.
 ///
 /// A row that another node or the [KafkaRecordWindow] has recognised is a duplicate too. Its part enters the window of
-/// parts, but the row does not enter the window of rows: [#restore] cannot tell it from other duplicates, and must fill
-/// the windows alike.
+/// parts, but the row does not enter the window of rows. After a restart, [#restore] must build the same windows, and
+/// the WAL does not record why a row was a duplicate.
 final class Deduplicator implements AutoCloseable {
     private static final String ROWS = "rows";
     private static final String REQUESTS = "requests";
@@ -189,7 +189,7 @@ final class Deduplicator implements AutoCloseable {
     /// Why an [exclusive][BatchHeader#isExclusive] batch must not be stored; null for any other batch.
     @Nullable
     Outcome refusal(BatchHeader header) {
-        // A node that does not sync its WAL must not name its rows in a lookup, so it removes the duplicates itself.
+        // A node that does not sync its WAL must not report rows as stored, so it removes the duplicates itself.
         if (!header.isExclusive() || !config.wal().syncOnWrite()) {
             return null;
         }
@@ -296,7 +296,7 @@ final class Deduplicator implements AutoCloseable {
     }
 
     /// Keeps the tenant's later rows from matching its earlier ones. The windows do not know tenants, so the later
-    /// fingerprints are changed instead. A start needs no salt, because it does not learn erased batches. Thread-safe.
+    /// fingerprints are changed instead. A start needs no salt, because it does not load erased batches. Thread-safe.
     void forget(TenantId tenant) {
         salts.merge(tenant, 1L, Long::sum);
     }

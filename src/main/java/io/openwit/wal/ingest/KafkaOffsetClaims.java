@@ -20,7 +20,7 @@ final class KafkaOffsetClaims {
     /// Beyond this many partitions, the one with the oldest claim is forgotten.
     static final int MAX_PARTITIONS = 4_096;
 
-    /// Before a claim, a partition's lowest ranges are merged down to this number. Different gateways both lose theirs.
+    /// A partition's lowest ranges are merged down to this number. A merge of two gateways' ranges ends both claims.
     static final int MAX_RANGES = 256;
 
     /// With many partitions, each gets its share of [#SHARED_RANGES] instead, but at least this number.

@@ -72,7 +72,7 @@ final class KafkaOffsetIndex {
         }
     }
 
-    /// Merges ranges up to four times their mean distance in the WAL, which leaves at most half of them and one more.
+    /// Leaves about half of the ranges at most. A merged range spans up to four times their mean distance in the WAL.
     private void merge(Ranges ranges) {
         long maxBytes = 4 * (ranges.all.getLast().lastGroup - ranges.all.getFirst().firstGroup) / ranges.all.size();
         Deque<Range> merged = new ArrayDeque<>(1);

@@ -100,7 +100,7 @@ class ClusterMutantsTest {
 
     @Test
     void findsKafkaBatchesThatReturnUnderANewName() throws ReflectiveOperationException {
-        assertFinds(KafkaTopic.TWICE, changing("gateway.PendingRequest", "isFetched", RETURN_FALSE));
+        assertFinds(KafkaTopic.TWICE, changing("gateway.PendingRequest", "isFromKafka", RETURN_FALSE));
     }
 
     @Test
