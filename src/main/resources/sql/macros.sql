@@ -8,6 +8,11 @@
 create macro number(x) as invoke(
     lambda openwit_double: case when not isnan(openwit_double) then openwit_double end, try_cast(x as double));
 
+-- DuckDB 2.0 fails to plan a comparison with its own `split_part` if a file has only nulls in the column. The lambda
+-- hides the file's statistics.
+create macro split_part(string, delimiter, position) as invoke(
+    lambda openwit_part: openwit_part, system.main.split_part(string, delimiter, position));
+
 -- As in LogPattern. In a pattern, # stands for the letters of the scripts without blanks.
 create macro openwit_unspaced(pattern) as replace(pattern, '#',
     '\x{e00}-\x{e3e}\x{e40}-\x{109f}\x{1780}-\x{17da}\x{17dc}-\x{17ff}\x{3040}-\x{312f}'

@@ -15,9 +15,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Reads the fields of JSON texts with `->` and `->>`.
+/// Reads the fields of JSON texts with `->` and `->>`, and parts of other texts.
 class QueryNestedFieldsTest {
     @TempDir
     static Path dir;
@@ -49,6 +50,17 @@ class QueryNestedFieldsTest {
     void bothArrowsCanBeMixed(String field) throws QueryFailedException {
         assertThat(storage.json("select " + field + " as v from logs where body != 'plain'"))
                 .isEqualTo("[\n{\"v\":\"found\"}\n]\n");
+    }
+
+    /// No row has a value in `scope`.
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            split_part(attributes['key'], '?', 1)                                                 | 2
+            split_part(scope['key'], '?', 1)                                                      | 0
+            case when attributes['key'] is not null then coalesce(attributes['key'][1], '') end   | 2
+            """)
+    void aPartOfAnAttributeCanBeCompared(String part, int rows) throws QueryFailedException {
+        assertThat(storage.number("select count(*) from logs where " + part + " = 'b'")).isEqualTo(rows);
     }
 
     @Test
