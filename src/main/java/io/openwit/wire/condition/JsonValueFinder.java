@@ -10,6 +10,7 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -174,7 +175,10 @@ final class JsonValueFinder {
         if (number == 0 || Double.isInfinite(number)) {
             return number == 0 ? Double.toString(number) : written;
         }
-        BigDecimal exact = BigDecimal.valueOf(number).stripTrailingZeros();
+        // Java writes at least two digits, such as 4.9e-324, also where one identifies the number.
+        BigDecimal digits = BigDecimal.valueOf(number);
+        BigDecimal oneDigit = digits.round(new MathContext(1));
+        BigDecimal exact = (oneDigit.doubleValue() == number ? oneDigit : digits).stripTrailingZeros();
         int exponent = exact.precision() - exact.scale() - 1;
         return exponent < -6 || exponent > 20
                 ? exact.scaleByPowerOfTen(-exponent).toPlainString() + "e" + exponent

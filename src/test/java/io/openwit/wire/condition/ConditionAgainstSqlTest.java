@@ -235,6 +235,12 @@ class ConditionAgainstSqlTest {
     }
 
     @Test
+    void theSmallestFractionsInJsonAreWrittenAsInSql() throws Exception {
+        assertSameAsSql(IntStream.rangeClosed(-30, 30).mapToObj(n -> "" + n * Double.MIN_VALUE).toList(),
+                List.of("body->>'$'"));
+    }
+
+    @Test
     void theCasesOfAllLettersAreThoseOfSql() throws Exception {
         assertSameAsSql(
                 IntStream.range(1, 0x1f000)
