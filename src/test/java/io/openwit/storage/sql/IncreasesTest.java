@@ -306,11 +306,12 @@ class IncreasesTest {
                 .isZero();
     }
 
+    /// A query has two threads for 60 s. This counts their CPU time, because other tests share the processors.
     @Test
     @Tag(Effort.NIGHTLY)
     void aDayOfTenThousandSeriesIsAnsweredWithinTheDefaultLimits(@TempDir Path other) throws Exception {
         StorageSetup defaults = RunningStorage.config(other).withFlush(Duration.ofHours(1), 1_200_000)
-                .withSql(512L << 20, 2, Duration.ofSeconds(60), 1_000_000);
+                .withSql(512L << 20, 2, Duration.ofMinutes(10), 1_000_000);
         try (RunningStorage large = RunningStorage.start(defaults)) {
             for (long minute = 0; minute < 1_440; minute++) {
                 Sum.Builder sum = Sum.newBuilder().setAggregationTemporalityValue(CUMULATIVE).setIsMonotonic(true);
@@ -326,12 +327,20 @@ class IncreasesTest {
                 }
             }
 
+            Duration before = cpuTime();
             assertThat(cells(large, """
                     select distinct round(rate) from (
                         select resource['host.name'], attributes['route'], date_trunc('minute', time),
                                sum(increase / seconds) as rate
                         from increases where name = 'requests' and increase is not null group by all)"""))
                     .isEqualTo("200");
+            Duration used = cpuTime().minus(before);
+            System.out.println("CPU time of the query: " + used);
+            assertThat(used).isLessThan(Duration.ofSeconds(2 * 60));
         }
+    }
+
+    private static Duration cpuTime() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
     }
 }
