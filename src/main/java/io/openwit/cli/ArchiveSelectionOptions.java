@@ -99,6 +99,9 @@ final class ArchiveSelectionOptions {
             if (reader.days().isEmpty()) {
                 throw CommandException.failed("there is no archive in " + directory);
             }
+            if (reader.isBucket()) {
+                throw CommandException.failed(directory + " is a bucket: give file://" + directory.toAbsolutePath());
+            }
         } catch (IOException e) {
             throw unreadable(e);
         }

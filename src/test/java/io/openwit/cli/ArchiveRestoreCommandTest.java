@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.pipeline.Ended;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -13,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/// Which server `archive restore` chooses without `--endpoint`. Nothing connects, because the usual port is not the
-/// test's own.
+/// What `archive restore` reads, and which server it chooses without `--endpoint`. Nothing connects, because the usual
+/// port is not the test's own.
 class ArchiveRestoreCommandTest {
     @TempDir
     private Path directory;
@@ -36,6 +37,16 @@ class ArchiveRestoreCommandTest {
     void theOperatorChoosesAmongSeveralStorageNodes() {
         assertThatThrownBy(() -> chosenWith("handoff: {flight: {endpoints: ['grpc://a:1', 'grpc://b:1']}}"))
                 .hasMessageContaining("several storage nodes");
+    }
+
+    @Test
+    void theDirectoryOfABucketIsNotTakenForADamagedArchive() throws Exception {
+        Files.createFile(Files.createDirectory(directory.resolve("day=2026-11-24")).resolve("a.pack"));
+
+        Ended listed = Ended.openwit(directory, "archive", "ls", directory.toString());
+
+        assertThat(listed.code()).isOne();
+        assertThat(listed.out() + listed.errors()).contains("give file://" + directory).doesNotContain("damaged");
     }
 
     private HandoffConfig chosenWith(String configuration) throws Exception {

@@ -87,6 +87,14 @@ public final class ArchiveReader {
         return disk.exists(dir);
     }
 
+    /// Whether this is the directory of a `file://` bucket, whose days have packs and no catalogue.
+    public boolean isBucket() throws IOException {
+        List<Path> folders = days().stream().map(ArchiveDayPaths::folderOf).map(directory()::resolve).toList();
+        return !folders.isEmpty()
+                && folders.stream().noneMatch(folder -> disk.exists(folder.resolve(ArchiveCatalogueFormat.NAME)))
+                && disk.list(folders.getLast()).stream().anyMatch(name -> name.endsWith(".pack"));
+    }
+
     /// The days in the archive, oldest first.
     public List<LocalDate> days() throws IOException {
         return ArchiveDayPaths.days(disk, dir);
