@@ -59,7 +59,7 @@ class TidyTest {
     private static final Pattern PROMISE = Pattern.compile("(?m)^\\| (?!promise \\|)([^|]+) \\|(.*)\\|$");
 
     /// A path such as `docs/storage.md#damage` in code.
-    private static final Pattern DOCS_PATH = Pattern.compile("(?<![\\w/])docs/[\\w/.-]+\\.(md|yaml)(#[\\w-]+)?");
+    private static final Pattern DOCS_PATH = Pattern.compile("docs/(?<![\\w/]docs/)[\\w/.-]+\\.(md|yaml)(#[\\w-]+)?");
 
     /// A longer line is a table cell that should be a section.
     private static final int MAX_LINE_CHARS = 700;

@@ -47,7 +47,7 @@ class ArchivePowerCutTest {
     private static final int DRAWN_IMAGES = 4;
 
     /// A build cuts the power after every so many operations. The seed selects the first one.
-    private static final int STRIDE = Effort.of(7, 1);
+    private static final int STRIDE = 28 / Effort.repeats(4, 28);
 
     private static final long SECOND_NANOS = 1_000_000_000L;
 
