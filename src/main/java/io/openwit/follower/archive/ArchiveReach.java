@@ -26,6 +26,7 @@ final class ArchiveReach {
     private final Disk disk;
     private final Telemetry telemetry;
     private final ArchiveReader reader;
+    /// Some batches before this time are deleted, but not always all; compare [#emptyBeforeNanos].
     private long deletedBeforeNanos = Long.MIN_VALUE;
     private long oldestNanos = Long.MAX_VALUE;
 

@@ -57,10 +57,10 @@ final class ArchiveRetention {
     private long nowNanos;
     private Bucket bucket = Bucket.NONE;
 
-    /// Why the current run cannot evict; null if nothing has stopped it.
+    /// Why the current pass of [#enforce] cannot evict; null if nothing has stopped it.
     private @Nullable String blockedReason;
 
-    /// The error of the current run that the alarm reports.
+    /// The error of the current pass that the alarm reports.
     private @Nullable Exception firstError;
 
     /// The archive's writer, which must release a day before files of it are deleted. If that fails, the day is kept.
@@ -96,7 +96,7 @@ final class ArchiveRetention {
         LocalDate firstKept = today.minusDays(config.retentionDays() - 1L);
         LocalDate expireBefore = isClockTrusted ? firstKept : LocalDate.MIN;
         try {
-            // An earlier run may have been interrupted.
+            // An earlier pass may have been interrupted.
             deleteRenamedDays();
             measureSizes();
             for (LocalDate day : List.copyOf(bytesByDay.headMap(expireBefore).keySet())) {
@@ -117,7 +117,7 @@ final class ArchiveRetention {
         try {
             deleteRenamedDays();
             reach.refresh(nowNanos, isClockTrusted, startOf(firstKept));
-            deleteStaleSentRecord(today, expireBefore);
+            deleteStaleSentRecord(expireBefore);
         } catch (IOException e) {
             recordError(e);
         }
@@ -141,7 +141,7 @@ final class ArchiveRetention {
         }
     }
 
-    /// The size of the archive after the last run. The sent record counts up to half of the limit, so that it never
+    /// The size of the archive after the last pass. The sent record counts up to half of the limit, so that it never
     /// displaces all rows.
     long bytes() {
         return bytesByDay.values().stream().mapToLong(Long::longValue).sum()
@@ -317,23 +317,20 @@ final class ArchiveRetention {
     }
 
     /// Deletes those files of the sent record that are about deleted batches, once they are uploaded or expired. Every
-    /// run does so, because an output may record a batch late.
-    private void deleteStaleSentRecord(LocalDate today, LocalDate expireBefore) throws IOException {
-        LocalDate first = bytesByDay.isEmpty() ? today : bytesByDay.firstKey();
+    /// pass does so, because an output may record a batch late.
+    private void deleteStaleSentRecord(LocalDate expireBefore) throws IOException {
         // Each file of the sent record covers one slot, which is a fixed interval of arrival times.
-        long firstSlot = SentFileName.slotOf(Math.max(startOf(first), reach.emptyBeforeNanos()));
+        long firstSlot = SentFileName.slotOf(reach.emptyBeforeNanos());
         for (LocalDate day : SentRecordDirectory.days(disk, config.dir())) {
-            if (day.isAfter(first)) {
-                break;
-            }
             for (SentFileName name : SentRecordDirectory.names(disk, config.dir(), day)) {
                 Path file = SentRecordDirectory.pathOf(config.dir(), name);
                 if (name.slot() < firstSlot && bucket.isSentRecordUploaded(name, disk.size(file))) {
                     disk.delete(file);
                 }
             }
-            if (day.isBefore(first)
-                    && (day.isBefore(expireBefore) || SentRecordDirectory.names(disk, config.dir(), day).isEmpty())) {
+            boolean isEmptied = startOf(day.plusDays(1)) <= reach.emptyBeforeNanos()
+                    && SentRecordDirectory.names(disk, config.dir(), day).isEmpty();
+            if (isEmptied || (day.isBefore(expireBefore) && !disk.exists(directoryOf(day)))) {
                 disk.deleteTree(SentRecordDirectory.folderOf(config.dir(), day));
             }
         }

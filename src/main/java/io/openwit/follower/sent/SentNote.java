@@ -5,7 +5,7 @@ import java.util.BitSet;
 
 /// One thing that has happened to rows of a batch.
 ///
-/// @param arrivalNanos of the batch; in a note that was read, the beginning of its file's time
+/// @param arrivalNanos of the batch; in a note that was read, the beginning of its file's slot
 /// @param rows as the archive counts them, without duplicates; never changed
 public record SentNote(Kind kind, BatchId batch, long arrivalNanos, BitSet rows) {
     /// The ordinals are stored.

@@ -17,7 +17,7 @@ import java.util.random.RandomGenerator;
 public final class SentRecordDirectory implements SentRecordStore {
     private static final String FOLDER = "sent";
 
-    /// If notes come for more times, the file that was used least recently is closed for good.
+    /// If notes come for more slots, the file that was used least recently is closed for good.
     private static final int MAX_OPEN = 4;
     private static final int MAX_FILE_BYTES = 1 << 30;
 
@@ -118,7 +118,7 @@ public final class SentRecordDirectory implements SentRecordStore {
             return known;
         }
         if (known != null) {
-            // The archive has evicted this time, but the bucket still needs the notes.
+            // The archive has evicted this slot, but the bucket still needs the notes.
             open.remove(slot);
             known.file.close();
         }

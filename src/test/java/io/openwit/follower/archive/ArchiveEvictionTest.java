@@ -20,6 +20,10 @@ import io.openwit.follower.archive.ArchiveCatalogueTailReader.Slice;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.sent.SentNote;
+import io.openwit.follower.sent.SentRecordDirectory;
+import io.openwit.follower.sent.SentRecordOwner;
+import io.openwit.follower.sent.SentRecordStore;
 import io.openwit.simulation.MutantLoader;
 import java.io.IOException;
 import java.lang.classfile.CodeBuilder;
@@ -32,6 +36,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -303,6 +308,21 @@ class ArchiveEvictionTest {
                 MutantLoader.instead(CodeBuilder::return_));
 
         assertStopsBeforeDeleting(mutant, idleDays, "which is open for appending");
+    }
+
+    @Test
+    void theSentRecordOfBatchesThatAreNotYetArchivedStays() throws IOException {
+        BatchId id = wal.append(TestBatches.logs(new TenantId("acme"), "a"));
+        try (SentRecordStore record =
+                new SentRecordDirectory(disk, dir, new SentRecordOwner("vendor", "", "", false), new Random(1))) {
+            record.write(List.of(new SentNote(SentNote.Kind.PASSED, id, clocks.wallNanos(), new BitSet())));
+        }
+
+        clocks.advanceMillis(DAY_MILLIS);
+        fill(1, 1);
+
+        assertThat(archived()).contains(id);
+        assertThat(SentRecordDirectory.names(disk, dir, DAY)).hasSize(1);
     }
 
     private void assertStopsBeforeDeleting(ClassLoader mutant, int idleDays, String message) throws Exception {
