@@ -141,15 +141,15 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
-        // Acts one survey late, so that [RecreatedTopicWatch] has committed the start of the new topic by then.
+        // Acts only in the next call, so that [RecreatedTopicWatch] has committed the start of the new topic by then.
         isOutdated |= hasRecreatedTopic;
-        return queries.describeTopics(topics, own).thenApply(survey -> {
-            survey.topicIds().forEach((topic, id) -> {
+        return queries.describeTopics(topics, own).thenApply(metadata -> {
+            metadata.topicIds().forEach((topic, id) -> {
                 if (!id.equals(topicIds.computeIfAbsent(topic, _ -> id))) {
                     hasRecreatedTopic = true;
                 }
             });
-            return survey;
+            return metadata;
         });
     }
 

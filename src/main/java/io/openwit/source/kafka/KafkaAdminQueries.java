@@ -54,8 +54,8 @@ final class KafkaAdminQueries implements AutoCloseable {
     /// long.
     private static final int OFFSETS_LIMIT_MILLIS = 3_000;
 
-    /// Limits each of the other requests of a survey.
-    private static final int SURVEY_LIMIT_MILLIS = 5_000;
+    /// Limits each of the other requests of [#describeTopics].
+    private static final int DESCRIBE_LIMIT_MILLIS = 5_000;
 
     private static final int REMOVE_LIMIT_MILLIS = 2_000;
 
@@ -133,7 +133,7 @@ final class KafkaAdminQueries implements AutoCloseable {
             return CompletableFuture.completedFuture(BrokerTopicMetadata.NONE);
         }
         CompletableFuture<Predicate<KafkaPartition>> isUnassigned = unassigned(admin);
-        return admin.listTopics(new ListTopicsOptions().timeoutMs(SURVEY_LIMIT_MILLIS)).names()
+        return admin.listTopics(new ListTopicsOptions().timeoutMs(DESCRIBE_LIMIT_MILLIS)).names()
                 .toCompletionStage().toCompletableFuture()
                 .thenCompose(names -> describe(admin, names.stream().filter(subscription.asMatchPredicate()).toList()))
                 .thenCompose(topics -> {
@@ -156,7 +156,7 @@ final class KafkaAdminQueries implements AutoCloseable {
         String group = properties.getOrDefault("group.id", "");
         return admin
                 .describeConsumerGroups(
-                        List.of(group), new DescribeConsumerGroupsOptions().timeoutMs(SURVEY_LIMIT_MILLIS))
+                        List.of(group), new DescribeConsumerGroupsOptions().timeoutMs(DESCRIBE_LIMIT_MILLIS))
                 .all().toCompletionStage().toCompletableFuture()
                 .<Predicate<KafkaPartition>>thenApply(groups -> {
                     Set<TopicPartition> assigned = groups.values().stream()
@@ -169,7 +169,7 @@ final class KafkaAdminQueries implements AutoCloseable {
     }
 
     private static CompletableFuture<Map<String, TopicDescription>> describe(Admin admin, List<String> topics) {
-        DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs(SURVEY_LIMIT_MILLIS);
+        DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs(DESCRIBE_LIMIT_MILLIS);
         return gather(topics, admin.describeTopics(topics, options).topicNameValues()::get, (topic, _) -> topic);
     }
 

@@ -35,7 +35,7 @@ final class LibrdkafkaClient implements KafkaClient {
 
     private static final int QUIET_MILLIS = 50;
 
-    /// A periodic commit waits so long in [#awaitJoin]. After so many skipped ones, the coordinator counts as slow.
+    /// A periodic commit waits this long in [#awaitJoin]. After this many skipped ones, the coordinator counts as slow.
     private static final int JOIN_WAIT_MILLIS = 500;
 
     private static final int MAX_SKIPPED_COMMITS = 50;

@@ -81,13 +81,13 @@ final class PartitionReadState {
     private String pausedWhy = "";
 
     /// @param begin first offset to read
-    /// @param end of the partition
+    /// @param endAtAssignment the end offset of the partition
     /// @param known progress of the partition so far
     /// @param isCommitted whether the group knows that progress; otherwise it is committed at once, or a restart would
     ///     begin elsewhere
-    PartitionReadState(KafkaPartition partition, TopicMapping rule, long begin, long end,
+    PartitionReadState(KafkaPartition partition, TopicMapping rule, long begin, long endAtAssignment,
             PartitionProgress known, boolean isCommitted) {
-        assignment = new KafkaAssignment(end, PartitionProgress.MAX_AHEAD);
+        assignment = new KafkaAssignment(endAtAssignment, PartitionProgress.MAX_AHEAD);
         this.partition = partition;
         this.rule = rule;
         offsets = new SettledOffsetTracker(begin, known);
@@ -367,7 +367,7 @@ final class PartitionReadState {
 
     /// The status shows a record that is tried again as one pause, also while a try is in progress.
     ///
-    /// @param end of the partition, if it is known
+    /// @param endAtAssignment the end offset of the partition, if it is known
     PartitionStatus status(OptionalLong end) {
         boolean heldUp =
                 paused || runs.isBackingOff() || offsets.hasUnsettled() && pausedAtOffset == firstUnsettledOffset();

@@ -27,10 +27,10 @@ final class StalledPartitionWatch {
     /// How long an end is valid, and how long a partition may lack evidence that it is being read.
     private static final long LIMIT_NANOS = 60_000_000_000L;
 
-    private static final long SURVEY_NANOS = 10_000_000_000L;
+    private static final long REFRESH_NANOS = 10_000_000_000L;
 
     /// After this time without an end, a partition is fetched anew, so that librdkafka reports its end again. An idle
-    /// partition needs that if there are no surveys, because Apache's client cannot log in with the properties.
+    /// partition needs that if there is no metadata, because Apache's client cannot log in with the properties.
     private static final long FETCH_AGAIN_NANOS = 20_000_000_000L;
 
     /// Limits the lines of the alarm, and the partitions that one line names.
@@ -49,22 +49,22 @@ final class StalledPartitionWatch {
 
     private final Map<KafkaPartition, Evidence> watched = new TreeMap<>();
 
-    /// The last survey; [BrokerTopicMetadata#NONE] when it has expired.
+    /// The last metadata; [BrokerTopicMetadata#NONE] when it has expired.
     private BrokerTopicMetadata metadata = BrokerTopicMetadata.NONE;
 
-    private long surveyNanos;
-    private long nextSurveyNanos;
+    private long refreshedNanos;
+    private long nextRefreshNanos;
 
-    /// Set when a partition is assigned, whose lag should not wait for the next regular survey.
-    private boolean needsSurvey = true;
+    /// Set when a partition is assigned, whose lag should not wait for the next regular refresh.
+    private boolean needsRefresh = true;
 
-    /// The pending survey; null if there is none.
+    /// The pending refresh; null if there is none.
     private @Nullable CompletableFuture<BrokerTopicMetadata> answer;
 
     /// Whether the source has waited for room since the last check.
     private boolean isSaturated;
 
-    /// The partitions that have had no member in any survey since this node joined its group; null before the first.
+    /// The partitions that have had no member since this node joined its group; null before the first refresh.
     private @Nullable Set<KafkaPartition> neverAssigned;
 
     private long joinedNanos;
@@ -102,7 +102,7 @@ final class StalledPartitionWatch {
 
     void assigned(KafkaPartition partition) {
         assigned.add(partition);
-        needsSurvey = true;
+        needsRefresh = true;
     }
 
     void revoked(Collection<KafkaPartition> gone) {
@@ -123,7 +123,7 @@ final class StalledPartitionWatch {
 
     /// Updates the lag and the alarm. Call this about once a second, also while the client fails.
     void check(long now) {
-        updateSurvey(now);
+        refreshMetadata(now);
         Set<KafkaPartition> wanted = new HashSet<>(assigned);
         wanted.addAll(metadata.unassigned());
         watched.keySet().retainAll(wanted);
@@ -152,18 +152,18 @@ final class StalledPartitionWatch {
                 || MORE_EXACT.stream().anyMatch(its -> telemetry.alarms().isRaised(its, partition.toString()));
     }
 
-    private void updateSurvey(long now) {
+    private void refreshMetadata(long now) {
         if (answer != null && answer.isDone()) {
             metadata = answer.join();
-            surveyNanos = now;
+            refreshedNanos = now;
             answer = null;
             rejoinIfPartitionsAreLeftOut(now);
-        } else if (now - surveyNanos >= LIMIT_NANOS) {
+        } else if (now - refreshedNanos >= LIMIT_NANOS) {
             metadata = BrokerTopicMetadata.NONE;
         }
-        if (answer == null && (needsSurvey || now - nextSurveyNanos >= 0)) {
-            needsSurvey = false;
-            nextSurveyNanos = now + SURVEY_NANOS;
+        if (answer == null && (needsRefresh || now - nextRefreshNanos >= 0)) {
+            needsRefresh = false;
+            nextRefreshNanos = now + REFRESH_NANOS;
             answer = client.describeTopics(Set.copyOf(assigned));
         }
     }
@@ -179,7 +179,7 @@ final class StalledPartitionWatch {
             joinedNanos = now;
         }
         neverAssigned.retainAll(metadata.unassigned());
-        if (!neverAssigned.isEmpty() && now - joinedNanos >= SURVEY_NANOS / 2) {
+        if (!neverAssigned.isEmpty() && now - joinedNanos >= REFRESH_NANOS / 2) {
             neverAssigned.clear();
             client.enforceRebalance();
         }
@@ -191,7 +191,7 @@ final class StalledPartitionWatch {
             // The topic was recreated or the partition truncated, so the known ends are wrong.
             evidence.fetchedEnd = -1;
             metadata = BrokerTopicMetadata.NONE;
-            needsSurvey = true;
+            needsRefresh = true;
         }
         evidence.state = state;
         OptionalLong fetched = client.end(partition);
@@ -201,7 +201,7 @@ final class StalledPartitionWatch {
             evidence.fetchedEnd = fetched.getAsLong();
             evidence.fetchedNanos = now;
         }
-        boolean hasNewEnd = hasFetchedEnd || (surveyNanos == now && metadata.ends().containsKey(partition));
+        boolean hasNewEnd = hasFetchedEnd || (refreshedNanos == now && metadata.ends().containsKey(partition));
         // In a backlog of many partitions, each waits for its turn to be fetched.
         boolean awaitsTurn =
                 isSaturated && hasNewEnd && !state.paused() && state.firstUnsettledOffset() == state.position();

@@ -1457,7 +1457,7 @@ abstract class KafkaSourceTest {
 
     /// librdkafka has ways to log in that Apache's client lacks, which makes the surveys.
     @Test
-    void withoutSurveysAnIdlePartitionIsStillKnownToBeRead() throws Exception {
+    void withoutMetadataAnIdlePartitionIsStillKnownToBeRead() throws Exception {
         assumeTrue(client == KafkaClientOpener.LIBRDKAFKA, "Apache's client logs in as its admin client does");
         broker.create(topic, 1);
         broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));
@@ -1488,7 +1488,7 @@ abstract class KafkaSourceTest {
 
     @Test
     @Tag(EACH_CLIENT)
-    void aSurveyHasLeadersEndsAndThePartitionsOfNoMember() throws Exception {
+    void theMetadataHasLeadersEndsAndThePartitionsOfNoMember() throws Exception {
         KafkaPartition first = new KafkaPartition(topic, 0);
         broker.create(topic, 2);
         broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));

@@ -123,7 +123,7 @@ class StalledPartitionWatchTest {
     }
 
     @Test
-    void aSurveyThatNeverEndsKeepsNoLagAlive() {
+    void aRefreshThatNeverEndsKeepsNoLagAlive() {
         hangs = true;
         pass(61);
 
@@ -179,7 +179,7 @@ class StalledPartitionWatchTest {
     }
 
     @Test
-    void withoutSurveysAnIdlePartitionIsFetchedAgainForItsEnd() {
+    void withoutMetadataAnIdlePartitionIsFetchedAgainForItsEnd() {
         client.survey = BrokerTopicMetadata.NONE;
         for (int round = 1; round <= 5; round++) {
             pass(21);
