@@ -367,7 +367,7 @@ final class PartitionReadState {
 
     /// The status shows a record that is tried again as one pause, also while a try is in progress.
     ///
-    /// @param endAtAssignment the end offset of the partition, if it is known
+    /// @param end the end offset of the partition, if it is known
     PartitionStatus status(OptionalLong end) {
         boolean heldUp =
                 paused || runs.isBackingOff() || offsets.hasUnsettled() && pausedAtOffset == firstUnsettledOffset();
