@@ -57,7 +57,7 @@
     <!-- `narrow` fails a test that needs more than the README names. -->
     <tests.stage>narrow</tests.stage>
     <!-- Tags of JUnit: what only the profiles `nightly` and `deep` run. -->
-    <tests.excluded>(second-kafka-client &amp; !each-kafka-client) | nightly</tests.excluded>
+    <tests.excluded>nightly</tests.excluded>
     <!-- The seed of samples, random cases and simulations. -->
     <openwit.seed>1</openwit.seed>
     <simulation.first>${openwit.seed}</simulation.first>
@@ -324,7 +324,6 @@
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
         <configuration>
           <argLine>${jvm.flags} ${tests.jit} -Xmx2g -XX:+ExitOnOutOfMemoryError</argLine>
-          <!-- The second Kafka client runs only the tests of what a client does. `nightly` runs all with both. -->
           <excludedGroups>${tests.excluded}</excludedGroups>
           <forkCount>${tests.forks}</forkCount>
           <reuseForks>true</reuseForks>

@@ -159,7 +159,10 @@ class TidyTest {
                 "ArrowApiServiceTest.", "ArrowToOtlpTranscoderTest.", "GrpcMessageSizeLimiterTest.", "EachSourceTest.a"),
         HTTP(Set.of(48, 49), "OtlpHttpServerTest.", "BadInputTest.", "EachSourceTest.a"),
         /// The broker deals with connections, compression and access.
-        KAFKA(Set.of(8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 20, 47), "KafkaSourceTest.", "TopicMappingTest.", "EachSourceTest.a");
+        KAFKA(
+                Set.of(8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 20, 47),
+                "KafkaBackpressureTest.", "KafkaDamagedBatchTest.", "KafkaDeadLetterTest.",
+                "KafkaLostRecordsTest.", "KafkaRecordFormatTest.", "TopicMappingTest.", "EachSourceTest.a");
 
         private final Set<Integer> unreachable;
         private final Set<String> tests;

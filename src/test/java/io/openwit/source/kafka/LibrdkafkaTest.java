@@ -9,14 +9,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag(Effort.WIDE)
-class LibrdkafkaTest extends KafkaSourceTest {
-    LibrdkafkaTest() {
-        super(KafkaClientOpener.LIBRDKAFKA);
-    }
-
+class LibrdkafkaTest {
     @Test
     void anErrorNamesTheLibrdkafkaEquivalentOfAJavaClientProperty() {
-        needClient();
+        KafkaSourceFixture.needClient(KafkaClientOpener.LIBRDKAFKA);
 
         assertThatThrownBy(() -> KafkaClientOpener.LIBRDKAFKA.open(Map.of("fetch.max.wait.ms", "1"), List.of()))
                 .isInstanceOf(KafkaFailure.class)

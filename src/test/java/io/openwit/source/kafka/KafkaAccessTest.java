@@ -1,0 +1,128 @@
+package io.openwit.source.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.openwit.base.model.Signal;
+import io.openwit.source.SourceFixture;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Test;
+
+/// A wrong address, login or property, a missing topic and a missing permission are reported by name.
+class KafkaAccessTest extends KafkaSourceFixture {
+    @Test
+    void brokersThatCannotBeReachedAreAnAlarm() throws Exception {
+        run("127.0.0.1:1");
+
+        await().atMost(LIMIT).until(() -> server.telemetry.alarms().standing().containsKey("kafka-unreachable"));
+    }
+
+    @Test
+    void aPropertyThatTheClientDoesNotKnowIsNamed() {
+        needClient(client);
+
+        assertThatThrownBy(() -> client.open(
+                Map.of("bootstrap.servers", broker.address(), "group.id", "g", "no.such.thing", "1"), rules()))
+                .isInstanceOf(KafkaFailure.class)
+                .hasMessageContaining("no.such.thing")
+                .hasMessageContaining("librdkafka")
+                .hasMessageContaining("Apache's Java client");
+    }
+
+    @Test
+    void aLoginOverTlsIsPassedOnAndAWrongOneIsNamed() throws Exception {
+        broker.create(topic, 1);
+        broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));
+        properties = broker.login("guessed");
+        Running denied = run();
+        await().atMost(LIMIT)
+                .until(() -> server.telemetry.alarms().standing().getOrDefault("kafka-unreachable", "")
+                        .contains("uthentication"));
+        denied.stop();
+        properties = broker.login("secret");
+        run();
+
+        await().atMost(LIMIT).until(() -> committed(0) == 1 && server.telemetry.alarms().standing().isEmpty());
+    }
+
+    @Test
+    void aGroupThatMayNotBeJoinedIsNamedUntilItMay() throws Exception {
+        broker.create(topic, 1);
+        broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));
+        allowNothingBut(AclOperation.DELETE, ResourceType.GROUP, "g-" + topic);
+        run();
+
+        await().atMost(LIMIT).until(() -> {
+            String why =
+                    server.telemetry.alarms().standing().getOrDefault("kafka-unreachable", "").toLowerCase(Locale.ROOT);
+            return why.contains("group") && why.contains("authoriz");
+        });
+        allowEverything(ResourceType.GROUP, "g-" + topic);
+
+        await().atMost(LIMIT).until(() -> committed(0) == 1 && server.telemetry.alarms().standing().isEmpty());
+    }
+
+    @Test
+    void aTopicThatIsMissingAmongOthersIsNamedUntilItIsThere() throws Exception {
+        alsoWanted = "legacy" + topic;
+        broker.create(topic, 1);
+        time.stop();
+        run();
+
+        await().atMost(LIMIT).until(() -> {
+            time.pass(Duration.ofSeconds(1));
+            return server.telemetry.alarms().standing().getOrDefault("kafka-topic-missing", "")
+                    .contains("legacy" + topic);
+        });
+        assertThat(server.telemetry.alarms().standing()).containsOnlyKeys("kafka-topic-missing");
+        broker.create("legacy" + topic, 1);
+        await().atMost(LIMIT).until(() -> {
+            time.pass(Duration.ofSeconds(1));
+            return server.telemetry.alarms().standing().isEmpty();
+        });
+    }
+
+    @Test
+    void aTopicThatMayNotBeSeenIsToldFromOneThatIsMissing() throws Exception {
+        alsoWanted = "hidden" + topic;
+        broker.create(topic, 1);
+        broker.create(alsoWanted, 1);
+        allowNothingBut(AclOperation.CREATE, ResourceType.TOPIC, alsoWanted);
+        time.stop();
+        run();
+
+        await().atMost(LIMIT).until(() -> {
+            time.pass(Duration.ofSeconds(1));
+            return server.telemetry.alarms().standing().getOrDefault("kafka-topic-missing", "")
+                    .contains("no permission to see topic hidden" + topic);
+        });
+    }
+
+    @Test
+    void aTopicThatMayNotBeReadAnyMoreHoldsUpNoOther() throws Exception {
+        String forbidden = topic.replace("logs", "traces");
+        broker.create(topic, 1);
+        broker.create(forbidden, 2);
+        run();
+        await().atMost(LIMIT).until(() -> server.telemetry.metrics().kafkaPartitions.get() == 3);
+        allowNothingBut(AclOperation.WRITE, ResourceType.TOPIC, forbidden);
+        await().atMost(LIMIT).until(() -> {
+            String unreadable = server.telemetry.alarms().standing().getOrDefault("kafka-partition-unreadable", "");
+            return unreadable.contains(forbidden + "/0") && unreadable.contains(forbidden + "/1");
+        });
+        broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));
+
+        await().atMost(LIMIT).until(() -> committed(0) == 1);
+        assertThat(server.telemetry.alarms().standing()).containsOnlyKeys("kafka-partition-unreadable");
+        allowEverything(ResourceType.TOPIC, forbidden);
+
+        // No new record arrives that could clear the alarm.
+        await().atMost(LIMIT).until(() -> server.telemetry.alarms().standing().isEmpty());
+    }
+}

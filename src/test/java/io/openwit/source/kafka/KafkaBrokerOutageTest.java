@@ -1,0 +1,118 @@
+package io.openwit.source.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Signal;
+import io.openwit.guards.Effort;
+import io.openwit.source.SourceFixture;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/// The broker is killed and comes back. Other tests share the broker, so these tests run alone.
+@Isolated
+class KafkaBrokerOutageTest extends KafkaSourceFixture {
+    @Test
+    void aBrokerThatIsKilledAndComesBackLosesNothing() throws Exception {
+        broker.create(topic, 1);
+        broker.send(topic, 0, Collections.nCopies(50, SourceFixture.request(Signal.LOGS, 1)));
+        run();
+        await().atMost(LIMIT).until(() -> server.rows() > 0);
+        broker.kill();
+        broker.restart();
+        broker.send(topic, 0, Collections.nCopies(50, SourceFixture.request(Signal.LOGS, 1)));
+
+        await().atMost(LIMIT).ignoreExceptions().until(() -> committed(0) == 100);
+        assertThat(storedRecords()).isEqualTo(100);
+    }
+
+    @Test
+    @Tag(Effort.NIGHTLY)
+    void brokersThatGoAwayAreAnAlarmForAsLongAsTheyAre() throws Exception {
+        broker.create(topic, 1);
+        time.stop();
+        KafkaSource source = run().source;
+        await().atMost(LIMIT).until(() -> server.telemetry.metrics().kafkaPartitions.get() == 1);
+        broker.kill();
+        try {
+            for (int i = 0; i < 3; i++) {
+                letPass(source, Duration.ofSeconds(11));
+                assertThat(server.telemetry.alarms().standing()).containsOnlyKeys("kafka-unreachable");
+                assertThat(source.status().failure()).isNotNull();
+            }
+        } finally {
+            broker.restart();
+        }
+
+        await().atMost(LIMIT).until(() -> {
+            letPass(source, Duration.ofSeconds(11));
+            return server.telemetry.alarms().standing().isEmpty();
+        });
+    }
+
+    @Test
+    @Tag(Effort.NIGHTLY)
+    void aNodeStopsSoonWhileTheBrokersAreAway() throws Exception {
+        int partitions = 24;
+        broker.create(topic, partitions);
+        try (KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
+            for (int partition = 0; partition < partitions; partition++) {
+                producer.send(new ProducerRecord<>(topic, partition, null, SourceFixture.request(Signal.LOGS, 1)));
+            }
+        }
+        CountDownLatch slow = new CountDownLatch(1);
+        server.node = batch -> {
+            Uninterruptibles.awaitUninterruptibly(slow);
+            return new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+        };
+        Running node = run();
+        await().atMost(LIMIT).until(() -> server.rows() == partitions);
+        broker.kill();
+        try {
+            slow.countDown();
+            long began = System.nanoTime();
+            node.stop();
+            assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(40));
+        } finally {
+            broker.restart();
+        }
+    }
+
+    /// A restart raises the leader epochs, and the partitions of the new topic begin with lower ones.
+    @Test
+    @Tag(Effort.NIGHTLY)
+    void aRecreatedTopicThatGrowsToItsOldSizeIsReadInAllItsPartitions() throws Exception {
+        List<byte[]> one = List.of(SourceFixture.request(Signal.LOGS, 1));
+        broker.create(topic, 6);
+        run();
+        await().atMost(LIMIT).until(() -> committed(5) == 0 && !told().metadata().isEmpty());
+        broker.kill();
+        broker.restart();
+        broker.send(topic, 5, one);
+        await().atMost(LIMIT).ignoreExceptions().until(() -> committed(5) == 1);
+        broker.admin().deleteTopics(List.of(topic)).all().get();
+        elsewhere = 1;
+        await().atMost(LIMIT).until(() -> !broker.admin().listTopics().names().get().contains(topic));
+        broker.create(topic, 1);
+        broker.send(topic, 0, one);
+        await().atMost(LIMIT).until(() -> committed(0) == 1);
+
+        broker.admin().createPartitions(Map.of(topic, NewPartitions.increaseTo(6))).all().get();
+        for (int partition = 1; partition < 6; partition++) {
+            broker.send(topic, partition, List.of(SourceFixture.request(Signal.LOGS, 2)));
+        }
+
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(storedRecords()).isEqualTo(1 + 6));
+    }
+}
