@@ -114,10 +114,6 @@ final class Librdkafka {
     final CFunction pollConsumer = function("rd_kafka_poll_set_consumer", JAVA_INT, ADDRESS);
     final CFunction subscribe = function("rd_kafka_subscribe", JAVA_INT, ADDRESS, ADDRESS);
     final CFunction unsubscribe = function("rd_kafka_unsubscribe", JAVA_INT, ADDRESS);
-    final CFunction consumerQueue = function("rd_kafka_queue_get_consumer", ADDRESS, ADDRESS);
-    final CFunction partitionQueue = function("rd_kafka_queue_get_partition", ADDRESS, ADDRESS, ADDRESS, JAVA_INT);
-    final CFunction forwardQueue = procedure("rd_kafka_queue_forward", ADDRESS, ADDRESS);
-    final CFunction destroyQueue = procedure("rd_kafka_queue_destroy", ADDRESS);
 
     /// Null in the versions that lack it, and in those that look at their queue often enough without a wake-up.
     final @Nullable CFunction setCredentials = version() >= WITH_WAKEUP && version() < SHORT_BACKOFFS
@@ -209,7 +205,7 @@ final class Librdkafka {
     static Map<String, String> defaults(int version) {
         // A consumer needs `message.max.bytes` only as the lower limit of `fetch.max.bytes`.
         Map<String, String> all = new HashMap<>(Map.of("message.max.bytes", "1000"));
-        // See LibrdkafkaFetchScheduler. Older versions look at a full queue only once a second, and need a long one.
+        // Older versions cannot be woken (see LibrdkafkaClient.wakeFetchers), and need a long queue.
         if (version >= WITH_WAKEUP) {
             all.put("queued.min.messages", "1");
             all.put("fetch.wait.max.ms", "100");

@@ -94,7 +94,8 @@ final class LibrdkafkaClient implements KafkaClient {
             int error = (int) library.pollConsumer.call(client);
             check(error, "rd_kafka_poll_set_consumer");
             subscribe();
-            fetcher = new LibrdkafkaFetchScheduler(library, client, properties, arena, this::end);
+            fetcher = new LibrdkafkaFetchScheduler(
+                    Integer.parseInt(properties.getOrDefault("fetch.max.bytes", "0")), this::end, this::setPaused);
         } catch (KafkaFailure | RuntimeException | Error e) {
             arena.close();
             throw e;
@@ -239,29 +240,45 @@ final class LibrdkafkaClient implements KafkaClient {
     private void deliver(int limitMillis, Receiver to) throws KafkaFailure {
         KafkaPartition last = null;
         long position = 0;
+        long bytes = 0;
         boolean isEmpty = false;
         for (int messages = 0; messages < MAX_RECORDS && to.hasRoom(); messages++) {
             if (!message.next(client, messages == 0 ? limitMillis : 0)) {
                 isEmpty = true;
                 break;
             }
+            if (message.error() != Librdkafka.NO_ERROR) {
+                onError(message.error(), message.partition(), to);
+                continue;
+            }
             if (last != null && last != message.partition()) {
-                fetcher.delivered(last, position);
+                fetcher.onDelivered(last, position, bytes);
+                bytes = 0;
             }
             last = message.partition();
-            position = message.offset();
-            if (message.error() == Librdkafka.NO_ERROR) {
-                position++;
-                onRecord(to);
-            } else {
-                onError(message.error(), last, to);
-            }
+            position = message.offset() + 1;
+            bytes += message.valueBytes() + 1;
+            onRecord(to);
         }
         if (last != null) {
-            fetcher.delivered(last, position);
+            fetcher.onDelivered(last, position, bytes);
         }
-        if (isEmpty) {
-            fetcher.onEmptyQueue(limitMillis > 0);
+        if (isEmpty && (fetcher.onEmptyQueue(last == null ? limitMillis : 0) || limitMillis > 0)) {
+            wakeFetchers();
+        }
+    }
+
+    /// Versions 2.0 and 2.1 look at a full queue only once a second, and lack `fetch.queue.backoff.ms`. A call that
+    /// sets the same credentials again wakes their threads. That effect is not documented, so only these two versions
+    /// get the call, and only the speed depends on it.
+    ///
+    /// Source: `rd_kafka_sasl_set_credentials` in `rdkafka_sasl.c`.
+    private void wakeFetchers() {
+        if (library.setCredentials instanceof CFunction set) {
+            try (Arena call = Arena.ofConfined()) {
+                set.call(client, call.allocateFrom(properties.getOrDefault("sasl.username", "")),
+                        call.allocateFrom(properties.getOrDefault("sasl.password", ""))); // fails only for null
+            }
         }
     }
 
@@ -276,6 +293,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private void onError(int error, KafkaPartition partition, Receiver to) throws KafkaFailure {
         if (error == Librdkafka.PARTITION_EOF) {
             failing.remove(partition);
+            fetcher.onEndReached(partition, message.offset());
             to.onOffsetReached(partition, message.offset());
         } else if (error == Librdkafka.AUTO_OFFSET_RESET) {
             if (assigned.contains(partition)) {
@@ -308,19 +326,22 @@ final class LibrdkafkaClient implements KafkaClient {
 
     @Override
     public void pause(KafkaPartition partition) {
-        fetcher.paused(partition);
-        if (!assigned.contains(partition)) {
-            return;
+        fetcher.onPaused(partition);
+        if (assigned.contains(partition)) {
+            setPaused(List.of(partition), true);
         }
-        try (LibrdkafkaPartitionList list = list(List.of(partition), Librdkafka.OFFSET_INVALID)) {
-            // It fails only if the group has taken the partition away.
-            library.pause.call(client, list.handle);
+    }
+
+    private void setPaused(Collection<KafkaPartition> partitions, boolean paused) {
+        try (LibrdkafkaPartitionList list = list(partitions, Librdkafka.OFFSET_INVALID)) {
+            // It fails only for a partition that the group has taken away.
+            (paused ? library.pause : library.resume).call(client, list.handle);
         }
     }
 
     @Override
     public void resume(KafkaPartition partition, long offset) throws KafkaFailure {
-        fetcher.resumed(partition, offset);
+        fetcher.onResumed(partition, offset);
         if (!assigned.contains(partition)) {
             assign(List.of(partition), offset);
             return;
@@ -504,7 +525,6 @@ final class LibrdkafkaClient implements KafkaClient {
     /// wait for one of its own threads after it had left the group.
     @Override
     public void close() {
-        fetcher.close();
         drainQueue();
         if (KafkaClientOpener.hasOwnInstanceId(properties) && fatalError == null) {
             leaveGroup();
@@ -554,7 +574,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private void unassign(List<KafkaPartition> partitions) throws KafkaFailure {
         try (LibrdkafkaPartitionList list = list(partitions, Librdkafka.OFFSET_INVALID)) {
             partitions.forEach(assigned::remove);
-            partitions.forEach(fetcher::paused);
+            partitions.forEach(fetcher::onPaused);
             partitions.forEach(failing::remove);
             // Otherwise the library would keep the partition paused when the group assigns it again.
             library.resume.call(client, list.handle);

@@ -1,144 +1,149 @@
 package io.openwit.source.kafka;
 
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.SequencedMap;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
-/// Makes librdkafka fetch promptly and fairly, although its queue holds only one fetch from each broker. Not
-/// thread-safe.
+/// Gives each partition its turn in a backlog. Not thread-safe.
 ///
-/// The library fetches a partition only while that partition's queue is empty, and all partitions share one queue. Two
-/// things follow:
-///
-/// - Before version 2.2, its threads look at the queue only once a second, unless something wakes them. The one call
-///   that does so for a consumer sets the credentials, so this class sets the same ones again.
-/// - Each fetch lists the partitions in the same order, and in a backlog the first one fills it. So the partitions that
-///   have waited longest get a *turn*: an empty queue of their own, which later joins the shared one.
-///
-/// Source: `rd_kafka_toppar_fetch_decide` and `rd_kafka_broker_active_toppar_add` of librdkafka.
-final class LibrdkafkaFetchScheduler implements AutoCloseable {
-    /// Most partitions with a turn at a time. Each may hold one fetch.
-    private static final int MAX_TURNS = 2;
+/// With a short queue, librdkafka lists the partitions in the same order in each fetch, and the first one fills it. So
+/// a partition that has had its turn *rests*: it is paused until no other partition with unread records is left. The
+/// pause begins when the queue is empty, so it drops nothing that was fetched.
+final class LibrdkafkaFetchScheduler {
+    /// A rest ends after this much waiting for the other partitions. An open transaction or a dead broker may hold
+    /// their records back.
+    private static final int MAX_WAIT_MILLIS = 200;
 
-    /// A partition with unread records gets a turn when the shared queue has been emptied so often without it.
-    private static final int MAX_MISSED_ROUNDS = 4;
+    /// A small fetch counts as this much waiting, so that a trickle cannot prolong a rest.
+    private static final int SMALL_FETCH_MILLIS = 50;
 
-    private final Librdkafka library;
-    private final MemorySegment client;
-    private final MemorySegment shared;
-    private final MemorySegment user;
-    private final MemorySegment password;
+    /// No partition rests for this many full fetches after all have had their turn.
+    private static final int FREE_FETCHES = 4;
+
+    /// The same after a rest that has helped no partition.
+    private static final int FREE_FETCHES_AFTER_FAILURE = 100;
+
+    private final long fullBytes;
     private final Function<KafkaPartition, OptionalLong> ends;
+    private final BiConsumer<Collection<KafkaPartition>, Boolean> setPaused;
 
-    /// The partitions that are not paused. The one that has waited longest is first.
-    private final SequencedMap<KafkaPartition, Served> served = new LinkedHashMap<>();
+    /// The offset after the last record of each partition that the source has not paused.
+    private final Map<KafkaPartition, Long> positions = new HashMap<>();
 
-    /// The queues of the partitions that have their turn.
-    private final List<MemorySegment> turns = new ArrayList<>();
+    /// The partitions that have had their turn, and whether each of them rests.
+    private final Map<KafkaPartition, Boolean> served = new HashMap<>();
 
-    private long round;
-    private boolean hasDelivered;
+    /// The bytes of values since the queue was last empty.
+    private long fetchedBytes;
 
-    /// The polls without records since the turns began.
-    private int emptyPolls;
+    private int waitedMillis;
+    private int freeFetches;
 
-    /// @param position the offset after the last record
-    private record Served(long position, long round) {}
+    /// Whether a rest has reached [#MAX_WAIT_MILLIS], and no further partition has had its turn since.
+    private boolean hasWaitedInVain;
 
-    /// @param arena outlives this object
+    /// @param fetchBytes the limit of one fetch
     /// @param ends as [KafkaClient#end]
-    LibrdkafkaFetchScheduler(Librdkafka library, MemorySegment client, Map<String, String> properties, Arena arena,
-            Function<KafkaPartition, OptionalLong> ends) {
-        this.library = library;
-        this.client = client;
+    /// @param setPaused pauses partitions in the library, or resumes them where they were
+    LibrdkafkaFetchScheduler(int fetchBytes, Function<KafkaPartition, OptionalLong> ends,
+            BiConsumer<Collection<KafkaPartition>, Boolean> setPaused) {
+        fullBytes = Math.max(1, fetchBytes / 8); // a fetch also has keys, headers, and room that no batch fits into
         this.ends = ends;
-        shared = (MemorySegment) library.consumerQueue.call(client);
-        user = arena.allocateFrom(properties.getOrDefault("sasl.username", ""));
-        password = arena.allocateFrom(properties.getOrDefault("sasl.password", ""));
+        this.setPaused = setPaused;
     }
 
-    void resumed(KafkaPartition partition, long position) {
-        served.putLast(partition, new Served(position, round));
+    /// Notes that the source resumes a partition.
+    void onResumed(KafkaPartition partition, long position) {
+        positions.put(partition, position);
+        served.remove(partition);
     }
 
-    void paused(KafkaPartition partition) {
+    /// Notes that the source pauses a partition, or that the group revokes it.
+    void onPaused(KafkaPartition partition) {
+        positions.remove(partition);
         served.remove(partition);
     }
 
     /// Notes that a poll has brought the partition's records before this offset.
-    void delivered(KafkaPartition partition, long position) {
-        hasDelivered = true;
-        if (served.containsKey(partition)) {
-            resumed(partition, position);
+    void onDelivered(KafkaPartition partition, long position, long bytes) {
+        fetchedBytes += bytes;
+        if (positions.computeIfPresent(partition, (_, before) -> Math.max(before, position)) != null
+                && served.putIfAbsent(partition, false) == null) {
+            hasWaitedInVain = false;
         }
     }
 
-    /// Lets the next fetches begin, because a poll has found the shared queue empty.
+    /// Notes that the partition has no record before this offset.
+    void onEndReached(KafkaPartition partition, long offset) {
+        positions.replace(partition, offset);
+    }
+
+    /// Decides which partitions the next fetches have, because a poll has found the queue empty.
     ///
-    /// @param hasWaited whether that poll has waited for records
-    void onEmptyQueue(boolean hasWaited) {
-        if (!hasDelivered && !hasWaited) {
-            return;
-        }
-        if (!turns.isEmpty()) {
-            if (hasDelivered || ++emptyPolls > MAX_MISSED_ROUNDS) {
-                endTurns();
+    /// @param polledMillis how long that poll has waited
+    /// @return whether records have come since the last call
+    boolean onEmptyQueue(int polledMillis) {
+        boolean hasFetched = fetchedBytes > 0;
+        if (fetchedBytes >= fullBytes) {
+            onFullFetch();
+        } else if ((hasFetched || polledMillis > 0) && served.containsValue(true)) {
+            waitedMillis += hasFetched ? SMALL_FETCH_MILLIS : polledMillis;
+            if (!isAnyWaiting()) {
+                endTurns(FREE_FETCHES);
+            } else if (waitedMillis >= MAX_WAIT_MILLIS) {
+                hasWaitedInVain = true;
+                endRests();
             }
-        } else if (hasDelivered) {
-            round++;
-            beginTurns();
         }
-        hasDelivered = false;
-        if (library.setCredentials != null) {
-            library.setCredentials.call(client, user, password); // fails only for null
+        fetchedBytes = 0;
+        return hasFetched;
+    }
+
+    private void onFullFetch() {
+        waitedMillis = 0;
+        if (freeFetches > 0) {
+            endTurns(freeFetches - 1);
+        } else if (hasWaitedInVain) {
+            endTurns(FREE_FETCHES_AFTER_FAILURE);
+        } else if (isAnyWaiting()) {
+            setResting(withRest(false).stream().filter(this::hasUnreadRecords).toList(), true);
+        } else {
+            endTurns(FREE_FETCHES);
         }
     }
 
-    private void beginTurns() {
-        emptyPolls = 0;
-        while (turns.size() < MAX_TURNS && !served.isEmpty()) {
-            KafkaPartition partition = served.firstEntry().getKey();
-            Served last = served.firstEntry().getValue();
-            if (round - last.round <= MAX_MISSED_ROUNDS) {
-                return;
-            }
-            resumed(partition, last.position);
-            if (ends.apply(partition).orElse(0) > last.position) {
-                beginTurn(partition);
-            }
-        }
+    private boolean isAnyWaiting() {
+        return positions.keySet().stream().anyMatch(each -> !served.containsKey(each) && hasUnreadRecords(each));
     }
 
-    private void beginTurn(KafkaPartition partition) {
-        try (Arena call = Arena.ofConfined()) {
-            MemorySegment queue = (MemorySegment) library.partitionQueue.call(
-                    client, call.allocateFrom(partition.topic()), partition.number());
-            if (queue.address() != 0) {
-                library.forwardQueue.call(queue, MemorySegment.NULL);
-                turns.add(queue);
-            }
-        }
+    /// Before a partition's first fetch its end is not known.
+    private boolean hasUnreadRecords(KafkaPartition partition) {
+        return ends.apply(partition).orElse(Long.MAX_VALUE) > positions.getOrDefault(partition, Long.MAX_VALUE);
     }
 
-    /// The records of a turn follow those in the shared queue, so each partition keeps its order.
-    private void endTurns() {
-        for (MemorySegment queue : turns) {
-            library.forwardQueue.call(queue, shared);
-            library.destroyQueue.call(queue);
-        }
-        turns.clear();
+    private void endTurns(int free) {
+        endRests();
+        served.clear();
+        hasWaitedInVain = false;
+        freeFetches = free;
     }
 
-    /// The library does not end while a queue is in use.
-    @Override
-    public void close() {
-        endTurns();
-        library.destroyQueue.call(shared);
+    private void endRests() {
+        setResting(withRest(true), false);
+    }
+
+    private List<KafkaPartition> withRest(boolean rests) {
+        return served.entrySet().stream().filter(each -> each.getValue() == rests).map(Map.Entry::getKey).toList();
+    }
+
+    private void setResting(List<KafkaPartition> partitions, boolean rests) {
+        if (!partitions.isEmpty()) {
+            setPaused.accept(partitions, rests);
+            partitions.forEach(partition -> served.put(partition, rests));
+        }
     }
 }

@@ -132,6 +132,10 @@ final class LibrdkafkaRecord implements KafkaRecord {
         return bytes(word(Librdkafka.MESSAGE_VALUE), word(Librdkafka.MESSAGE_VALUE_BYTES));
     }
 
+    long valueBytes() {
+        return word(Librdkafka.MESSAGE_VALUE_BYTES);
+    }
+
     @Override
     public @Nullable ByteBuffer key() {
         return bytes(word(Librdkafka.MESSAGE_KEY), word(Librdkafka.MESSAGE_KEY_BYTES));

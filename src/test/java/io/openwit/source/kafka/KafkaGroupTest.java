@@ -1,5 +1,6 @@
 package io.openwit.source.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -10,6 +11,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -18,6 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.RangeAssignor;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -27,6 +30,27 @@ import org.junit.jupiter.api.Test;
 
 /// Members join and leave the consumer group, and partitions move between them.
 class KafkaGroupTest extends KafkaSourceFixture {
+    /// In the backlog, the partitions have to take turns.
+    @Test
+    void partitionsThatReturnWhileTheTopicIsIdleAreRead() throws Exception {
+        format = KafkaPayloadFormat.TEXT;
+        int partitions = 6;
+        int records = 2_000;
+        broker.create(topic, partitions);
+        List<byte[]> backlog = Collections.nCopies(records, "x".repeat(2_000).getBytes(UTF_8));
+        IntStream.range(0, partitions).forEach(partition -> broker.send(topic, partition, backlog));
+        run();
+        await().atMost(LIMIT).until(() -> server.rows() == partitions * records);
+        Running second = run();
+        await().atMost(LIMIT).until(() -> partitionsByMember().equals(List.of(3, 3)));
+        second.stop();
+        await().atMost(LIMIT).until(() -> partitionsByMember().equals(List.of(partitions)));
+
+        IntStream.range(0, partitions).forEach(partition -> broker.send(topic, partition, backlog.subList(0, 1)));
+
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(server.rows()).isEqualTo(partitions * (records + 1)));
+    }
+
     @Test
     void aPartitionMovesOnlyWhenItsRecordsInFlightAreCommitted() throws Exception {
         properties = Map.of("max.poll.interval.ms", "60000");
