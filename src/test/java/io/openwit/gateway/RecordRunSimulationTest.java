@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.resource.v1.Resource;
+import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchCopy;
 import io.openwit.base.model.BatchHeader;
@@ -16,6 +17,7 @@ import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.guards.Effort;
+import io.openwit.pipeline.ReleasedData;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.source.SourceFixture;
 import io.openwit.wal.ManualClocks;
@@ -41,6 +43,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -49,9 +52,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// The dedup windows in memory hold 64 fingerprints. The model reads each record as a request of its own.
 class RecordRunSimulationTest {
     private static final int RECORDS = 400;
-    private static final IngestConfig CONFIG = new IngestConfig(
-            new WalConfig(Path.of("/data/wal"), new NodeId("n"), 256 << 10, 64 << 20, 0, true, Duration.ofHours(1), 0),
-            true, Map.of(), Duration.ofMinutes(5), 64, Duration.ofHours(1), 64, 16 << 20);
+    private static final IngestConfig CONFIG = config(Path.of("/data/wal"));
 
     private final GatewayFixture at = new GatewayFixture();
     private final ManualClocks clocks = new ManualClocks();
@@ -173,6 +174,29 @@ class RecordRunSimulationTest {
         read(Signal.LOGS, RequestEncoding.NDJSON, Collections.nCopies(12, line.repeat(2).getBytes(UTF_8)), 0, 12);
 
         assertThat(rows.keySet().stream().mapToLong(Long::longValue).sum()).isEqualTo(6008983194307071534L);
+    }
+
+    /// The WAL has the offsets 0 to 99, in runs of ten. Every second batch is exclusive.
+    @Test
+    void theWalOfAReleaseTellsRepeatedLinesFromThoseOfARecreatedTopic(@TempDir Path directory) throws Exception {
+        ReleasedData.unpack("300b041-kafka", directory);
+        node = SteppedNode.open(config(directory.resolve("data/wal")), new FileSystemDisk(), clocks, new Random(1),
+                at.telemetry, () -> {});
+        at.routes = IngestNodeRoutes.lone("node", this::store);
+        List<byte[]> topic = Collections.nCopies(105, "same".getBytes(UTF_8));
+
+        read(Signal.LOGS, RequestEncoding.TEXT, topic, 0, 105);
+        assertThat(storedRows).hasValue(5);
+
+        firstMillis++;
+        read(Signal.LOGS, RequestEncoding.TEXT, topic, 0, 100);
+        assertThat(storedRows).hasValue(5 + 100);
+    }
+
+    private static IngestConfig config(Path wal) {
+        return new IngestConfig(
+                new WalConfig(wal, new NodeId("n"), 256 << 10, 64 << 20, 0, true, Duration.ofHours(1), 0),
+                true, Map.of(), Duration.ofMinutes(5), 64, Duration.ofHours(1), 64, 16 << 20);
     }
 
     private static byte[] lines(Random random, String life) {
