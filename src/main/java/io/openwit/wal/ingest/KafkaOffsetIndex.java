@@ -11,21 +11,25 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.stream.IntStream;
 
 /// Knows which groups of the WAL may have rows of given Kafka offsets. Owned by the thread `wal-writer`.
 ///
-/// A full index merges neighbouring ranges. It then names more groups than necessary, but forgets no offset.
+/// A full index merges ranges that are near both in the WAL and in their offsets. It then names more groups than
+/// necessary, but forgets no offset. Readers of equally named topics share a stream, and their ranges stay apart.
 final class KafkaOffsetIndex {
-    /// Beyond this many ranges, about half of them are merged. They take 8 MiB of the heap.
+    /// Beyond this many ranges, the streams with many ranges are merged. They take 8 MiB of the heap.
     static final int MAX_RANGES = 1 << 17;
 
-    /// Beyond this many streams, the one that has had no rows for the longest time is evicted.
+    /// Beyond this many streams, the least recently used one is evicted.
     static final int MAX_STREAMS = MAX_RANGES / 4;
 
-    /// The stream that had rows last is the last one.
-    private final SequencedMap<Stream, Ranges> streams = new LinkedHashMap<>();
+    /// The sample of [#medianStep]. It tells up to half as many readers of one stream apart.
+    private static final int SAMPLE_RANGES = 128;
+
+    /// In access order: the stream that was added to or searched last is the last one.
+    private final SequencedMap<Stream, Ranges> streams = new LinkedHashMap<>(16, 0.75f, true);
 
     private int size;
     private long evicted;
@@ -39,13 +43,19 @@ final class KafkaOffsetIndex {
 
     /// @param logAgeNanos of the last group
     private record Range(long firstOffset, long lastOffset, long firstGroup, long lastGroup, long logAgeNanos) {
-        Range with(Range later) {
-            return new Range(Math.min(firstOffset, later.firstOffset), Math.max(lastOffset, later.lastOffset),
-                    firstGroup, later.lastGroup, later.logAgeNanos);
+        Range with(Range other) {
+            return new Range(Math.min(firstOffset, other.firstOffset), Math.max(lastOffset, other.lastOffset),
+                    Math.min(firstGroup, other.firstGroup), Math.max(lastGroup, other.lastGroup),
+                    Math.max(logAgeNanos, other.logAgeNanos));
+        }
+
+        boolean isNear(Range other, double maxBytes, double maxGap) {
+            return Math.max(lastGroup, other.lastGroup) - Math.min(firstGroup, other.firstGroup) <= maxBytes
+                    && Math.max(firstOffset, other.firstOffset) - Math.min(lastOffset, other.lastOffset) <= maxGap;
         }
     }
 
-    /// The ranges of one stream, in WAL order.
+    /// The ranges of one stream, in the WAL order of their last groups.
     private static final class Ranges {
         private Deque<Range> all = new ArrayDeque<>(1);
         private long highestOffset = -1;
@@ -56,9 +66,7 @@ final class KafkaOffsetIndex {
     /// @param group where its group begins
     void add(BatchHeader header, long group, long logAgeNanos) {
         for (SourceRange source : header.sources()) {
-            Stream stream = new Stream(header, source);
-            Ranges ranges = Objects.requireNonNullElseGet(streams.get(stream), Ranges::new);
-            streams.putLast(stream, ranges);
+            Ranges ranges = streams.computeIfAbsent(new Stream(header, source), _ -> new Ranges());
             ranges.all.add(new Range(source.first(), source.last(), group, group, logAgeNanos));
             ranges.highestOffset = Math.max(ranges.highestOffset, source.last());
             size++;
@@ -67,21 +75,49 @@ final class KafkaOffsetIndex {
             size -= streams.pollFirstEntry().getValue().all.size();
             evicted++;
         }
-        if (size > MAX_RANGES) {
+        while (size > MAX_RANGES) {
             streams.values().forEach(this::merge);
         }
     }
 
-    /// Leaves about half of the ranges at most. A merged range spans up to four times their mean distance in the WAL.
+    /// Removes at least a quarter of the ranges, unless the stream has less than half its share of the index.
+    ///
+    /// A merged range spans up to four times the mean distance in the WAL, and bridges up to four usual steps between
+    /// offsets. Both limits double until enough ranges are near, as with many readers or scattered offsets.
     private void merge(Ranges ranges) {
-        long maxBytes = 4 * (ranges.all.getLast().lastGroup - ranges.all.getFirst().firstGroup) / ranges.all.size();
-        Deque<Range> merged = new ArrayDeque<>(1);
-        for (Range range : ranges.all) {
-            boolean joins = !merged.isEmpty() && range.lastGroup - merged.getLast().firstGroup <= maxBytes;
-            merged.add(joins ? merged.removeLast().with(range) : range);
+        int before = ranges.all.size();
+        int goal = Math.max(before * 3 / 4, MAX_RANGES / 2 / streams.size());
+        double meanBytes = (ranges.all.getLast().lastGroup - ranges.all.getFirst().firstGroup + 1.0) / before;
+        double step = medianStep(ranges.all);
+        List<Range> merged = joinNear(ranges.all, 4 * meanBytes, 4 * step);
+        for (double factor = 4; merged.size() > goal; factor *= 2) {
+            // Sorting each stretch of the WAL by offset makes the ranges of one reader adjacent.
+            double maxBytes = factor * meanBytes;
+            merged.sort(Comparator.comparingLong((Range range) -> (long) (range.lastGroup / maxBytes))
+                    .thenComparingLong(Range::firstOffset));
+            merged = joinNear(merged, maxBytes, factor * step);
+            merged.sort(Comparator.comparingLong(Range::lastGroup));
         }
-        size -= ranges.all.size() - merged.size();
-        ranges.all = merged;
+        size -= before - merged.size();
+        ranges.all = new ArrayDeque<>(merged);
+    }
+
+    /// The usual distance between first offsets, in a sample. The median ignores the large steps between readers.
+    private static long medianStep(Deque<Range> all) {
+        long[] firsts = all.stream().skip(Math.max(0, all.size() - SAMPLE_RANGES) / 2).limit(SAMPLE_RANGES)
+                .mapToLong(Range::firstOffset).sorted().toArray();
+        long[] steps = IntStream.range(1, firsts.length).mapToLong(i -> firsts[i] - firsts[i - 1])
+                .filter(step -> step > 0).sorted().toArray();
+        return steps.length == 0 ? 1 : steps[steps.length / 2];
+    }
+
+    private static List<Range> joinNear(Iterable<Range> all, double maxBytes, double maxGap) {
+        List<Range> joined = new ArrayList<>();
+        for (Range range : all) {
+            boolean joins = !joined.isEmpty() && joined.getLast().isNear(range, maxBytes, maxGap);
+            joined.add(joins ? joined.removeLast().with(range) : range);
+        }
+        return joined;
     }
 
     /// The groups that may have records of this batch, in WAL order. Empty for records that are read the first time.
