@@ -9,6 +9,7 @@ import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
@@ -78,7 +79,7 @@ final class ReroutedDuplicateLookup {
         TenantId tenant = batch.header().tenant();
         boolean asks = rerouted.contains(tenant) && !batch.header().isExclusive();
         Outcome outcome = node.consume(asks ? withAnswers(batch, to) : batch);
-        boolean hasNoRoom = outcome instanceof Outcome.Throttled && !outcome.equals(DuplicateLookup.PARTLY_KNOWN);
+        boolean hasNoRoom = outcome instanceof Throttled refusal && refusal.reason() != Throttled.Reason.PARTLY_KNOWN;
         if (hasNoRoom || outcome instanceof Outcome.Unavailable) {
             // The batch may go to a stand-in next, while a retry of its rows comes here again.
             rerouted.beginFor(tenant);

@@ -13,11 +13,14 @@ import java.util.concurrent.TimeoutException;
 /// the batch to another node, and makes the same call whether the node runs in this process or in another one.
 @FunctionalInterface
 public interface DuplicateLookup {
-    /// Refuses an [exclusive][BatchHeader#isExclusive] batch, of which nothing is stored. Gateways compare the text.
-    Throttled CLAIMED = new Throttled(false, Duration.ofMillis(100), "another gateway has claimed these Kafka offsets");
+    /// Refuses an [exclusive][BatchHeader#isExclusive] batch, of which nothing is stored. Gateways of 0.8.0 know no
+    /// reason and compare the delay and the text, so these must not change.
+    Throttled CLAIMED = new Throttled(
+            false, Duration.ofMillis(100), "another gateway has claimed these Kafka offsets", Throttled.Reason.CLAIMED);
 
     /// As [#CLAIMED].
-    Throttled PARTLY_KNOWN = new Throttled(false, Duration.ofMillis(100), "some rows of the batch are duplicates");
+    Throttled PARTLY_KNOWN = new Throttled(
+            false, Duration.ofMillis(100), "some rows of the batch are duplicates", Throttled.Reason.PARTLY_KNOWN);
 
     /// The result if the node cannot be asked, or must not answer.
     Future<Optional<RowMask>> NO_ANSWER = CompletableFuture.completedFuture(Optional.empty());

@@ -61,11 +61,24 @@ public sealed interface Outcome {
     ///
     /// @param overQuota whether the client has used up its own quota; otherwise the node is overloaded
     /// @param retryAfter when the client should try again; positive
-    record Throttled(boolean overQuota, Duration retryAfter, String detail) implements Outcome {
+    record Throttled(boolean overQuota, Duration retryAfter, String detail, Reason reason) implements Outcome {
+        /// Only a gateway's [exclusive][BatchHeader#isExclusive] batch can get another reason than `NO_ROOM`.
+        public enum Reason {
+            NO_ROOM,
+            /// Another gateway has claimed the Kafka offsets of the batch.
+            CLAIMED,
+            /// The node has some rows of the batch already.
+            PARTLY_KNOWN
+        }
+
         public Throttled {
             if (retryAfter.isNegative() || retryAfter.isZero()) {
                 throw new IllegalArgumentException("retryAfter is not positive: " + retryAfter);
             }
+        }
+
+        public Throttled(boolean overQuota, Duration retryAfter, String detail) {
+            this(overQuota, retryAfter, detail, Reason.NO_ROOM);
         }
     }
 

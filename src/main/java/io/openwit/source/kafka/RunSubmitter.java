@@ -102,7 +102,7 @@ final class RunSubmitter {
         } catch (BodyRejectedException e) {
             switch (e.outcome()) {
                 case Rejected(_, String why) -> rejectedRecords.add(state, record, why);
-                case Throttled(_, Duration pause, String why) -> fetchLater(state, record.offset(), pause, why);
+                case Throttled(_, Duration pause, String why, _) -> fetchLater(state, record.offset(), pause, why);
                 case Accepted _,Unavailable _ -> onError(state, record, e);
             }
         } catch (RuntimeException e) {
@@ -275,7 +275,7 @@ final class RunSubmitter {
             records.remove(i, end);
         }
         metrics.kafkaRecords.labelValues(state.partition().topic(), "accepted").inc(accepted);
-        if (refusal instanceof Throttled(_, Duration pause, String why)) {
+        if (refusal instanceof Throttled(_, Duration pause, String why, _)) {
             retry(state, run, pause, why, true);
         } else if (refusal instanceof Unavailable(String why, _)) {
             retry(state, run, UNAVAILABLE_PAUSE, why, false);

@@ -8,6 +8,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.IntToLongFunction;
+import java.util.stream.Stream;
 
 /// What the ingest node sends: first its name and key, then a response to each request, as `bulk.proto` says.
 sealed interface AppendResponse {
@@ -61,6 +63,7 @@ sealed interface AppendResponse {
     int THROTTLED_OVER_QUOTA = 1;
     int THROTTLED_RETRY_AFTER_NANOS = 2;
     int THROTTLED_DETAIL = 3;
+    int THROTTLED_REASON = 4;
 
     int UNAVAILABLE = 5;
     int UNAVAILABLE_DETAIL = 1;
@@ -106,10 +109,13 @@ sealed interface AppendResponse {
                 out.writeString(REJECTED_DETAIL, cut(detail));
                 yield REJECTED;
             }
-            case Answer(Throttled(boolean overQuota, Duration retryAfter, String detail)) -> {
+            case Answer(Throttled(boolean overQuota, Duration retryAfter, String detail, Throttled.Reason reason)) -> {
                 out.writeBool(THROTTLED_OVER_QUOTA, overQuota);
                 out.writeUInt64(THROTTLED_RETRY_AFTER_NANOS, retryAfter.toNanos());
                 out.writeString(THROTTLED_DETAIL, cut(detail));
+                if (reason != Throttled.Reason.NO_ROOM) {
+                    out.writeEnum(THROTTLED_REASON, number(reason));
+                }
                 yield THROTTLED;
             }
             case Answer(Unavailable(String detail, _)) -> {
@@ -163,7 +169,8 @@ sealed interface AppendResponse {
                     new Rejected(refusal(number.applyAsLong(REJECTED_REFUSAL)), text.apply(REJECTED_DETAIL)));
             case THROTTLED -> new Answer(new Throttled(
                     number.applyAsLong(THROTTLED_OVER_QUOTA) != 0,
-                    Duration.ofNanos(number.applyAsLong(THROTTLED_RETRY_AFTER_NANOS)), text.apply(THROTTLED_DETAIL)));
+                    Duration.ofNanos(number.applyAsLong(THROTTLED_RETRY_AFTER_NANOS)), text.apply(THROTTLED_DETAIL),
+                    reason(number.applyAsLong(THROTTLED_REASON), text.apply(THROTTLED_DETAIL))));
             case UNAVAILABLE -> new Answer(new Unavailable(text.apply(UNAVAILABLE_DETAIL)));
             case RECOGNISED -> new Recognised(ByteBuffer.wrap(bytes.apply(RECOGNISED_MASK).toByteArray()));
             default -> throw new IllegalArgumentException("no kind of response: " + kind);
@@ -191,6 +198,21 @@ sealed interface AppendResponse {
             }
         }
         throw new MalformedBatchException("bulk response: unknown refusal " + number);
+    }
+
+    private static int number(Throttled.Reason reason) {
+        return switch (reason) {
+            case NO_ROOM -> 0;
+            case CLAIMED -> 1;
+            case PARTLY_KNOWN -> 2;
+        };
+    }
+
+    /// An ingest node of 0.8.0 sends no number, so its text has to tell the reason.
+    private static Throttled.Reason reason(long number, String detail) {
+        return Stream.of(DuplicateLookup.CLAIMED, DuplicateLookup.PARTLY_KNOWN)
+                .filter(known -> number == 0 ? known.detail().equals(detail) : number(known.reason()) == number)
+                .map(Throttled::reason).findFirst().orElse(Throttled.Reason.NO_ROOM);
     }
 
     private static String cut(String text) {

@@ -3,7 +3,6 @@ package io.openwit.simulation.cluster;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
-import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
@@ -130,7 +129,7 @@ final class BulkLink implements IngestNodeRouteUpdater.Connection, BatchConsumer
         appends.remove(answer);
         switch (outcome) {
             case Outcome.Accepted _,Outcome.Rejected _ -> health.answered();
-            case Outcome.Throttled refusal when refusal.equals(DuplicateLookup.PARTLY_KNOWN) ->
+            case Outcome.Throttled refusal when refusal.reason() == Outcome.Throttled.Reason.PARTLY_KNOWN ->
                 around.history().count("batch refused for its duplicates");
             case Outcome.Throttled _ -> {
                 all.failed(batch);
