@@ -8,6 +8,7 @@ import io.openwit.base.model.RowMask;
 import io.openwit.cluster.IngestNodeRouteUpdater.Connection;
 import io.openwit.gateway.ClusterIngestNode;
 import io.openwit.gateway.ClusterIngestNode.Claim;
+import io.openwit.gateway.KafkaRecordHolders;
 import java.util.Optional;
 
 /// One ingest node of the cluster as a gateway uses it. Thread-safe.
@@ -34,7 +35,12 @@ record IngestNodeLink(
     }
 
     @Override
-    public Optional<Claim> claim(BatchHeader header, boolean mayWait) {
-        return claimer.claim(header, connection, mayWait);
+    public KafkaRecordHolders inherit(KafkaRecordHolders listed) {
+        return claimer.inherit(listed);
+    }
+
+    @Override
+    public Optional<Claim> claim(BatchHeader header, KafkaRecordHolders holders, boolean mayWait) {
+        return claimer.claim(header, connection, holders, mayWait);
     }
 }

@@ -15,6 +15,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.IngestNodeRouteUpdater.Connection;
 import io.openwit.gateway.ClusterIngestNode;
 import io.openwit.gateway.ClusterIngestNode.Claim;
+import io.openwit.gateway.KafkaRecordHolders;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,10 +29,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.logging.Logger;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Claims Kafka offsets at all ingest nodes that may have their records, including those that are down.
+/// Claims Kafka offsets at the ingest nodes that may have their records, including those that are down.
 ///
 /// The thread `routing` calls [#onAnswer] and [#updateNodes]. The other methods are thread-safe.
 public final class KafkaOffsetClaimer {
@@ -45,6 +47,9 @@ public final class KafkaOffsetClaimer {
     private static final int MAX_CLAIMS_IN_FLIGHT = 16;
 
     private static final Duration ALARM_TIME = Duration.ofHours(1);
+
+    /// These versions send Kafka's records to nodes that the last commit does not list.
+    private static final Pattern WITHOUT_LISTS = Pattern.compile("0\\.[0-8]\\..*");
 
     private static final Logger LOG = Logger.getLogger(KafkaOffsetClaimer.class.getName());
 
@@ -67,14 +72,25 @@ public final class KafkaOffsetClaimer {
     private volatile List<Holder> holders = List.of();
     private volatile long alarmNanos;
 
+    /// Whether a gateway of a version [#WITHOUT_LISTS] runs, or has died lately.
+    private volatile boolean hasOlderGateway;
+
     /// When the gateway last reached no node at all. Each node then has [ClusterIngestNode#CLAIM_LIMIT] to return.
     private volatile long cutOffNanos;
 
     /// @param connection null if the node is known not to answer
-    /// @param isAwaited whether records wait for its answer
+    /// @param mayReturn whether the node has been silent for so short a time that records wait for it
     /// @param hasStopped whether the node is also a gateway, and has stopped after it committed its records. Its
-    ///     partitions always move then, so its silence raises no alarm
-    private record Holder(NodeId node, @Nullable Connection connection, boolean isAwaited, boolean hasStopped) {}
+    ///     partitions always move then, so it only counts if a commit lists it
+    private record Holder(NodeId node, @Nullable Connection connection, boolean mayReturn, boolean hasStopped) {
+        boolean matters(KafkaRecordHolders asked) {
+            return !hasStopped || !asked.isAnyNode();
+        }
+
+        boolean isAwaited(KafkaRecordHolders asked) {
+            return mayReturn && matters(asked);
+        }
+    }
 
     KafkaOffsetClaimer(Clocks clocks, Telemetry telemetry) {
         this.clocks = clocks;
@@ -104,6 +120,7 @@ public final class KafkaOffsetClaimer {
                 .filter(seen -> seen.alive() || clocks.wallNanos() - seen.lastSeenNanos() < MEMORY.toNanos() / 2)
                 .map(SeenMember::member).filter(member -> member.roles().contains(MemberRole.INGEST))
                 .forEach(member -> answeredNanos.putIfAbsent(member.node(), now));
+        hasOlderGateway = view.members().stream().anyMatch(this::isOlderGateway);
         Set<NodeId> drained = view.members().stream().map(SeenMember::member).filter(its -> its.health().isDrained())
                 .map(Member::node).collect(Collectors.toSet());
         drainedNanos.keySet().retainAll(drained);
@@ -124,12 +141,12 @@ public final class KafkaOffsetClaimer {
                 boolean hasStopped = seen.map(SeenMember::member)
                         .filter(its -> its.state() == MemberState.LEAVING && its.roles().contains(MemberRole.GATEWAY))
                         .isPresent();
-                boolean isAwaited = !hasStopped && now - since < ClusterIngestNode.CLAIM_LIMIT.toNanos()
+                boolean mayReturn = now - since < ClusterIngestNode.CLAIM_LIMIT.toNanos()
                         && (reached.contains(node) || connection == null || !connection.isMisconfigured());
                 if (hasStopped) {
                     reached.remove(node);
                 }
-                found.add(new Holder(node, answers ? connection : null, isAwaited, hasStopped));
+                found.add(new Holder(node, answers ? connection : null, mayReturn, hasStopped));
             }
         });
         holders = found;
@@ -142,29 +159,44 @@ public final class KafkaOffsetClaimer {
         }
     }
 
+    private boolean isOlderGateway(SeenMember seen) {
+        Member member = seen.member();
+        return member.roles().contains(MemberRole.GATEWAY) && WITHOUT_LISTS.matcher(member.program()).matches()
+                && (seen.alive() || member.state() != MemberState.LEAVING
+                        && clocks.wallNanos() - seen.lastSeenNanos() < MEMORY.toNanos());
+    }
+
+    /// As [ClusterIngestNode#inherit]. A listed node may have died before this gateway could learn of it.
+    KafkaRecordHolders inherit(KafkaRecordHolders listed) {
+        listed.nodes().forEach(node -> answeredNanos.putIfAbsent(node, clocks.monotonicNanos()));
+        return hasOlderGateway ? KafkaRecordHolders.ANY : listed;
+    }
+
     /// As [ClusterIngestNode#claim].
     ///
-    /// The node that is to store the batch, `own`, is asked first. So of two gateways that claim at the same time, at
-    /// least one loses its claim at that node, or sees the rows of the other.
-    Optional<Claim> claim(BatchHeader plain, Connection own, boolean isWithinLimit) {
+    /// The node that is to store the batch, `own`, is asked first. So of two gateways that claim at all nodes at the
+    /// same time, at least one loses its claim at that node, or sees the rows of the other.
+    Optional<Claim> claim(BatchHeader plain, Connection own, KafkaRecordHolders asked, boolean isWithinLimit) {
         turns.acquireUninterruptibly();
         try {
-            return claimInTurn(plain, own, isWithinLimit);
+            return claimInTurn(plain, own, hasOlderGateway ? KafkaRecordHolders.ANY : asked, isWithinLimit);
         } finally {
             turns.release();
         }
     }
 
-    private Optional<Claim> claimInTurn(BatchHeader plain, Connection own, boolean isWithinLimit) {
+    private Optional<Claim> claimInTurn(BatchHeader plain, Connection own, KafkaRecordHolders asked,
+            boolean isWithinLimit) {
         boolean mayWait =
                 isWithinLimit || clocks.monotonicNanos() - cutOffNanos < ClusterIngestNode.CLAIM_LIMIT.toNanos();
-        List<Holder> all = holders;
+        List<Holder> all =
+                holders.stream().filter(each -> asked.contains(each.node) || own.equals(each.connection)).toList();
         // Without its own node the batch cannot be stored, so it loses nothing by waiting.
-        if (all.stream().noneMatch(holder -> own.equals(holder.connection))) {
+        if (all.stream().noneMatch(holder -> own.equals(holder.connection)) || !hasHolders(asked, all)) {
             return Optional.empty();
         }
         for (Holder holder : all) {
-            if (mayWait && holder.isAwaited && holder.connection == null) {
+            if (mayWait && holder.isAwaited(asked) && holder.connection == null) {
                 if (logged.add(holder.node)) {
                     LOG.info("Kafka's records wait for an ingest node that may have them already: node=" + holder.node
                             + " limit_seconds=" + ClusterIngestNode.CLAIM_LIMIT.toSeconds());
@@ -179,12 +211,18 @@ public final class KafkaOffsetClaimer {
         RowMask known = lookUpAt(header, byOwn.getOrDefault(true, List.of()), silent)
                 .union(lookUpAt(header, byOwn.getOrDefault(false, List.of()), silent));
         if (!silent.isEmpty() && known.count() < header.rows()) {
-            if (mayWait && silent.stream().anyMatch(Holder::isAwaited)) {
+            if (mayWait && silent.stream().anyMatch(holder -> holder.isAwaited(asked))) {
                 return Optional.empty();
             }
-            report(header.rows() - known.count(), silent);
+            report(header.rows() - known.count(), silent, asked);
         }
         return Optional.of(new Claim(known, silent.isEmpty()));
+    }
+
+    /// A node that [#inherit] has added becomes a [Holder] only with the next [#updateNodes].
+    private boolean hasHolders(KafkaRecordHolders asked, List<Holder> found) {
+        return asked.nodes().stream().filter(answeredNanos::containsKey)
+                .allMatch(node -> found.stream().anyMatch(holder -> holder.node.equals(node)));
     }
 
     /// @param silent gets the nodes that do not answer
@@ -204,9 +242,9 @@ public final class KafkaOffsetClaimer {
         return known;
     }
 
-    private void report(int rows, List<Holder> silent) {
+    private void report(int rows, List<Holder> silent, KafkaRecordHolders asked) {
         telemetry.metrics().possibleDuplicates.labelValues("node_not_asked").inc(rows);
-        if (silent.stream().allMatch(Holder::hasStopped)) {
+        if (silent.stream().noneMatch(holder -> holder.matters(asked))) {
             return;
         }
         alarmNanos = clocks.monotonicNanos();

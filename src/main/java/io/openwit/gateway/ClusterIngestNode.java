@@ -13,7 +13,7 @@ public interface ClusterIngestNode extends BatchConsumer {
     Duration CLAIM_LIMIT = Duration.ofMinutes(2);
 
     /// @param known the rows that an ingest node has
-    /// @param isComplete whether all ingest nodes have answered
+    /// @param isComplete whether all nodes that were asked have answered
     record Claim(RowMask known, boolean isComplete) {}
 
     /// The rows that this node or another one has, as far as they answer in time.
@@ -22,10 +22,15 @@ public interface ClusterIngestNode extends BatchConsumer {
     ///     while resources may have moved
     RowMask lookUp(BatchHeader header, boolean isRefused);
 
-    /// Claims the Kafka offsets of a batch at all ingest nodes. If the claim is incomplete, counts the rows as possible
-    /// duplicates.
+    /// Notes that this gateway takes over a Kafka partition whose commit lists these nodes.
+    ///
+    /// @return the nodes that may have its uncommitted records: any node, if the list cannot be trusted
+    KafkaRecordHolders inherit(KafkaRecordHolders listed);
+
+    /// Claims the Kafka offsets of a batch at this node and at `holders`. If the claim is incomplete, counts the rows
+    /// as possible duplicates.
     ///
     /// @param mayWait whether the batch has waited for less than [#CLAIM_LIMIT]
     /// @return empty if the batch has to wait for a node, and to ask again
-    Optional<Claim> claim(BatchHeader header, boolean mayWait);
+    Optional<Claim> claim(BatchHeader header, KafkaRecordHolders holders, boolean mayWait);
 }

@@ -6,6 +6,7 @@ import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
@@ -155,6 +156,27 @@ public final class Gateway implements AutoCloseable {
     /// @param header as in [UnauthenticatedClient#header]
     public RequestTrace trace(String source, Function<String, @Nullable String> header) {
         return shared.telemetry().spans().request(source, header);
+    }
+
+    /// Whether this gateway follows the cluster, and so asks the ingest nodes about Kafka's uncommitted records.
+    public boolean isInCluster() {
+        return shared.routes().get().nodes().getFirst().node() instanceof ClusterIngestNode;
+    }
+
+    /// The ingest nodes that take new rows.
+    public KafkaRecordHolders routedNodes() {
+        return isInCluster()
+                ? KafkaRecordHolders.of(shared.routes().get().table().nodes().stream().map(NodeId::new).toList())
+                : KafkaRecordHolders.ANY;
+    }
+
+    /// Takes over a Kafka partition. Outside a cluster, its commits never list the nodes.
+    ///
+    /// @param listed the nodes that the partition's last commit lists; the others as in [KafkaAssignment]
+    public KafkaAssignment newAssignment(long end, int maxInFlight, KafkaRecordHolders listed) {
+        return shared.routes().get().nodes().getFirst().node() instanceof ClusterIngestNode node
+                ? new KafkaAssignment(end, maxInFlight, node.inherit(listed))
+                : new KafkaAssignment(Long.MAX_VALUE, maxInFlight, KafkaRecordHolders.ANY);
     }
 
     /// Begins a run of Kafka records. It gets no larger than a batch, or than the tenant's quota allows in a second.

@@ -132,8 +132,9 @@ final class IngestNodeDelivery {
     private Outcome deliverRecords(BatchInDelivery inFlight) {
         try {
             KafkaBatchDelivery delivery = new KafkaBatchDelivery(shared, jitter,
-                    () -> new FailedDeliveryAttempts(inFlight.key, shared, refusals), inFlight.batch, inFlight.parts);
-            Outcome outcome = delivery.deliver(inFlight.first, IngestNodeDelivery::consume);
+                    () -> new FailedDeliveryAttempts(inFlight.key, shared, refusals), IngestNodeDelivery::consume,
+                    inFlight.first, inFlight.batch, inFlight.parts);
+            Outcome outcome = delivery.deliver();
             if (delivery.hasReleasedBatch()) {
                 shared.buffers().release(inFlight.batch.rows().array());
             }

@@ -1,47 +1,138 @@
 package io.openwit.gateway;
 
+import com.google.common.collect.Maps;
 import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.NodeId;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.OptionalLong;
 
-/// One partition from its assignment to its revocation. It knows which records may have reached an ingest node in
-/// another batch, so that the gateway has to look for duplicates before it sends them. Synchronised on itself.
+/// One partition from its assignment to its revocation. It knows which ingest nodes may have its uncommitted records.
+/// Synchronised on itself.
+///
+/// Each commit lists these nodes ([#holders]), and the partition's next reader asks only them. So a batch may go to a
+/// node only after the group has confirmed a commit that lists it: the batch asks [#maySend], and the source commits
+/// what [#awaitedCommit] demands. The group refuses the commit of a reader that it has replaced.
 public final class KafkaAssignment {
+    /// A node stays listed for this long after its last batch, so that steady traffic waits for no commit.
+    static final Duration LISTED_AFTER_USE = Duration.ofSeconds(5);
+
     private final int maxInFlight;
 
-    /// An earlier owner of the partition may have sent the records before this offset.
+    /// The nodes to which earlier readers may have sent the records before [#inheritedEnd].
+    private final KafkaRecordHolders inherited;
+
     private long inheritedEnd;
 
-    /// Some records before this offset were sent in part and then refused, or the next owner may have sent them.
+    /// The nodes to which this reader sends, or is about to.
+    private final Map<NodeId, Use> used = new HashMap<>();
+
+    /// Some records before this offset were stored in part and then refused.
     private long possiblyStoredEnd;
 
+    /// Batches wait until the group has confirmed a commit that was begun after the last of these requests.
+    private long requestedCommits;
+
+    private long confirmedCommits;
+    private boolean isEnding;
     private boolean isRevoked;
 
+    /// @param lastOffset the highest one that was sent to the node
+    /// @param nanos when the last batch was sent to it, by the monotonic clock
+    private record Use(long lastOffset, long nanos) {}
+
     /// @param end of the partition when it was assigned
-    /// @param maxInFlight no owner sends a record that is this many offsets after an unsettled one
-    public KafkaAssignment(long end, int maxInFlight) {
+    /// @param maxInFlight no reader sends a record that is this many offsets after an unsettled one
+    public KafkaAssignment(long end, int maxInFlight, KafkaRecordHolders inherited) {
         inheritedEnd = end;
         this.maxInFlight = maxInFlight;
+        this.inherited = inherited;
     }
 
-    /// Ends the retries of this partition's batches. Its next owner checks which records are already stored.
+    // --- called by the source
+
+    /// The nodes that a commit at this offset has to list.
+    public synchronized KafkaRecordHolders holders(long next) {
+        KafkaRecordHolders own = KafkaRecordHolders.of(used.keySet());
+        return next < inheritedEnd ? own.union(inherited) : own;
+    }
+
+    /// Takes the nodes off the list that have only records before `next`, and have not been used lately.
+    public synchronized void dropUnusedNodes(long next, long now) {
+        used.values().removeIf(use -> use.lastOffset < next && now - use.nanos >= LISTED_AFTER_USE.toNanos());
+    }
+
+    /// The number for [#onCommitConfirmed]; empty if no batch waits for a commit. Call this before [#holders].
+    public synchronized OptionalLong awaitedCommit() {
+        return confirmedCommits == requestedCommits || isRevoked
+                ? OptionalLong.empty()
+                : OptionalLong.of(requestedCommits);
+    }
+
+    public synchronized void onCommitConfirmed(long awaited) {
+        confirmedCommits = awaited;
+    }
+
+    /// Holds all batches back until the group has confirmed a further commit, which shows that this reader still has
+    /// the partition.
+    public synchronized void requireCommit() {
+        requestedCommits++;
+    }
+
+    /// Notes that the source waits for its last batches. Those that wait for a silent node give up.
+    public synchronized void beginEnd() {
+        isEnding = true;
+    }
+
+    /// Notes that all batches have their outcome, and that no further one follows. Unless some records from `next` on
+    /// were stored in part, the next reader then has nothing to ask about.
+    public synchronized void endCleanly(long next) {
+        if (next >= possiblyStoredEnd) {
+            used.clear();
+        }
+    }
+
+    /// Ends the retries of this partition's batches. Its next reader checks which records are already stored.
     public synchronized void revoke() {
         isRevoked = true;
+    }
+
+    // --- called by the batches
+
+    synchronized boolean isEnding() {
+        return isEnding;
     }
 
     synchronized boolean isRevoked() {
         return isRevoked;
     }
 
-    synchronized boolean mayRepeat(SourceRange records) {
-        return records.first() < Math.max(inheritedEnd, possiblyStoredEnd);
+    /// Whether these records may be sent to the node at once. Otherwise the caller asks again after a pause.
+    synchronized boolean maySend(SourceRange records, NodeId node, long now) {
+        Use before = used.get(node);
+        used.put(node, new Use(before == null ? records.last() : Math.max(before.lastOffset, records.last()), now));
+        if (before == null) {
+            requireCommit();
+        }
+        return confirmedCommits == requestedCommits;
     }
 
-    /// Notes that no ingest node has these records. An earlier owner can have sent only [#maxInFlight] later offsets.
+    /// The nodes that may have these records from another batch.
+    synchronized KafkaRecordHolders earlierHolders(SourceRange records) {
+        KafkaRecordHolders own = records.first() < possiblyStoredEnd
+                ? KafkaRecordHolders.of(Maps.filterValues(used, use -> use.lastOffset >= records.first()).keySet())
+                : KafkaRecordHolders.NONE;
+        return records.first() < inheritedEnd ? own.union(inherited) : own;
+    }
+
+    /// Notes that no ingest node has these records. An earlier reader can have sent only [#maxInFlight] later offsets.
     synchronized void markNotStored(SourceRange records) {
         inheritedEnd = Math.min(inheritedEnd, records.last() + maxInFlight);
     }
 
     /// Notes that rows of these records may already be stored in another batch.
-    public synchronized void markPossiblyStored(SourceRange records) {
+    synchronized void markPossiblyStored(SourceRange records) {
         possiblyStoredEnd = Math.max(possiblyStoredEnd, records.last() + 1);
     }
 }

@@ -3,8 +3,9 @@ package io.openwit.gateway;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchHeader.SourceRange;
-import io.openwit.base.model.DuplicateLookup;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
@@ -23,13 +24,14 @@ import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /// Delivers one batch of Kafka records to a cluster, so that each row is stored once. Owned by one virtual thread.
 ///
@@ -37,161 +39,254 @@ import org.jspecify.annotations.Nullable;
 ///
 /// - A batch with an unknown outcome keeps its origin, and is sent until a node accepts it or a partition is revoked.
 /// - An ingest node stores all rows or none, so all copies are equal. The gateway removes duplicates beforehand.
-/// - Records that may have been sent under another origin are first claimed at all ingest nodes.
+/// - Records that may have been sent under another origin are first claimed at the nodes that may have them.
 ///
 /// `docs/internals/decisions/0046-kafka-waits-for-certainty.md` shows why.
 final class KafkaBatchDelivery {
     private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofMillis(500));
 
+    /// A commit usually takes a few milliseconds.
+    private static final Backoff COMMIT_BACKOFF = new Backoff(Duration.ofMillis(4), Duration.ofMillis(200));
+
     /// The memory for a batch that is decoded to remove rows.
     static final long MAX_OPENED_BYTES = 512L << 20;
+
+    /// What the batch does next. It begins with `Claim` if a node may have its records, and otherwise with `LookUp`.
+    /// It ends in any state if one of its partitions is revoked, or if all its rows are duplicates.
+    ///
+    /// | state | event | next state |
+    /// |---|---|---|
+    /// | `Claim` | a node is silent | `Claim`, up to [ClusterIngestNode#CLAIM_LIMIT]; `End` if a partition is ending |
+    /// | `Claim` | the nodes have answered | `LookUp` |
+    /// | `LookUp`, `FindRepeats` | the nodes have answered | `Send` |
+    /// | `FindRepeats` | a node that may have this batch of logs is silent | `FindRepeats` |
+    /// | `Send` | no confirmed commit lists the node | `Send` |
+    /// | `Send` | accepted or rejected | `End` |
+    /// | `Send` | another gateway has claimed the offsets | `Claim` |
+    /// | `Send` | the node has some of the rows | `FindRepeats` |
+    /// | `Send` | no answer, or no room | `LookUp`; `End` if no node has room and none may have the batch |
+    private sealed interface State {}
+
+    /// Claims the offsets, and removes the rows that the nodes have.
+    private record Claim(long sinceNanos) implements State {}
+
+    /// Removes the spans and points that other nodes have, while resources may have moved.
+    private record LookUp() implements State {}
+
+    /// Removes the rows for which a node has refused the batch.
+    private record FindRepeats(long sinceNanos) implements State {}
+
+    /// @param waits how often the batch has waited for the commit
+    private record Send(int waits) implements State {}
+
+    private record End(Outcome outcome) implements State {}
 
     private final GatewayDependencies shared;
     private final Jitter jitter;
     private final Supplier<FailedDeliveryAttempts> newAttempts;
+    private final BiFunction<IngestNodeRoute, Batch, Outcome> send;
     private final List<PendingRequest> requests;
     private final int allRows;
 
-    /// Without the rows that have turned out to be duplicates; null if all have.
-    private @Nullable Batch batch;
+    /// The nodes that may have the batch although they have not said so.
+    private final Set<NodeId> inDoubt = new HashSet<>();
 
-    /// Whether a node may have the batch although it has not said so.
-    private boolean isInDoubt;
-
-    private boolean mustClaim;
-
-    /// Whether a node has refused the batch because it has some of the rows.
-    private boolean isPartlyKnown;
+    /// Without the rows that have turned out to be duplicates.
+    private Batch batch;
 
     /// See [#keepRepeats].
     private RowMask repeats = RowMask.NONE;
 
+    private FailedDeliveryAttempts attempts;
+    private IngestNodeRoute to;
     private int pauses;
 
+    /// @param send makes one attempt
     KafkaBatchDelivery(GatewayDependencies shared, Jitter jitter, Supplier<FailedDeliveryAttempts> newAttempts,
-            Batch batch, List<Part> parts) {
+            BiFunction<IngestNodeRoute, Batch, Outcome> send, IngestNodeRoute first, Batch batch, List<Part> parts) {
         this.shared = shared;
         this.jitter = jitter;
         this.newAttempts = newAttempts;
+        this.send = send;
         this.batch = batch;
         requests = parts.stream().map(Part::request).filter(PendingRequest::isFromKafka).toList();
         allRows = batch.header().rows();
-        mustClaim = requests.stream().anyMatch(request -> request.assignment().mayRepeat(request.records()));
+        attempts = newAttempts.get();
+        to = first;
     }
 
-    /// @param send makes one attempt
-    Outcome deliver(IngestNodeRoute first, BiFunction<IngestNodeRoute, Batch, Outcome> send)
-            throws MalformedBatchException {
-        FailedDeliveryAttempts attempts = newAttempts.get();
-        long waitingSinceNanos = shared.clocks().monotonicNanos();
-        for (IngestNodeRoute to = first;;) {
-            long waitedNanos = shared.clocks().monotonicNanos() - waitingSinceNanos;
-            boolean maySend = removeDuplicates(
-                    (ClusterIngestNode) to.node(), waitedNanos < ClusterIngestNode.CLAIM_LIMIT.toNanos());
-            if (batch == null) {
-                return accepted(new Accepted(0, 0, 0, ""));
-            }
-            if (requests.stream().anyMatch(request -> request.assignment().isRevoked())) {
-                return new Unavailable("a partition of the batch was revoked");
-            }
-            Outcome outcome =
-                    maySend ? send.apply(to, new Batch(batch.header().exclusive(repeats), batch.rows())) : null;
-            waitingSinceNanos = maySend ? shared.clocks().monotonicNanos() : waitingSinceNanos;
-            switch (outcome) {
-                case null -> pause();
-                case Accepted accepted -> {
-                    return accepted(accepted);
-                }
-                case Rejected rejected -> {
-                    return rejected;
-                }
-                case Throttled refusal when refusal.equals(DuplicateLookup.PARTLY_KNOWN) -> {
-                    isPartlyKnown = true;
-                    pause();
-                }
-                case Throttled refusal when refusal.equals(DuplicateLookup.CLAIMED) -> {
-                    mustClaim = true;
-                    pause();
-                }
-                case Throttled noRoom -> attempts.refused(to, noRoom);
-                case Unavailable _ -> {
-                    // The same node is tried until it counts as failing, which spares the outputs a second copy.
-                    isInDoubt = true;
-                    requests.forEach(PendingRequest::noteMayBeStored);
-                    pause();
-                }
-            }
-            Optional<IngestNodeRoute> next = attempts.next();
-            if (next.isEmpty() && !isInDoubt) {
-                return attempts.outcome();
-            }
-            if (next.isEmpty()) {
-                pause();
-                attempts = newAttempts.get();
-            } else if (!next.get().name().equals(to.name())) {
-                shared.telemetry().metrics().reroutes
-                        .labelValues(outcome instanceof Throttled ? "no_room" : "no_answer").inc();
-            }
-            to = next.orElse(to);
+    Outcome deliver() throws MalformedBatchException {
+        State state = holders().equals(KafkaRecordHolders.NONE) ? new LookUp() : new Claim(now());
+        while (!(state instanceof End(Outcome outcome))) {
+            state = isAny(KafkaAssignment::isRevoked) ? revoked() : switch (state) {
+                case Claim claim -> claim(claim);
+                case LookUp _ -> lookUp();
+                case FindRepeats find -> findRepeats(find);
+                case Send waiting -> send(waiting);
+                case End end -> end;
+            };
         }
+        return outcome;
     }
 
     /// Whether no attempt can still read the memory of the batch.
     boolean hasReleasedBatch() {
-        return !isInDoubt;
+        return inDoubt.isEmpty();
+    }
+
+    private State claim(Claim state) throws MalformedBatchException {
+        if (tryClaim(state.sinceNanos).orElse(null) instanceof RowMask known) {
+            return remove(known, new LookUp());
+        }
+        return isAny(KafkaAssignment::isEnding) ? revoked() : retry(state);
+    }
+
+    /// @return the rows that the nodes have; empty if the batch has to wait for a node
+    private Optional<RowMask> tryClaim(long sinceNanos) {
+        boolean mayWait = now() - sinceNanos < ClusterIngestNode.CLAIM_LIMIT.toNanos();
+        return node().claim(batch.header(), holders(), mayWait).map(claim -> {
+            if (claim.known().count() < batch.header().rows()) {
+                // A reader that has been replaced could have undone the claim of its successor.
+                requests.forEach(request -> request.assignment().requireCommit());
+            }
+            if (claim.isComplete() && claim.known().isEmpty() && batch.header().rows() == allRows) {
+                requests.forEach(request -> request.assignment().markNotStored(request.records()));
+            }
+            return claim.known();
+        });
+    }
+
+    /// The nodes that may have the records, from this batch or from another.
+    private KafkaRecordHolders holders() {
+        return requests.stream().map(request -> request.assignment().earlierHolders(request.records()))
+                .reduce(KafkaRecordHolders.of(inDoubt), KafkaRecordHolders::union);
+    }
+
+    private State lookUp() throws MalformedBatchException {
+        return inDoubt.isEmpty() && hasIdentity() ? removeUnclaimed(node().lookUp(batch.header(), false)) : new Send(0);
+    }
+
+    private State findRepeats(FindRepeats state) throws MalformedBatchException {
+        if (inDoubt.isEmpty()) {
+            return removeUnclaimed(node().lookUp(batch.header(), true));
+        }
+        if (tryClaim(state.sinceNanos).orElse(null) instanceof RowMask known) {
+            return remove(known, new Send(0));
+        }
+        return hasIdentity() ? keepRepeats(node().lookUp(batch.header(), true)) : retry(state);
+    }
+
+    /// Spans and points are also duplicates by their content.
+    private boolean hasIdentity() {
+        return batch.header().signal() != Signal.LOGS;
+    }
+
+    private State send(Send state) {
+        NodeId node = new NodeId(to.name());
+        boolean isListed = true;
+        for (PendingRequest request : requests) {
+            isListed &= request.assignment().maySend(request.records(), node, now());
+        }
+        if (!isListed) {
+            shared.clocks().pause(jitter.around(COMMIT_BACKOFF.pauseNanos(state.waits)));
+            return new Send(state.waits + 1);
+        }
+        return switch (send.apply(to, new Batch(batch.header().exclusive(repeats), batch.rows()))) {
+            case Accepted accepted -> accepted(accepted, batch.header().rows());
+            case Rejected rejected -> new End(rejected);
+            case Throttled refusal -> switch (refusal.reason()) {
+                case CLAIMED -> retry(new Claim(now()));
+                case PARTLY_KNOWN -> retry(new FindRepeats(now()));
+                case NO_ROOM -> {
+                    attempts.refused(to, refusal);
+                    yield chooseNode(new LookUp(), "no_room");
+                }
+            };
+            case Unavailable _ -> {
+                // The same node is tried until it counts as failing, which spares the outputs a second copy.
+                inDoubt.add(node);
+                requests.forEach(PendingRequest::noteMayBeStored);
+                yield retry(new LookUp());
+            }
+        };
+    }
+
+    private State retry(State next) {
+        pause();
+        return chooseNode(next, "no_answer");
+    }
+
+    /// @param reason the label under which a change of the node is counted
+    private State chooseNode(State next, String reason) {
+        Optional<IngestNodeRoute> route = attempts.next();
+        if (route.isEmpty() && inDoubt.isEmpty()) {
+            return new End(attempts.outcome());
+        }
+        if (route.isEmpty()) {
+            pause();
+            attempts = newAttempts.get();
+        } else if (!route.get().name().equals(to.name())) {
+            shared.telemetry().metrics().reroutes.labelValues(reason).inc();
+        }
+        to = route.orElse(to);
+        return next;
     }
 
     private void pause() {
         shared.clocks().pause(jitter.around(BACKOFF.pauseNanos(pauses++)));
     }
 
-    private Accepted accepted(Accepted ofRest) {
+    /// @param sentRows the rows that `ofSent` counts; the others are duplicates
+    private End accepted(Accepted ofSent, int sentRows) {
         requests.forEach(PendingRequest::noteMayBeStored);
-        return ofRest.plus(new Accepted(0, allRows - (batch == null ? 0 : batch.header().rows()), 0, ""));
+        return new End(ofSent.plus(new Accepted(0, allRows - sentRows, 0, "")));
     }
 
-    /// @return false if the batch has to wait for the answer of a node
-    private boolean removeDuplicates(ClusterIngestNode node, boolean mayWait) throws MalformedBatchException {
-        Batch before = Objects.requireNonNull(batch);
-        RowMask known = RowMask.NONE;
-        // Spans and points are also duplicates by their content.
-        boolean hasIdentity = before.header().signal() != Signal.LOGS;
-        if (mustClaim || isInDoubt && isPartlyKnown) {
-            if (!(node.claim(before.header(), mayWait).orElse(null) instanceof ClusterIngestNode.Claim claim)) {
-                if (mustClaim || !hasIdentity) {
-                    return false;
-                }
-                keepRepeats(before, node.lookUp(before.header(), true));
-                return true;
-            }
-            mustClaim = false;
-            known = claim.known();
-            if (claim.isComplete() && known.isEmpty() && before.header().rows() == allRows) {
-                requests.forEach(request -> request.assignment().markNotStored(request.records()));
-            }
-        } else if (!isInDoubt && (hasIdentity || isPartlyKnown)) {
-            known = node.lookUp(before.header(), isPartlyKnown);
+    private static End revoked() {
+        return new End(new Unavailable("a partition of the batch was revoked"));
+    }
+
+    /// Only a claim shows that no node has the batch under its present origin.
+    private State removeUnclaimed(RowMask known) throws MalformedBatchException {
+        Invariant.check(inDoubt.isEmpty(), "a Kafka batch of %d rows would change although %d nodes may have it",
+                batch.header().rows(), inDoubt.size());
+        return remove(known, new Send(0));
+    }
+
+    private State remove(RowMask known, State next) throws MalformedBatchException {
+        if (known.count() == batch.header().rows()) {
+            return accepted(new Accepted(0, 0, 0, ""), 0);
         }
-        isPartlyKnown = false;
         if (!known.isEmpty()) {
             requests.forEach(PendingRequest::noteMayBeStored);
-            batch = known.count() == before.header().rows() ? null : without(before, known);
+            batch = without(batch, known);
             repeats = RowMask.NONE;
         }
-        return true;
+        return next;
     }
 
     /// Lets the batch be stored whole, although a producer has also sent some of its rows in other records. A silent
     /// node may already have the batch. If the other rows were sent with a new origin, they would be stored twice.
-    private void keepRepeats(Batch whole, RowMask known) {
-        isPartlyKnown = false;
-        if (known.count() == whole.header().rows()) {
-            batch = null;
-            return;
+    private State keepRepeats(RowMask known) {
+        if (known.count() == batch.header().rows()) {
+            return accepted(new Accepted(0, 0, 0, ""), 0);
         }
         int counted = repeats.count();
         repeats = repeats.union(known);
         shared.telemetry().metrics().possibleDuplicates.labelValues("node_not_asked").inc(repeats.count() - counted);
+        return new Send(0);
+    }
+
+    private boolean isAny(Predicate<KafkaAssignment> test) {
+        return requests.stream().map(PendingRequest::assignment).anyMatch(test);
+    }
+
+    private ClusterIngestNode node() {
+        return (ClusterIngestNode) to.node();
+    }
+
+    private long now() {
+        return shared.clocks().monotonicNanos();
     }
 
     /// The rest gets a new origin, because storage takes all batches with one origin to have the same rows.

@@ -47,6 +47,7 @@ public final class KafkaComponent {
     private boolean isStopped;
     private boolean drains;
     private boolean isCutOff;
+    private boolean wantsShortSession;
 
     private record Reader(KafkaSource source, StepperThreads.Group thread) {}
 
@@ -57,6 +58,7 @@ public final class KafkaComponent {
         this.gateway = gateway;
         this.deadLetters = deadLetters;
         this.drains = drains;
+        wantsShortSession = gateway.isInCluster();
         reader = drains ? null : join();
         wiring.loops().start("kafka-rejoin", Job.every(REJOIN_INTERVAL, wiring.clocks(), this::update));
     }
@@ -74,6 +76,11 @@ public final class KafkaComponent {
     private synchronized void update() {
         boolean reads = !drains && !isCutOff && !isStopped;
         Reader open = reader;
+        if (open != null && wantsShortSession && open.source.isSessionRefused()) {
+            wantsShortSession = false;
+            LOG.warning("the brokers refuse the session; the node joins again with session.timeout.ms as it is set, or"
+                    + " with its client's default, and the partitions of a dead node wait that long");
+        }
         if (open != null && (!reads || open.source.needsReplacement())) {
             reader = null;
             leave(open);
@@ -102,7 +109,8 @@ public final class KafkaComponent {
         try {
             Map<String, String> properties = KafkaClientOpener.withInstanceId(
                     KafkaConfigCheck.properties(wiring.config()), wiring.directory().path(), topics);
-            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(properties, topics);
+            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT)
+                    .open(wantsShortSession ? KafkaClientOpener.withShortSession(properties) : properties, topics);
             KafkaSource source = new KafkaSource(
                     wiring.config(),
                     topics,

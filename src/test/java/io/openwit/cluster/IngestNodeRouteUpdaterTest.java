@@ -4,6 +4,7 @@ import static io.openwit.cluster.SeenMembers.ingest;
 import static io.openwit.cluster.SeenMembers.leader;
 import static io.openwit.cluster.SeenMembers.silent;
 import static io.openwit.cluster.SeenMembers.view;
+import static io.openwit.gateway.KafkaRecordHolders.ANY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
@@ -12,6 +13,9 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.IngestRoutingExclusions;
+import io.openwit.base.model.Member;
+import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
@@ -19,14 +23,18 @@ import io.openwit.base.model.RowMask;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.ClusterIngestNode;
+import io.openwit.gateway.KafkaRecordHolders;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class IngestNodeRouteUpdaterTest {
@@ -247,14 +255,77 @@ class IngestNodeRouteUpdaterTest {
         BatchHeader header = TestBatches.of("a", "b").header();
 
         pass(119);
-        assertThat(node.claim(header, true)).isEmpty();
+        assertThat(node.claim(header, ANY, true)).isEmpty();
         pass(1);
-        assertThat(node.claim(header, true)).contains(new ClusterIngestNode.Claim(RowMask.NONE, false));
+        assertThat(node.claim(header, ANY, true)).contains(new ClusterIngestNode.Claim(RowMask.NONE, false));
         pass(180);
-        assertThat(node.claim(header, true)).contains(new ClusterIngestNode.Claim(RowMask.NONE, true));
+        assertThat(node.claim(header, ANY, true)).contains(new ClusterIngestNode.Claim(RowMask.NONE, true));
 
         assertThat(telemetry.metrics().possibleDuplicates.labelValues("node_not_asked").get()).isEqualTo(2);
         assertThat(telemetry.alarms().standing().get("kafka-duplicates-possible")).endsWith("[dead]");
+    }
+
+    @Test
+    void claimAsksOnlyTheListedNodesAndItsOwn() {
+        see(ingest("n1"), ingest("n2"), ingest("n3"), ingest("n4"));
+        see(ingest("n1"), ingest("n2"), ingest("n3"), justLost("n4"));
+        standStill("n4");
+        pass(9);
+        connection("n2").answer = CompletableFuture.completedFuture(Optional.of(rows(0)));
+        connection("n3").answer = CompletableFuture.completedFuture(Optional.of(rows(1)));
+        BatchHeader header = TestBatches.of("a", "b").header();
+
+        assertThat(firstNode().claim(header, listed("n2"), true)).contains(new ClusterIngestNode.Claim(rows(0), true));
+        assertThat(firstNode().claim(header, listed("n2", "n4"), true)).isEmpty();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void claimWaitsForAListedNodeThatThisGatewayHasNeverSeen() {
+        see(ingest("n1"));
+        BatchHeader header = TestBatches.of("a", "b").header();
+
+        KafkaRecordHolders holders = firstNode().inherit(listed("dead"));
+
+        assertThat(firstNode().claim(header, holders, true)).isEmpty();
+        pass(119);
+        assertThat(firstNode().claim(header, holders, true)).isEmpty();
+        pass(1);
+        assertThat(firstNode().claim(header, holders, true)).contains(new ClusterIngestNode.Claim(RowMask.NONE, false));
+        assertThat(telemetry.alarms().standing().get("kafka-duplicates-possible")).endsWith("[dead]");
+    }
+
+    @Test
+    void commitsAreNotTrustedWhileAnOlderGatewayMayHaveSentRecordsWithoutListingTheNodes() {
+        see(gateway("0.9.0-SNAPSHOT", MemberState.READY, true), ingest("n1"));
+        assertThat(firstNode().inherit(listed())).isEqualTo(listed());
+
+        see(gateway("0.8.0", MemberState.READY, true), ingest("n1"));
+        assertThat(firstNode().inherit(listed())).isEqualTo(ANY);
+
+        see(gateway("0.8.0", MemberState.READY, false), ingest("n1"));
+        assertThat(firstNode().inherit(listed())).as("after its kill").isEqualTo(ANY);
+
+        see(gateway("0.8.0", MemberState.LEAVING, false), ingest("n1"));
+        assertThat(firstNode().inherit(listed())).as("after its stop").isEqualTo(listed());
+    }
+
+    private SeenMember gateway(String version, MemberState state, boolean isAlive) {
+        Member member = new Member(new NodeId("g1"), 1, Set.of(MemberRole.GATEWAY), Map.of(), state, Member.IDLE, 0,
+                IngestRoutingExclusions.NONE, 1, version);
+        return new SeenMember(member, isAlive, clocks.wallNanos());
+    }
+
+    private ClusterIngestNode firstNode() {
+        return (ClusterIngestNode) routes.current().nodes().getFirst().node();
+    }
+
+    private static KafkaRecordHolders listed(String... nodes) {
+        return KafkaRecordHolders.of(Stream.of(nodes).map(NodeId::new).toList());
+    }
+
+    private static RowMask rows(int row) {
+        return RowMask.of(BitSet.valueOf(new long[] {1L << row}));
     }
 
     private SeenMember justLost(String node) {

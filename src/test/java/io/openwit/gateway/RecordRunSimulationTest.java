@@ -236,7 +236,8 @@ class RecordRunSimulationTest {
     /// @return for each record what became of it, and how many of its rows were rejected
     private List<String> read(Signal signal, RequestEncoding encoding, List<byte[]> topic, int from, int to)
             throws BodyRejectedException {
-        RecordRun run = at.gateway.newRun(new KafkaAssignment(0, 0), GatewayFixture.ACME, "kafka");
+        KafkaAssignment assignment = new KafkaAssignment(0, 0, KafkaRecordHolders.NONE);
+        RecordRun run = at.gateway.newRun(assignment, GatewayFixture.ACME, "kafka");
         try (RequestBody body = run.body()) {
             for (int offset = from; offset < to; offset++) {
                 body.write(ByteBuffer.wrap(topic.get(offset)));

@@ -87,6 +87,9 @@ public final class SourceFixture implements AutoCloseable {
     public volatile Function<Batch, Outcome> node =
             batch -> new Accepted(batch.header().rows(), 0, 0, "");
 
+    /// By default the gateway belongs to no cluster.
+    public volatile IngestNodeRoutes routes = IngestNodeRoutes.lone("n1", this::consume);
+
     /// The quotas that are in force.
     public volatile Map<TenantId, Quota> quotas = Map.of();
 
@@ -197,7 +200,6 @@ public final class SourceFixture implements AutoCloseable {
             case BROKEN_TOKEN -> throw new IllegalStateException("broken on purpose");
             default -> Optional.empty();
         };
-        IngestNodeRoutes routes = IngestNodeRoutes.lone("n1", this::consume);
         gateway = new Gateway(
                 config,
                 new Gateway.Policy(tokens, () -> quotas, (_, _) -> rules, rejects),
@@ -249,7 +251,7 @@ public final class SourceFixture implements AutoCloseable {
     }
 
     /// The ingest node of the gateway.
-    private Outcome consume(Batch batch) {
+    public Outcome consume(Batch batch) {
         Batch kept = BatchCopy.of(batch);
         batches.add(kept);
         Outcome outcome = node.apply(kept);

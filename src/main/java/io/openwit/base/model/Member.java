@@ -12,7 +12,7 @@ import java.util.Set;
 /// @param waiting requests that wait in the node. A draining node with 0 has nothing left, and may be stopped
 /// @param plan the newest plan of this member; [IngestRoutingExclusions#NONE] unless it leads the control plane
 /// @param protocol version of the messages between members
-/// @param program version of OpenWit, only for people
+/// @param program version of OpenWit
 public record Member(
         NodeId node,
         long epoch,

@@ -175,8 +175,12 @@ public enum Alarm {
                     + " nodes take its share, and an orderly stop raises no alarm. With `gateway.ingest_nodes`, its"
                     + " share of the requests is throttled.",
             "Start that node, or find out why it does not answer."),
+    KAFKA_CLUSTERS_DIFFER("kafka-clusters-differ", WARNING,
+            "`ingestion.kafka.brokers` has addresses of more than one Kafka cluster, and the node reads only one.",
+            "Keep the addresses of one cluster, and restart the node. Read each further cluster with another gateway."),
     KAFKA_COMMITS_FAIL("kafka-commits-fail", WARNING,
-            "Kafka has confirmed no offset for a minute. Records are still read, but a restart reads them again.",
+            "Kafka has confirmed no offset for a minute. A restart reads the records again. In a cluster, a partition"
+                    + " that needs another ingest node waits.",
             "Repair the cause that the alarm names."),
     KAFKA_DEAD_LETTERS_FULL("kafka-dead-letters-full", CRITICAL,
             "A rejected Kafka record cannot be kept as a dead letter, so its partition waits.",
@@ -212,8 +216,9 @@ public enum Alarm {
             "No topic matches one of the patterns, or the node may not see it. The other topics are read.",
             "Create the topic, grant access to it, or correct `ingestion.kafka.topics`."),
     KAFKA_UNREACHABLE("kafka-unreachable", CRITICAL,
-            "The brokers cannot be reached, reject the node, or have no topic that matches, or the node has been"
-                    + " outside its group for a minute. The OTLP ports stay open.",
+            "The brokers cannot be reached, reject the node, or have no topic that matches. Or for a minute the"
+                    + " node has been outside its group, or a quota has let no record through. The OTLP ports stay"
+                    + " open.",
             "Repair the cause that the alarm names. If another node has the same `group.instance.id`, give each its"
                     + " own and restart this node."),
     LAKE_COMMIT_FAILED("lake-commit-failed", WARNING,

@@ -29,6 +29,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 
 /// A real Kafka broker on loopback, in its own process. The broker ends when this process ends, for whatever reason.
 ///
@@ -44,7 +45,6 @@ public class KafkaBrokerProcess implements AutoCloseable {
 
     private static final Duration START_LIMIT = Duration.ofSeconds(120);
     private static final long POLL_MILLIS = 50;
-    private static final String CLUSTER = "4L6g3nShT-eMCtK--X86sw";
 
     private final Path directory;
     private final int port;
@@ -86,7 +86,7 @@ public class KafkaBrokerProcess implements AutoCloseable {
                 group.initial.rebalance.delay.ms=0
                 auto.create.topics.enable=false
                 """.formatted(port, controller, directory.resolve("data"), listeners) + settings);
-        process = java("kafka.tools.StorageTool", "format", "-t", CLUSTER, "-c", properties());
+        process = java("kafka.tools.StorageTool", "format", "-t", Uuid.randomUuid().toString(), "-c", properties());
         try {
             if (process.waitFor() != 0) {
                 throw new IOException(lastWords());

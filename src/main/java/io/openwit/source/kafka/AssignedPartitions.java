@@ -1,71 +1,163 @@
 package io.openwit.source.kafka;
 
+import static java.util.Objects.requireNonNull;
+
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.source.kafka.AssignedPartition.Ignored;
+import io.openwit.source.kafka.AssignedPartition.Phase;
+import io.openwit.source.kafka.AssignedPartition.Reading;
+import io.openwit.source.kafka.AssignedPartition.Unplaced;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// The partitions that this node reads, with their pauses, alarms and gauges. Not thread-safe.
+/// The partitions that the group has assigned to this node, with their pauses, alarms and gauges. Not thread-safe.
 ///
 /// The client polls for a paused partition as well, or the group would take the partition away. Records that come
 /// during a pause are dropped and read again.
 final class AssignedPartitions {
+    private static final Logger LOG = Logger.getLogger(AssignedPartitions.class.getName());
+
     private static final Duration UNREADABLE_PAUSE = Duration.ofSeconds(1);
 
     /// If a partition has no new error for this long after it resumed, it can be read again. Longer than one fetch
     /// takes.
     private static final long QUIET_NANOS = 5_000_000_000L;
 
+    private final List<TopicMapping> rules;
     private final KafkaClient client;
+    private final TopicMetadataRefresher topics;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Map<KafkaPartition, PartitionReadState> states = new TreeMap<>();
+    private final Map<KafkaPartition, AssignedPartition> assigned = new TreeMap<>();
 
-    /// The partitions with an alarm, and why they cannot be read. The alarm ends when a partition is read again.
-    private final Map<KafkaPartition, String> unreadable = new TreeMap<>();
+    /// How many partitions are being read.
+    private int reading;
+
+    /// The result of [#all]; null if a phase has changed since.
+    private @Nullable List<PartitionReadState> states;
 
     /// The last result and argument of [#findReading], because a fetch brings many records of one partition.
     private @Nullable PartitionReadState recent;
     private @Nullable KafkaPartition recentKey;
 
-    AssignedPartitions(KafkaClient client, Clocks clocks, Telemetry telemetry) {
+    /// @param rules the first one that matches a topic applies to it
+    AssignedPartitions(List<TopicMapping> rules, KafkaClient client, TopicMetadataRefresher topics, Clocks clocks,
+            Telemetry telemetry) {
+        this.rules = rules;
         this.client = client;
+        this.topics = topics;
         this.clocks = clocks;
         this.telemetry = telemetry;
     }
 
-    void begin(PartitionReadState state) {
-        recent = null;
-        states.put(state.partition(), state);
-        telemetry.metrics().kafkaPartitions.set(states.size());
+    // --- phases
+
+    void assign(KafkaPartition partition) {
+        revoke(partition);
+        Optional<TopicMapping> rule = rules.stream().filter(each -> each.matches(partition.topic())).findFirst();
+        if (rule.isEmpty()) {
+            LOG.warning("partition not read, because the topic's name has no valid tenant: " + partition);
+        }
+        Phase first = rule.<Phase>map(its -> new Unplaced(its, Unplaced.NOT_KNOWN, false)).orElse(new Ignored());
+        assigned.put(partition, new AssignedPartition(partition, first, clocks.monotonicNanos()));
+        topics.refreshSoon();
     }
 
-    /// @return the state of the partition; null if it was not read
-    @Nullable
-    PartitionReadState remove(KafkaPartition partition) {
-        recent = null;
-        PartitionReadState state = states.remove(partition);
-        if (state != null) {
-            state.assignment().revoke();
+    AssignedPartition begin(PartitionReadState state) {
+        telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNPLACED, state.partition().toString());
+        return setPhase(state.partition(), new Reading(state));
+    }
+
+    /// Stops reading a partition until [StartOffsetChooser] has placed it again. The arguments are those of [Unplaced].
+    void unplace(KafkaPartition id, PartitionProgress known, boolean mayBeTruncated) {
+        TopicMapping rule = rules.stream().filter(each -> each.matches(id.topic())).findFirst().orElseThrow();
+        client.pause(id);
+        setPhase(id, new Unplaced(rule, known, mayBeTruncated)).evidence().forgetEnd();
+        topics.refreshSoon();
+    }
+
+    /// Forgets all about a partition, because another member may read it before it comes back.
+    void revoke(KafkaPartition partition) {
+        if (isAssigned(partition)) {
+            setPhase(partition, new Ignored());
+            assigned.remove(partition);
+            telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString());
         }
-        telemetry.metrics().kafkaPartitions.set(states.size());
-        telemetry.metrics().kafkaLag.remove(partition.topic(), Integer.toString(partition.number()));
-        telemetry.alarms().clear(Alarm.KAFKA_PARTITION_STOPPED, partition.toString());
-        clearUnreadableAlarm(partition);
-        return state;
+    }
+
+    AssignedPartition setPhase(KafkaPartition id, Phase next) {
+        AssignedPartition partition = requireNonNull(assigned.get(id));
+        reading += next instanceof Reading ? 1 : 0;
+        if (partition.state() instanceof PartitionReadState ended) {
+            reading--;
+            ended.assignment().revoke();
+            telemetry.metrics().kafkaLag.remove(id.topic(), Integer.toString(id.number()));
+            telemetry.alarms().clear(Alarm.KAFKA_PARTITION_STOPPED, id.toString());
+            clearUnreadableAlarm(ended);
+        }
+        partition.setPhase(next);
+        states = null;
+        recent = null;
+        telemetry.metrics().kafkaPartitions.set(reading);
+        return partition;
+    }
+
+    /// The unplaced partitions that wait for no retry, up to the limit.
+    Map<KafkaPartition, Unplaced> dueToBePlaced(long now, int limit) {
+        if (reading == assigned.size()) {
+            return Map.of();
+        }
+        Map<KafkaPartition, Unplaced> due = new TreeMap<>();
+        assigned.forEach((id, partition) -> {
+            if (due.size() < limit && partition.phase() instanceof Unplaced its
+                    && (its.failures() == 0 || now - its.retryNanos() >= 0)) {
+                due.put(id, its);
+            }
+        });
+        return due;
+    }
+
+    /// Makes all unplaced partitions due.
+    void retryPlacing(long now) {
+        for (AssignedPartition partition : assigned.values()) {
+            if (partition.phase() instanceof Unplaced its && its.failures() > 0) {
+                partition.setPhase(new Unplaced(its.rule(), its.known(), its.mayBeTruncated(), its.failures(), now));
+            }
+        }
+    }
+
+    boolean isAssigned(KafkaPartition partition) {
+        return assigned.containsKey(partition);
+    }
+
+    /// All partitions of this node, also those that it has not begun to read.
+    Collection<AssignedPartition> assigned() {
+        return assigned.values();
+    }
+
+    /// The partitions that are being read.
+    List<PartitionReadState> all() {
+        if (states == null) {
+            states = assigned.values().stream().map(AssignedPartition::state).filter(Objects::nonNull).toList();
+        }
+        return states;
     }
 
     /// @return null if the partition is not read, or not yet
     @Nullable
     PartitionReadState find(KafkaPartition partition) {
-        return states.get(partition);
+        return assigned.get(partition) instanceof AssignedPartition its ? its.state() : null;
     }
 
     /// @return null if the partition is paused or not read, so that its records are ignored
@@ -73,19 +165,15 @@ final class AssignedPartitions {
     PartitionReadState findReading(KafkaPartition partition) {
         if (recent == null || recentKey != partition) {
             recentKey = partition;
-            recent = states.get(partition);
+            recent = find(partition);
         }
         return recent == null || recent.paused() ? null : recent;
-    }
-
-    Collection<PartitionReadState> all() {
-        return states.values();
     }
 
     // --- pauses
 
     void pause(PartitionReadState state, Duration time, String why) {
-        if (states.get(state.partition()) != state) {
+        if (find(state.partition()) != state) {
             return; // the partition has been revoked or given a new start offset
         }
         if (!state.paused()) {
@@ -96,7 +184,7 @@ final class AssignedPartitions {
     }
 
     void pauseAll(Duration time, String why) {
-        states.values().forEach(state -> pause(state, time, why));
+        all().forEach(state -> pause(state, time, why));
     }
 
     /// Resumes the partitions whose pause is over.
@@ -104,17 +192,19 @@ final class AssignedPartitions {
     /// @param hasRoom whether more records of a partition can be submitted
     void resumeDue(Predicate<PartitionReadState> hasRoom) {
         long now = clocks.monotonicNanos();
-        for (PartitionReadState state : states.values()) {
+        for (PartitionReadState state : all()) {
             if (state.isDue(now) && hasRoom.test(state)) {
                 resume(state);
             }
         }
     }
 
-    /// Makes the client drop what it has fetched of a partition and fetch it again, unless the partition is paused.
-    void seekToPosition(PartitionReadState state) {
-        if (!state.paused()) {
-            resume(state);
+    /// Fetches the partitions anew that have reported no end for a while.
+    void fetchQuietOnesAgain() {
+        for (AssignedPartition partition : assigned.values()) {
+            if (partition.evidence().needsFetch() && findReading(partition.id()) instanceof PartitionReadState state) {
+                resume(state);
+            }
         }
     }
 
@@ -134,7 +224,7 @@ final class AssignedPartitions {
         KafkaPartition partition = state.partition();
         client.pause(partition);
         state.stop("on_error: stop: " + reason, clocks.wallNanos());
-        clearUnreadableAlarm(partition);
+        clearUnreadableAlarm(state);
         telemetry.alarms().raise(Alarm.KAFKA_PARTITION_STOPPED, partition.toString(), partition + " offset " + offset
                 + ": " + reason
                 + "; the partition is stopped, because on_error is stop: restart the node when the record can be read,"
@@ -147,7 +237,7 @@ final class AssignedPartitions {
     void unreadable(PartitionReadState state, @Nullable String why) {
         KafkaPartition partition = state.partition();
         pause(state, UNREADABLE_PAUSE, "it cannot be read: " + why);
-        unreadable.put(partition, partition + " cannot be read: " + why);
+        state.setUnreadable(partition + " cannot be read: " + why);
         telemetry.alarms()
                 .raise(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString(),
                         partition + " cannot be read at offset " + state.resumeOffset()
@@ -157,27 +247,28 @@ final class AssignedPartitions {
     /// Clears the alarms of partitions that can be read again, even if no record comes.
     void clearRecoveredAlarms() {
         long now = clocks.monotonicNanos();
-        for (KafkaPartition partition : Set.copyOf(unreadable.keySet())) {
-            PartitionReadState state = findReading(partition);
-            if (state != null
+        for (PartitionReadState state : all()) {
+            if (state.unreadable() != null && !state.paused()
                     && state.damagedBatch() == null
                     && now - state.resumedNanos() >= QUIET_NANOS
-                    && client.readsAgain(partition)) {
-                clearUnreadableAlarm(partition);
+                    && client.readsAgain(state.partition())) {
+                clearUnreadableAlarm(state);
             }
         }
     }
 
-    void clearUnreadableAlarm(KafkaPartition partition) {
-        if (!unreadable.isEmpty() && unreadable.remove(partition) != null) {
-            telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString());
+    void clearUnreadableAlarm(PartitionReadState state) {
+        if (state.unreadable() != null) {
+            state.setUnreadable(null);
+            telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNREADABLE, state.partition().toString());
         }
     }
 
     /// Why nothing is read; null if at least one partition can be read, or none is assigned.
     @Nullable
     String failure() {
-        return states.isEmpty() || unreadable.size() < states.size() ? null : unreadable.values().iterator().next();
+        boolean isAnyReadable = all().stream().anyMatch(state -> state.unreadable() == null);
+        return isAnyReadable || all().isEmpty() ? null : all().getFirst().unreadable();
     }
 
     // --- status

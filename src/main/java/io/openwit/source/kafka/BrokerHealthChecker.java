@@ -4,9 +4,12 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -15,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks whether Kafka can be read at all, and reports why not. Not thread-safe.
 final class BrokerHealthChecker {
+    static final String THROTTLED = "the brokers throttle this node: raise its quota consumer_byte_rate, which must"
+            + " also let the largest batch pass within the quota's window";
+
     private static final Logger LOG = Logger.getLogger(BrokerHealthChecker.class.getName());
 
     /// Time between two checks. If no record has come in between, the check asks the brokers why.
@@ -22,11 +28,14 @@ final class BrokerHealthChecker {
 
     private static final Duration CHECK_LIMIT = Duration.ofSeconds(5);
 
-    /// Time between two searches for missing topics while records come.
-    private static final long ASK_NANOS = 60_000_000_000L;
-
-    /// Time between two log lines about a problem that lasts.
+    /// Time between two searches for missing topics while records come, and between two log lines about a problem.
     private static final long LOG_NANOS = 60_000_000_000L;
+
+    /// After this many checks without a record, a quota counts as a failure.
+    private static final int MAX_THROTTLED_CHECKS = 6;
+
+    /// How often the addresses of the brokers are asked for their cluster while some give no answer.
+    private static final int MAX_CLUSTER_QUERIES = 5;
 
     /// How long the node may be outside its group before that is a failure.
     private static final long OUTSIDE_NANOS = 60_000_000_000L;
@@ -38,9 +47,17 @@ final class BrokerHealthChecker {
     private final List<TopicMapping> topics;
     private final Telemetry telemetry;
     private long nextCheckNanos;
-    private long nextAskNanos;
     private long nextLogNanos;
     private boolean hasRecords;
+
+    /// The consecutive checks without a record.
+    private int quietChecks;
+
+    /// Until when a quota of the brokers counts as the cause of delays.
+    private long throttledUntilNanos;
+
+    /// The admin clients' threads clear this when all addresses have answered.
+    private volatile int clusterQueriesLeft = MAX_CLUSTER_QUERIES;
 
     /// When the node was last seen in its group, or began to join it.
     private long memberNanos;
@@ -55,7 +72,7 @@ final class BrokerHealthChecker {
         nextLogNanos = clocks.monotonicNanos();
         memberNanos = nextLogNanos;
         nextCheckNanos = nextLogNanos + CHECK_NANOS / 2;
-        nextAskNanos = nextCheckNanos;
+        throttledUntilNanos = nextLogNanos;
     }
 
     @Nullable
@@ -66,6 +83,15 @@ final class BrokerHealthChecker {
     /// Notes that a record has come.
     void onRecord() {
         hasRecords = true;
+    }
+
+    /// Returns whether a quota of the brokers has delayed a fetch lately. Call this about once a second.
+    boolean checkThrottling(long now) {
+        long delayNanos = client.throttleTime().toNanos();
+        if (delayNanos > 0) {
+            throttledUntilNanos = now + delayNanos + CHECK_NANOS;
+        }
+        return now - throttledUntilNanos < 0;
     }
 
     /// Checks from time to time why no record comes.
@@ -80,26 +106,60 @@ final class BrokerHealthChecker {
             return;
         }
         nextCheckNanos = now + CHECK_NANOS;
-        if (!hasRecords || now - nextAskNanos >= 0) {
-            nextAskNanos = now + ASK_NANOS;
-            try {
-                findMissing(client.topics(CHECK_LIMIT));
-            } catch (KafkaFailure e) {
-                memberNanos = now; // The node cannot join without brokers or topics.
-                throw e;
-            }
-        }
+        quietChecks = hasRecords ? 0 : quietChecks + 1;
         hasRecords = false;
+        boolean isMinuteOver = now - nextLogNanos >= 0;
+        // A broker that throttles a connection also delays every other request on it.
+        boolean isThrottled = checkThrottling(now);
+        if (isThrottled && quietChecks >= MAX_THROTTLED_CHECKS) {
+            throw new KafkaFailure("no record has come for a minute, because " + THROTTLED);
+        }
+        if (!isThrottled && (quietChecks > 0 || isMinuteOver)) {
+            askForTopics(now);
+        }
         if (now - memberNanos >= OUTSIDE_NANOS) {
             throw new KafkaFailure("this node has been outside its consumer group for a minute or longer: check that"
                     + " the brokers have a quorum, and that the node can reach the group's coordinator");
         }
         failure = null;
         telemetry.alarms().clear(Alarm.KAFKA_UNREACHABLE);
-        if (now - nextLogNanos >= 0) {
+        if (isMinuteOver) {
             nextLogNanos = now + LOG_NANOS;
             logUnreadParts();
+            compareClusters();
         }
+    }
+
+    private void askForTopics(long now) throws KafkaFailure {
+        try {
+            findMissing(client.topics(CHECK_LIMIT));
+        } catch (KafkaFailure e) {
+            if (quietChecks == 0) {
+                LOG.log(Level.FINE, "the topics are not known, although records come", e);
+                return;
+            }
+            memberNanos = now; // The node cannot join without brokers or topics.
+            throw e;
+        }
+    }
+
+    private void compareClusters() {
+        if (clusterQueriesLeft == 0) {
+            return;
+        }
+        clusterQueriesLeft = clusterQueriesLeft - 1;
+        var _ = client.clusterIds().thenAccept(ids -> {
+            Map<String, List<String>> addresses = new TreeMap<>();
+            ids.forEach((address, id) -> id
+                    .ifPresent(cluster -> addresses.computeIfAbsent(cluster, _ -> new ArrayList<>()).add(address)));
+            if (addresses.size() > 1) {
+                telemetry.alarms().raise(Alarm.KAFKA_CLUSTERS_DIFFER, "ingestion.kafka.brokers has addresses of"
+                        + " different Kafka clusters, and only one of them is read: " + addresses);
+            }
+            if (!ids.containsValue(Optional.empty())) {
+                clusterQueriesLeft = 0;
+            }
+        });
     }
 
     private void logUnreadParts() {

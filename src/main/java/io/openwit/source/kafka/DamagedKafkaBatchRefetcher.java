@@ -83,7 +83,7 @@ final class DamagedKafkaBatchRefetcher {
     private void probeNext(PartitionReadState state, DamagedKafkaBatchEndFinder damaged) {
         if (damaged.isFound()) {
             state.skipDamagedBatch(damaged);
-            partitions.clearUnreadableAlarm(state.partition());
+            partitions.clearUnreadableAlarm(state);
             lost.add(state.partition(), damaged.first(), damaged.end() - 1, "damaged at the broker: " + damaged.why());
         }
         partitions.pause(state, Duration.ZERO, "it skips a damaged batch");

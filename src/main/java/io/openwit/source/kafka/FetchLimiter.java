@@ -24,6 +24,7 @@ final class FetchLimiter {
     private final Set<TenantId> throttled = new HashSet<>();
 
     private long bytes;
+    private long fetchedBytes;
     private long polledNanos;
 
     /// @param maxBytes the last record may exceed it
@@ -35,11 +36,19 @@ final class FetchLimiter {
     /// @param delta negative if runs have ended
     void addHeldBytes(PartitionReadState state, long delta) {
         bytes += delta;
+        fetchedBytes += Math.max(0, delta);
         state.addHeldBytes(delta);
     }
 
     long bytes() {
         return bytes;
+    }
+
+    /// The bytes of all records that have come since the last call.
+    long takeFetchedBytes() {
+        long taken = fetchedBytes;
+        fetchedBytes = 0;
+        return taken;
     }
 
     /// Whether the partition may get no further record.

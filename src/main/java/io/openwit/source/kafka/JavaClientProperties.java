@@ -1,5 +1,6 @@
 package io.openwit.source.kafka;
 
+import com.google.common.collect.Maps;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.tls.Pkcs8Converter;
@@ -62,6 +63,12 @@ final class JavaClientProperties {
         login(properties, all);
         certificates(properties, all);
         return all;
+    }
+
+    /// As [#of], for a helper beside librdkafka. It leaves out the unknown properties, most of which say how records
+    /// are fetched.
+    static Map<String, String> ofKnown(Map<String, String> properties) throws KafkaFailure {
+        return of(Maps.filterKeys(properties, JavaClientProperties::isKnown));
     }
 
     /// Whether Apache's client has an equivalent of a librdkafka property.

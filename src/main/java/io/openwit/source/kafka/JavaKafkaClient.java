@@ -25,6 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -41,6 +43,7 @@ import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
+import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
 import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -50,6 +53,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Apache's own client. Not thread-safe.
 final class JavaKafkaClient implements KafkaClient {
+    private static final Logger LOG = Logger.getLogger(JavaKafkaClient.class.getName());
+
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
 
@@ -141,7 +146,7 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
-        // Acts only in the next call, so that [RecreatedTopicWatch] has committed the start of the new topic by then.
+        // Acts only in the next call, so that [RecreatedTopicRestarter] has committed the new topic's start by then.
         isOutdated |= hasRecreatedTopic;
         return queries.describeTopics(topics, own).thenApply(metadata -> {
             metadata.topicIds().forEach((topic, id) -> {
@@ -151,6 +156,24 @@ final class JavaKafkaClient implements KafkaClient {
             });
             return metadata;
         });
+    }
+
+    @Override
+    public Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure {
+        return queries.truncations(known);
+    }
+
+    @Override
+    public CompletableFuture<Map<String, Optional<String>>> clusterIds() {
+        return queries.clusterIds();
+    }
+
+    /// Source: Kafka's documentation, "Consumer Fetch Metrics". The metric covers the last 30 to 60 seconds.
+    @Override
+    public Duration throttleTime() {
+        return Duration.ofMillis(consumer.metrics().entrySet().stream()
+                .filter(metric -> metric.getKey().name().equals("fetch-throttle-time-max"))
+                .mapToLong(metric -> ((Number) metric.getValue().metricValue()).longValue()).max().orElse(0));
     }
 
     @Override
@@ -196,7 +219,7 @@ final class JavaKafkaClient implements KafkaClient {
             for (TopicPartition partition : e.offsetOutOfRangePartitions().keySet()) {
                 OffsetAndMetadata next = kept.get(partition);
                 if (next != null) {
-                    consumer.seek(partition, next.offset()); // as librdkafka does by itself
+                    consumer.seek(partition, next.offset()); // the source sees the lower offset of the next record
                 } else {
                     consumer.pause(Set.of(partition));
                     to.onOffsetOutOfRange(own(partition));
@@ -286,7 +309,7 @@ final class JavaKafkaClient implements KafkaClient {
         try {
             consumer.poll(Duration.ZERO); // drops the bytes, as the position has changed
         } catch (KafkaException e) {
-            // The next poll reports other failures again.
+            LOG.log(Level.FINE, "a poll failed; the next one reports it again if it lasts", e);
         }
         others.retainAll(consumer.assignment());
         consumer.resume(others);
@@ -303,6 +326,11 @@ final class JavaKafkaClient implements KafkaClient {
         @Override
         public long timeMillis() {
             return record.timestamp();
+        }
+
+        @Override
+        public int leaderEpoch() {
+            return record.leaderEpoch().orElse(-1);
         }
 
         @Override
@@ -479,7 +507,7 @@ final class JavaKafkaClient implements KafkaClient {
         return new PartitionProgress(next.offset(), next.metadata());
     }
 
-    private static KafkaPartition own(TopicPartition partition) {
+    static KafkaPartition own(TopicPartition partition) {
         return new KafkaPartition(partition.topic(), partition.partition());
     }
 
@@ -495,6 +523,7 @@ final class JavaKafkaClient implements KafkaClient {
         return new KafkaFailure(words(e), e, switch (e) {
             case OffsetMetadataTooLarge _ -> KafkaFailure.Kind.TOO_LONG;
             case RebalanceInProgressException _ -> KafkaFailure.Kind.REBALANCE;
+            case InvalidSessionTimeoutException _ -> KafkaFailure.Kind.SESSION_REFUSED;
             default -> KafkaFailure.Kind.OTHER;
         });
     }

@@ -3,26 +3,30 @@ package io.openwit.source.kafka;
 import static java.util.stream.Collectors.toMap;
 import static java.util.stream.Collectors.toSet;
 
+import com.google.common.base.Throwables;
 import io.openwit.base.model.FailureText;
 import io.openwit.source.kafka.KafkaClient.TopicId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
@@ -57,7 +61,12 @@ final class KafkaAdminQueries implements AutoCloseable {
     /// Limits each of the other requests of [#describeTopics].
     private static final int DESCRIBE_LIMIT_MILLIS = 5_000;
 
+    /// Most addresses that [#clusterIds] asks. Each takes a thread for a moment.
+    private static final int MAX_ADDRESSES = 16;
+
     private static final int REMOVE_LIMIT_MILLIS = 2_000;
+
+    private static final String BOOTSTRAP = AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG;
 
     private static final Duration CLOSE_LIMIT = Duration.ofMillis(1);
 
@@ -89,10 +98,40 @@ final class KafkaAdminQueries implements AutoCloseable {
         return gather(topics, admin.describeTopics(topics).topicNameValues()::get,
                 (topic, _) -> topic.map(TopicDescription::topicId).filter(id -> !id.equals(Uuid.ZERO_UUID)))
                 .thenCombine(cluster, KafkaAdminQueries::together)
-                .exceptionally(_ -> {
+                .exceptionally(e -> {
                     isStale = true;
-                    return Map.of();
+                    return noAnswer(e, Map.of());
                 });
+    }
+
+    /// Answers [KafkaClient#clusterIds].
+    CompletableFuture<Map<String, Optional<String>>> clusterIds() {
+        List<String> addresses = Stream.of(properties.getOrDefault(BOOTSTRAP, "").split(",")).map(String::strip)
+                .distinct().limit(MAX_ADDRESSES).toList();
+        Map<String, Optional<String>> ids = new ConcurrentSkipListMap<>();
+        List<CompletableFuture<?>> answers = new ArrayList<>();
+        for (String address : addresses.size() > 1 ? addresses : List.<String>of()) {
+            ids.put(address, Optional.empty());
+            Map<String, String> alone = new HashMap<>(properties);
+            alone.put(BOOTSTRAP, address);
+            try {
+                Admin asked = open(alone);
+                answers.add(asked.describeCluster(new DescribeClusterOptions().timeoutMs(DESCRIBE_LIMIT_MILLIS))
+                        .clusterId().toCompletionStage().toCompletableFuture()
+                        .thenApply(Optional::ofNullable)
+                        .exceptionally(e -> noAnswer(e, Optional.empty()))
+                        .thenAccept(id -> ids.put(address, id))
+                        .thenRun(() -> asked.close(Duration.ZERO)));
+            } catch (KafkaFailure | KafkaException e) {
+                LOG.log(Level.FINE, "an address of the brokers cannot be asked for its cluster", e);
+            }
+        }
+        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new)).thenApply(_ -> ids);
+    }
+
+    /// Answers [KafkaClient#truncations].
+    Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure {
+        return TruncationFinder.find(properties, known);
     }
 
     /// Answers [KafkaClient#unauthorizedTopics].
@@ -147,7 +186,7 @@ final class KafkaAdminQueries implements AutoCloseable {
                     return highWatermarks(admin, led).thenCombine(isUnassigned, (ends, test) -> new BrokerTopicMetadata(
                             ids, leaders, ends, leaders.keySet().stream().filter(test).collect(toSet())));
                 })
-                .exceptionally(_ -> BrokerTopicMetadata.NONE);
+                .exceptionally(e -> noAnswer(e, BrokerTopicMetadata.NONE));
     }
 
     /// Completes with a test for partitions that no member of the group has. No partition passes if the group's
@@ -165,7 +204,7 @@ final class KafkaAdminQueries implements AutoCloseable {
                             .collect(toSet());
                     return partition -> !assigned.contains(JavaKafkaClient.toKafka(partition));
                 })
-                .exceptionally(_ -> _ -> false);
+                .exceptionally(e -> noAnswer(e, _ -> false));
     }
 
     private static CompletableFuture<Map<String, TopicDescription>> describe(Admin admin, List<String> topics) {
@@ -193,11 +232,16 @@ final class KafkaAdminQueries implements AutoCloseable {
         open.removeMembersFromConsumerGroup(properties.get("group.id"),
                 new RemoveMembersFromConsumerGroupOptions(List.of(member)).timeoutMs(REMOVE_LIMIT_MILLIS))
                 .all().toCompletionStage().toCompletableFuture()
-                .exceptionally(e -> {
-                    LOG.log(Level.FINE, "the group does not know this member, or does not answer", e);
-                    return null;
-                })
+                .thenApply(_ -> true)
+                .exceptionally(e -> noAnswer(e, false)) // most often the group does not know this member
                 .join();
+    }
+
+    /// The source reports trouble with the brokers by itself. Any other failure is a mistake of ours.
+    private static <T> T noAnswer(Throwable failure, T instead) {
+        boolean isOfKafka = Throwables.getCausalChain(failure).stream().anyMatch(KafkaException.class::isInstance);
+        LOG.log(isOfKafka ? Level.FINE : Level.SEVERE, "a query of Kafka's admin client failed", failure);
+        return instead;
     }
 
     private @Nullable Admin admin() {
@@ -207,24 +251,23 @@ final class KafkaAdminQueries implements AutoCloseable {
             admin = null;
         }
         if (admin == null) {
-            admin = open();
+            admin = tryOpen();
         }
         return admin;
     }
 
-    private @Nullable Admin open() {
-        Map<String, String> theirs = new HashMap<>(properties);
-        // Most of the unknown properties say how records are fetched.
-        theirs.keySet().removeIf(name -> !JavaClientProperties.isKnown(name));
-        Properties all = new Properties();
+    private static Admin open(Map<String, String> properties) throws KafkaFailure {
+        Map<String, Object> all = new HashMap<>(JavaClientProperties.ofKnown(properties));
+        all.keySet().retainAll(AdminClientConfig.configNames());
+        all.putIfAbsent(AdminClientConfig.RECONNECT_BACKOFF_MAX_MS_CONFIG, MAX_RECONNECT_MILLIS);
+        // With the default strategy, versions up to 4.4 bootstrap thousands of times a second while no broker answers.
+        all.put(AdminClientConfig.METADATA_RECOVERY_STRATEGY_CONFIG, "none");
+        return Admin.create(all);
+    }
+
+    private @Nullable Admin tryOpen() {
         try {
-            all.putAll(JavaClientProperties.of(theirs));
-            all.keySet().retainAll(AdminClientConfig.configNames());
-            all.putIfAbsent(AdminClientConfig.RECONNECT_BACKOFF_MAX_MS_CONFIG, MAX_RECONNECT_MILLIS);
-            // With the default strategy, versions up to 4.4 bootstrap thousands of times a second while no broker
-            // answers.
-            all.put(AdminClientConfig.METADATA_RECOVERY_STRATEGY_CONFIG, "none");
-            return Admin.create(all);
+            return open(properties);
         } catch (KafkaFailure | KafkaException e) {
             if (!hasComplained) {
                 hasComplained = true;

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +33,11 @@ public interface KafkaClient extends AutoCloseable {
     /// @param own the partitions whose ends are wanted
     /// @return never fails; completes with [BrokerTopicMetadata#NONE] if the brokers do not answer
     CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own);
+
+    /// Asks each address of `bootstrap.servers` for the id of its cluster. Does not wait.
+    ///
+    /// @return never fails; completes with the addresses that have answered, and empty for the others
+    CompletableFuture<Map<String, Optional<String>>> clusterIds();
 
     /// Whether the consumer has joined its group, with or without partitions, and has not lost its place since.
     boolean isMember();
@@ -81,6 +87,14 @@ public interface KafkaClient extends AutoCloseable {
     /// @throws KafkaFailure the leader of a partition gives no answer
     Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) throws KafkaFailure;
 
+    /// Asks whether the leaders still have the [last record][PartitionProgress#lastRecord] of each partition.
+    ///
+    /// @return for each partition that has lost it, the first offset of the lost records
+    Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure;
+
+    /// The longest delay that a quota of the brokers has imposed lately; zero for none. Does not wait.
+    Duration throttleTime();
+
     /// Whether a partition can be read again after [Receiver#onFetchError]. The caller asks some seconds after
     /// [#resume], as a client may report a trouble only once.
     boolean readsAgain(KafkaPartition partition);
@@ -109,7 +123,7 @@ public interface KafkaClient extends AutoCloseable {
     /// have no meaning until [KafkaClient#resume].
     interface Receiver {
         /// The next record of a partition. An offset lower than the one before means that the brokers have truncated
-        /// its log, and that its offsets belong to new records from here on. librdkafka detects this from 2.1 on.
+        /// its log, and that its offsets belong to new records from here on.
         void onRecord(KafkaRecord record);
 
         /// Whether this poll may bring a further record. The client keeps the others for the next poll.
@@ -142,8 +156,8 @@ public interface KafkaClient extends AutoCloseable {
         /// @param batch the first offset of the damaged batch; negative if the client does not report it
         void onDamagedBatch(KafkaPartition partition, long batch, String why);
 
-        /// The broker does not have the offset that the client asked for. No record of the partition comes until
-        /// [KafkaClient#resume].
+        /// The broker does not have the offset that the client asked for, or has given it to another record. No record
+        /// of the partition comes until [KafkaClient#resume].
         void onOffsetOutOfRange(KafkaPartition partition);
     }
 }

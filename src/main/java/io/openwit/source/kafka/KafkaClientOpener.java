@@ -2,6 +2,7 @@ package io.openwit.source.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.primitives.Ints;
 import io.openwit.base.system.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.logging.Level;
@@ -30,6 +32,21 @@ public enum KafkaClientOpener {
     /// Limits a fetch from one broker, unless its first batch is larger. The limit counts compressed bytes, and
     /// librdkafka unpacks a whole fetch at once.
     private static final int FETCH_BYTES = 512 << 10;
+
+    /// Properties that an operator may have set above [#FETCH_BYTES]. librdkafka accepts no limit of a fetch below the
+    /// first, and the others would have no effect.
+    private static final List<String> WITHIN_A_FETCH =
+            List.of("message.max.bytes", "max.partition.fetch.bytes", "fetch.message.max.bytes");
+
+    private static final String FETCH_LIMIT = "fetch.max.bytes";
+    private static final String SESSION = "session.timeout.ms";
+    private static final String HEARTBEAT = "heartbeat.interval.ms";
+
+    /// A member learns of a rebalance with its next heartbeat, and a partition needs two rebalances to move.
+    private static final int HEARTBEAT_MILLIS = 1_000;
+
+    /// The partitions of a dead member wait this long in a cluster. The default of both clients is 45 seconds.
+    private static final int SHORT_SESSION_MILLIS = 10_000;
 
     static final String INSTANCE = "group.instance.id";
 
@@ -62,6 +79,27 @@ public enum KafkaClientOpener {
         return all;
     }
 
+    /// Lets the group move a dead member's partitions soon, unless the operator has set a session or slow heartbeats.
+    /// This is safe only in a cluster, where the next reader finds the records that the dead one has stored.
+    public static Map<String, String> withShortSession(Map<String, String> properties) {
+        Map<String, String> all = new TreeMap<>(properties);
+        if (number(all, HEARTBEAT).orElse(0) <= SHORT_SESSION_MILLIS / 3) {
+            all.putIfAbsent(SESSION, Integer.toString(SHORT_SESSION_MILLIS));
+        }
+        return all;
+    }
+
+    /// The limit of a fetch from one broker.
+    static int fetchBytes(Map<String, String> properties) {
+        return number(properties, FETCH_LIMIT).orElseGet(() -> WITHIN_A_FETCH.stream()
+                .flatMap(name -> number(properties, name).stream()).reduce(FETCH_BYTES, Math::max));
+    }
+
+    /// Empty also if the value is no number, which the client reports.
+    private static Optional<Integer> number(Map<String, String> properties, String name) {
+        return Optional.ofNullable(Ints.tryParse(properties.getOrDefault(name, "").strip()));
+    }
+
     /// Whether the member has an id from [#withInstanceId]. Unlike one with the operator's id, it leaves its group at a
     /// clean stop.
     static boolean hasOwnInstanceId(Map<?, ?> properties) {
@@ -75,8 +113,8 @@ public enum KafkaClientOpener {
         Map<String, String> all = new TreeMap<>(properties);
         all.putIfAbsent("client.id", "openwit");
         all.putIfAbsent("check.crcs", "true");
-        // librdkafka accepts no limit below `message.max.bytes`, which an operator may have set.
-        all.putIfAbsent("fetch.max.bytes", all.getOrDefault("message.max.bytes", Integer.toString(FETCH_BYTES)));
+        all.putIfAbsent(FETCH_LIMIT, Integer.toString(fetchBytes(all)));
+        all.putIfAbsent(HEARTBEAT, Integer.toString(HEARTBEAT_MILLIS));
         // Skips the records of aborted transactions.
         all.putIfAbsent("isolation.level", "read_committed");
         all.putIfAbsent("topic.metadata.refresh.interval.ms", NEW_TOPICS_MILLIS);
@@ -112,6 +150,9 @@ public enum KafkaClientOpener {
         }
         Map<String, String> withDefaults = new TreeMap<>(library.defaults());
         withDefaults.putAll(all);
+        if (all.containsKey("reconnect.backoff.ms") && !all.containsKey(Librdkafka.MAX_RECONNECT)) {
+            withDefaults.remove(Librdkafka.MAX_RECONNECT); // the library refuses a maximum below the first pause
+        }
         return new LibrdkafkaClient(library, withDefaults, subscription, new KafkaAdminQueries(all));
     }
 }

@@ -12,6 +12,7 @@ public final class KafkaFailure extends Exception {
         TOO_LONG,
         REBALANCE,
         FENCED_BY_ITSELF,
+        SESSION_REFUSED,
         OTHER
     }
 
@@ -41,8 +42,13 @@ public final class KafkaFailure extends Exception {
         return kind == Kind.REBALANCE;
     }
 
+    /// Whether `session.timeout.ms` is outside the limits of the brokers.
+    boolean isSessionRefused() {
+        return kind == Kind.SESSION_REFUSED;
+    }
+
     boolean needsNewClient() {
-        return kind == Kind.FENCED_BY_ITSELF;
+        return kind == Kind.FENCED_BY_ITSELF || kind == Kind.SESSION_REFUSED;
     }
 
     /// Another member has taken this one's place in the group. If this node joined again, the two would take it from

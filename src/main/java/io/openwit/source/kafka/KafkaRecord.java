@@ -17,6 +17,11 @@ public interface KafkaRecord {
         return 0;
     }
 
+    /// The epoch of the leader that wrote the record; negative if it is not known, as with librdkafka before 2.1.
+    default int leaderEpoch() {
+        return -1;
+    }
+
     /// The decompressed value, from position to limit; null if the record has none.
     @Nullable
     ByteBuffer value();

@@ -10,7 +10,6 @@ import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewaySettings;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -72,8 +71,10 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private final FetchLimiter limiter;
     private final RunSubmitter runs;
     private final OffsetCommitter commits;
-    private final RecreatedTopicWatch recreatedTopics;
+    private final RecreatedTopicRestarter recreatedTopics;
+    private final TopicMetadataRefresher metadata;
     private final StalledPartitionWatch stalledPartitions;
+    private final FetchLimitAdvice fetchLimit;
 
     private final long lingerNanos;
 
@@ -94,7 +95,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     private long nextStatusNanos;
     private volatile KafkaStatus status;
-    private volatile boolean needsReplacement;
+    private volatile @Nullable KafkaFailure endOfClient;
 
     /// @param topics the first rule that matches a topic applies to it
     /// @param client already subscribed; closed with this source
@@ -114,8 +115,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         this.telemetry = telemetry;
         LostRecordAlarm lost = new LostRecordAlarm(telemetry);
         brokers = new BrokerHealthChecker(client, topics, clocks, telemetry);
-        partitions = new AssignedPartitions(client, clocks, telemetry);
-        startOffsets = new StartOffsetChooser(keys, topics, client, lost, clocks, telemetry);
+        metadata = new TopicMetadataRefresher(client);
+        partitions = new AssignedPartitions(topics, client, metadata, clocks, telemetry);
+        startOffsets = new StartOffsetChooser(keys, client, partitions, gateway, lost, clocks, telemetry);
         damagedBatches = new DamagedKafkaBatchRefetcher(client, partitions, lost, clocks);
         rejectedRecords = new RejectedRecordWriter(partitions, gateway, deadLetters, clocks, telemetry, virtualThreads);
         limiter = new FetchLimiter(partitions, Math.min(
@@ -124,8 +126,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         lingerNanos = Math.min(LINGER.toMillis(), keys.get(GatewaySettings.BATCH_TIMEOUT_MS)) * 1_000_000;
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
         nextStatusNanos = clocks.monotonicNanos();
-        recreatedTopics = new RecreatedTopicWatch(client, partitions, startOffsets, knownTopics, lost, nextStatusNanos);
-        stalledPartitions = new StalledPartitionWatch(client, partitions, telemetry);
+        recreatedTopics = new RecreatedTopicRestarter(client, partitions, knownTopics, lost, nextStatusNanos);
+        stalledPartitions = new StalledPartitionWatch(client, partitions, metadata, telemetry);
+        fetchLimit = new FetchLimitAdvice(KafkaClientOpener.fetchBytes(keys.all(KafkaSettings.KAFKA_PROPERTIES)));
         status = new KafkaStatus(client.name(), null, List.of());
     }
 
@@ -136,7 +139,12 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     /// Whether the client has failed for good, so that this source must be recreated. Any thread may call this.
     public boolean needsReplacement() {
-        return needsReplacement;
+        return endOfClient != null;
+    }
+
+    /// Whether the client has failed because the brokers do not allow its session. Any thread may call this.
+    public boolean isSessionRefused() {
+        return endOfClient instanceof KafkaFailure failure && failure.isSessionRefused();
     }
 
     @Override
@@ -146,9 +154,10 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         try {
             // Polls first, and even if everything else fails: the group removes a member that does not poll.
             pollAndSubmit(now);
+            commits.commitAwaited(partitions.all());
             rejectedRecords.step();
             damagedBatches.step();
-            startOffsets.initPositions(partitions::begin);
+            startOffsets.initPositions();
             commits.checkTimeout(now);
             if (commits.rescheduleIfDue(now)) {
                 commits.commit(partitions.all(), false);
@@ -158,7 +167,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             brokers.check(now);
         } catch (KafkaFailure e) {
             brokers.failed(e, now);
-            needsReplacement = e.needsNewClient();
+            endOfClient = e.needsNewClient() ? e : endOfClient;
             return false;
         } finally {
             publishStatus(now);
@@ -189,7 +198,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         } finally {
             isCollecting = current != null && now - collectingSinceNanos < lingerNanos;
         }
-        boolean isLowTraffic = wasCollecting && current == null && limiter.bytes() < LOW_TRAFFIC_BYTES;
+        // A backlog from a distant broker also leaves polls without records, but only after a large fetch.
+        boolean isFewBytes = !isCollecting && Math.max(limiter.takeFetchedBytes(), limiter.bytes()) < LOW_TRAFFIC_BYTES;
+        boolean isLowTraffic = wasCollecting && current == null && isFewBytes;
         runs.submitDue(!isCollecting);
         if (isLowTraffic) {
             telemetry.loopTimes().enter(State.IDLE);
@@ -199,6 +210,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     private void poll(Duration limit) throws KafkaFailure {
         current = null;
+        fetchLimit.onPoll(clocks.monotonicNanos());
         boolean isCompleted = false;
         try {
             // The poll waits for records, or for the answers to those in flight. [#onRecord] ends the wait.
@@ -207,6 +219,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             isCompleted = true;
         } finally {
             telemetry.loopTimes().enter(State.BUSY);
+            if (current == null) {
+                fetchLimit.onWaitEnded(clocks.monotonicNanos());
+            }
             if (!isCompleted) {
                 // The client may count records as read that never came here, so each partition goes back to its
                 // position.
@@ -234,9 +249,12 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private void publishStatus(long now) {
         if (now - nextStatusNanos >= 0) {
             nextStatusNanos = now + STATUS_NANOS;
-            stalledPartitions.check(now);
-            List<PartitionStatus> all = new ArrayList<>(startOffsets.statuses());
-            partitions.all().forEach(state -> all.add(state.status(stalledPartitions.end(state.partition()))));
+            boolean isThrottled = brokers.checkThrottling(now);
+            fetchLimit.check(partitions.all().stream().mapToLong(PartitionReadState::backlog).sum(), isThrottled);
+            stalledPartitions.check(metadata.refresh(partitions.assigned(), now), isThrottled, now);
+            partitions.fetchQuietOnesAgain();
+            List<PartitionStatus> all =
+                    partitions.assigned().stream().flatMap(its -> its.status(its.evidence().end()).stream()).toList();
             String failure = brokers.failure() == null ? partitions.failure() : brokers.failure();
             status = new KafkaStatus(client.name(), failure, all);
         }
@@ -246,26 +264,31 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     @Override
     public void onRecord(KafkaRecord record) {
-        if (current == null) {
-            telemetry.loopTimes().enter(State.BUSY);
-        }
         PartitionReadState state = partitions.findReading(record.partition());
         if (state == null) {
             return; // the record is read again when the partition resumes
         }
+        if (current == null) {
+            telemetry.loopTimes().enter(State.BUSY);
+            fetchLimit.onWaitEnded(clocks.monotonicNanos());
+        }
         current = state;
         brokers.onRecord();
+        fetchLimit.onRecord();
         if (damagedBatches.onRecord(state)) {
             return;
         }
         if (record.offset() < state.position()) {
-            // The brokers have truncated the partition's log, so the offsets from here on belong to new records.
-            client.pause(state.partition());
-            partitions.remove(state.partition());
-            startOffsets.seekBack(state, record.offset());
+            partitions.unplace(state.partition(),
+                    startOffsets.onTruncated(state.partition(), state.progress(), record.offset(), state.position()),
+                    false);
             return;
         }
-        partitions.clearUnreadableAlarm(state.partition());
+        if (!state.followsOn(record.offset(), record.leaderEpoch())) {
+            partitions.unplace(state.partition(), state.progress(), true);
+            return;
+        }
+        partitions.clearUnreadableAlarm(state);
         state.fetched(record.offset());
         switch (state.stateOf(record.offset())) {
             case SETTLED, IN_FLIGHT -> {
@@ -299,22 +322,21 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     @Override
     public void onPartitionAssigned(KafkaPartition partition) {
         rebalanced = true;
-        startOffsets.add(partition);
-        stalledPartitions.assigned(partition);
+        partitions.assign(partition);
     }
 
     @Override
     public void onPartitionsRevoked(Collection<KafkaPartition> revoked, boolean lost) {
         rebalanced = true;
-        // The next owner may have another WAL, so it must not read a record that this node is still storing.
-        runs.awaitAnswers(revoked.stream().map(partitions::find).filter(Objects::nonNull).toList(),
-                lost ? Duration.ZERO : DRAIN_TIMEOUT);
-        rejectedRecords.flush(DEAD_LETTER_FLUSH_TIMEOUT);
-        revoked.forEach(startOffsets::remove);
-        recreatedTopics.forget(revoked);
-        stalledPartitions.revoked(revoked);
-        List<PartitionReadState> states = revoked.stream().map(partitions::remove).filter(Objects::nonNull).toList();
-        states.forEach(startOffsets::onRemoved);
+        List<PartitionReadState> states = revoked.stream().map(partitions::find).filter(Objects::nonNull).toList();
+        try {
+            // The next owner may have another WAL, so it must not read a record that this node is still storing.
+            drain(states, lost ? Duration.ZERO : DRAIN_TIMEOUT);
+            rejectedRecords.flush(DEAD_LETTER_FLUSH_TIMEOUT);
+        } finally {
+            revoked.forEach(partitions::revoke); // the client gives them up even if this call fails
+        }
+        states.forEach(startOffsets::rememberUnread);
         LOG.log(Level.INFO, "partitions revoked: {0}", revoked);
         if (lost) {
             LOG.log(Level.WARNING, "partitions lost, so their uncommitted records are read again: {0}", revoked);
@@ -331,6 +353,22 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             broken = e;
         }
         commits.postpone();
+    }
+
+    /// Waits for the last answers of partitions that this node gives up.
+    private void drain(List<PartitionReadState> states, Duration limit) {
+        states.forEach(state -> state.assignment().beginEnd());
+        runs.awaitAnswers(states, limit, () -> {
+            try {
+                // The group may refuse commits until this thread polls again, so these batches cannot be sent.
+                commits.commitAwaited(partitions.all()).stream().filter(states::contains)
+                        .forEach(state -> state.assignment().revoke());
+            } catch (Invariant.Broken e) {
+                broken = e;
+                runs.abandonAnswers();
+            }
+        });
+        states.forEach(PartitionReadState::finish);
     }
 
     @Override
@@ -366,9 +404,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     public void onOffsetOutOfRange(KafkaPartition partition) {
         PartitionReadState state = partitions.findReading(partition);
         if (state != null) {
-            partitions.remove(partition);
-            startOffsets.onRemoved(state);
-            startOffsets.add(partition, state.progress());
+            startOffsets.rememberUnread(state);
+            partitions.unplace(partition, state.progress(), true);
         }
     }
 
@@ -384,7 +421,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         long end = clocks.monotonicNanos() + DRAIN_TIMEOUT.toNanos();
         partitions.pauseAll(DRAIN_TIMEOUT, "the node is stopping");
         try {
-            runs.awaitAnswers(partitions.all(), DRAIN_TIMEOUT);
+            drain(partitions.all(), DRAIN_TIMEOUT);
             rejectedRecords.flush(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
             throwIfBroken();
             commitLast(end);
@@ -392,7 +429,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             LOG.log(Level.WARNING, "the last records are not committed, and will be read again: {0}", e.getMessage());
         } finally {
             // The partitions are removed first, so that [#onPartitionsRevoked] does not commit them a second time.
-            List.copyOf(partitions.all()).forEach(state -> partitions.remove(state.partition()));
+            List.copyOf(partitions.assigned()).forEach(partition -> partitions.revoke(partition.id()));
             runs.close();
             stalledPartitions.close();
             client.close();

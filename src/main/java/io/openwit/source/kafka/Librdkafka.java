@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class Librdkafka {
     static final String LIBRARY = "librdkafka.so.1";
 
+    static final String MAX_RECONNECT = "reconnect.backoff.max.ms";
+
     /// `rd_kafka_resp_err_t`.
     static final int NO_ERROR = 0;
 
@@ -40,6 +42,7 @@ final class Librdkafka {
     static final int GROUP_AUTHORIZATION_FAILED = 30;
     static final int OFFSET_METADATA_TOO_LARGE = 12;
     static final int ILLEGAL_GENERATION = 22;
+    static final int INVALID_SESSION_TIMEOUT = 26;
     static final int REBALANCE_IN_PROGRESS = 27;
 
     /// The offset of a partition for which nothing was committed.
@@ -91,6 +94,9 @@ final class Librdkafka {
     /// The first version with `rd_kafka_sasl_set_credentials`.
     private static final int WITH_WAKEUP = 0x02000000;
 
+    /// The first version with `rd_kafka_message_leader_epoch`.
+    private static final int WITH_EPOCHS = 0x02010000;
+
     /// The first version with `fetch.queue.backoff.ms`.
     private static final int SHORT_BACKOFFS = 0x02020000;
 
@@ -109,6 +115,7 @@ final class Librdkafka {
     final CFunction onRebalance = procedure("rd_kafka_conf_set_rebalance_cb", ADDRESS, ADDRESS);
     final CFunction onCommit = procedure("rd_kafka_conf_set_offset_commit_cb", ADDRESS, ADDRESS);
     final CFunction onError = procedure("rd_kafka_conf_set_error_cb", ADDRESS, ADDRESS);
+    final CFunction onThrottle = procedure("rd_kafka_conf_set_throttle_cb", ADDRESS, ADDRESS);
     final CFunction onLog = procedure("rd_kafka_conf_set_log_cb", ADDRESS, ADDRESS);
     final CFunction newClient = function("rd_kafka_new", ADDRESS, JAVA_INT, ADDRESS, ADDRESS, SIZE);
     final CFunction pollConsumer = function("rd_kafka_poll_set_consumer", JAVA_INT, ADDRESS);
@@ -188,6 +195,10 @@ final class Librdkafka {
         return (int) version.call();
     }
 
+    boolean knowsEpochs() {
+        return version() >= WITH_EPOCHS;
+    }
+
     /// The timeout of a seek in the unit that this version takes.
     int seekLimit(int millis) {
         return seekLimit(millis, version());
@@ -205,6 +216,8 @@ final class Librdkafka {
     static Map<String, String> defaults(int version) {
         // A consumer needs `message.max.bytes` only as the lower limit of `fetch.max.bytes`.
         Map<String, String> all = new HashMap<>(Map.of("message.max.bytes", "1000"));
+        // As with Apache's client. The default would leave partitions unread for up to 10 seconds after an outage.
+        all.put(MAX_RECONNECT, "1000");
         // Older versions cannot be woken (see LibrdkafkaClient.wakeFetchers), and need a long queue.
         if (version >= WITH_WAKEUP) {
             all.put("queued.min.messages", "1");
@@ -254,10 +267,11 @@ final class Librdkafka {
 
     /// Makes a method callable for the library while `arena` is open.
     ///
-    /// @param method takes the client, an error code, an address and the opaque pointer
+    /// @param arguments those of the method, which returns nothing
     @SuppressWarnings("restricted")
-    MemorySegment callback(Object target, MethodHandles.Lookup lookup, String method, Arena arena) {
-        FunctionDescriptor type = FunctionDescriptor.ofVoid(ADDRESS, JAVA_INT, ADDRESS, ADDRESS);
+    MemorySegment callback(
+            Object target, MethodHandles.Lookup lookup, String method, Arena arena, MemoryLayout... arguments) {
+        FunctionDescriptor type = FunctionDescriptor.ofVoid(arguments);
         try {
             return linker.upcallStub(lookup.bind(target, method, type.toMethodType()), type, arena);
         } catch (ReflectiveOperationException e) {

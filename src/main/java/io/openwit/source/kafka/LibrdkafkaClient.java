@@ -1,12 +1,15 @@
 package io.openwit.source.kafka;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import com.google.common.base.Throwables;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.natives.CFunction;
 import io.openwit.source.kafka.LibrdkafkaPartitionList.Element;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandles;
 import java.time.Duration;
@@ -17,16 +20,22 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// librdkafka through the foreign-function interface. The node reads records in the library's memory. Not thread-safe.
 final class LibrdkafkaClient implements KafkaClient {
+    private static final Logger LOG = Logger.getLogger(LibrdkafkaClient.class.getName());
+
     /// Records of one poll.
     private static final int MAX_RECORDS = 1_000;
 
@@ -77,6 +86,12 @@ final class LibrdkafkaClient implements KafkaClient {
     /// Set when the client can never read again; each further poll throws it.
     private @Nullable KafkaFailure fatalError;
 
+    /// What a callback has thrown. It cannot pass through native code, so the poll throws it.
+    private @Nullable Throwable callbackFailure;
+
+    /// The longest delay by a quota since the last [#throttleTime].
+    private final AtomicInteger throttleMillis = new AtomicInteger();
+
     /// The last error that the library reported of its connections.
     private volatile String lastError = "";
 
@@ -95,7 +110,7 @@ final class LibrdkafkaClient implements KafkaClient {
             check(error, "rd_kafka_poll_set_consumer");
             subscribe();
             fetcher = new LibrdkafkaFetchScheduler(
-                    Integer.parseInt(properties.getOrDefault("fetch.max.bytes", "0")), this::end, this::setPaused);
+                    KafkaClientOpener.fetchBytes(properties), this::end, this::setPaused);
         } catch (KafkaFailure | RuntimeException | Error e) {
             arena.close();
             throw e;
@@ -120,9 +135,12 @@ final class LibrdkafkaClient implements KafkaClient {
         MemorySegment why = arena.allocate(ERROR_BYTES);
         MemorySegment config = library.newConfig(all, why);
         MethodHandles.Lookup lookup = MethodHandles.lookup();
-        library.onRebalance.call(config, library.callback(this, lookup, "rebalance", arena));
-        library.onCommit.call(config, library.callback(this, lookup, "committed", arena));
-        library.onError.call(config, library.callback(this, lookup, "noteError", arena));
+        MemoryLayout[] withError = {ADDRESS, JAVA_INT, ADDRESS, ADDRESS};
+        library.onRebalance.call(config, library.callback(this, lookup, "rebalance", arena, withError));
+        library.onCommit.call(config, library.callback(this, lookup, "committed", arena, withError));
+        library.onError.call(config, library.callback(this, lookup, "noteError", arena, withError));
+        library.onThrottle.call(config,
+                library.callback(this, lookup, "noteThrottle", arena, ADDRESS, ADDRESS, JAVA_INT, JAVA_INT, ADDRESS));
         library.onLog.call(config, MemorySegment.NULL); // the error callback has the same messages
         MemorySegment opened =
                 (MemorySegment) library.newClient.call(Librdkafka.CONSUMER, config, why, (long) ERROR_BYTES);
@@ -175,8 +193,7 @@ final class LibrdkafkaClient implements KafkaClient {
                 }
             }
         } catch (Throwable e) {
-            // An exception cannot pass through native code.
-            lastError = "a rebalance failed: " + FailureText.of(e);
+            noteCallbackFailure("a rebalance failed", e);
         }
     }
 
@@ -203,14 +220,23 @@ final class LibrdkafkaClient implements KafkaClient {
                 }
             }
         } catch (Throwable e) {
-            // An exception cannot pass through native code.
-            lastError = "the answer to a commit was not handled: " + FailureText.of(e);
+            noteCallbackFailure("the answer to a commit was not handled", e);
         }
     }
 
     @SuppressWarnings("unused") // called by its name
     private void noteError(MemorySegment handle, int error, MemorySegment reason, MemorySegment opaque) {
         lastError = Librdkafka.text(reason);
+    }
+
+    @SuppressWarnings("unused") // called by its name
+    private void noteThrottle(MemorySegment handle, MemorySegment broker, int id, int millis, MemorySegment opaque) {
+        throttleMillis.accumulateAndGet(millis, Math::max);
+    }
+
+    private void noteCallbackFailure(String what, Throwable cause) {
+        LOG.log(Level.SEVERE, what, cause);
+        callbackFailure = cause instanceof Error ? cause : new KafkaFailure(what + ": " + FailureText.of(cause), cause);
     }
 
     // --- records
@@ -234,6 +260,12 @@ final class LibrdkafkaClient implements KafkaClient {
             deliver((int) limit.toMillis(), to);
         } finally {
             message.release();
+        }
+        Throwable thrown = callbackFailure;
+        callbackFailure = null;
+        if (thrown != null) {
+            Throwables.throwIfUnchecked(thrown);
+            throw (KafkaFailure) thrown;
         }
     }
 
@@ -311,7 +343,7 @@ final class LibrdkafkaClient implements KafkaClient {
         } else if (partition.topic().isEmpty()) {
             // The error is one of the whole client: most often the group refuses it, and the library reports that at
             // each attempt.
-            throw new KafkaFailure(message.errorText());
+            throw failure(error, message.errorText());
         } else if (partition.number() < 0) {
             lastError = errorText(error); // an error of one topic; the library reads the others
         } else if (error == Librdkafka.BAD_MESSAGE || error == Librdkafka.INVALID_MESSAGE) {
@@ -483,6 +515,21 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
+    public Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure {
+        return queries.truncations(known);
+    }
+
+    @Override
+    public CompletableFuture<Map<String, Optional<String>>> clusterIds() {
+        return queries.clusterIds();
+    }
+
+    @Override
+    public Duration throttleTime() {
+        return Duration.ofMillis(throttleMillis.getAndSet(0));
+    }
+
+    @Override
     public boolean isMember() {
         return isMember;
     }
@@ -598,6 +645,7 @@ final class LibrdkafkaClient implements KafkaClient {
         return new KafkaFailure(text, null, switch (error) {
             case Librdkafka.OFFSET_METADATA_TOO_LARGE -> KafkaFailure.Kind.TOO_LONG;
             case Librdkafka.REBALANCE_IN_PROGRESS, Librdkafka.ILLEGAL_GENERATION -> KafkaFailure.Kind.REBALANCE;
+            case Librdkafka.INVALID_SESSION_TIMEOUT -> KafkaFailure.Kind.SESSION_REFUSED;
             default -> KafkaFailure.Kind.OTHER;
         });
     }

@@ -9,6 +9,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,8 +32,9 @@ final class LibrdkafkaRecord implements KafkaRecord {
             LIBRARY.function("rd_kafka_message_headers", JAVA_INT, POINTER, POINTER).handle();
     private static final MethodHandle HEADER = LIBRARY
             .function("rd_kafka_header_get_all", JAVA_INT, POINTER, JAVA_LONG, POINTER, POINTER, POINTER).handle();
-
-    private static final int PAGE_BYTES = 4_096;
+    private static final MethodHandle EPOCH = LIBRARY.knowsEpochs()
+            ? LIBRARY.getter("rd_kafka_message_leader_epoch", JAVA_INT, POINTER).handle()
+            : MethodHandles.dropArguments(MethodHandles.constant(int.class, -1), 0, long.class);
 
     /// The whole address space.
     private static final MemorySegment MEMORY = Librdkafka.at(MemorySegment.NULL, Long.MAX_VALUE);
@@ -128,6 +130,15 @@ final class LibrdkafkaRecord implements KafkaRecord {
     }
 
     @Override
+    public int leaderEpoch() {
+        try {
+            return (int) EPOCH.invokeExact(message);
+        } catch (Throwable e) {
+            throw CFunction.asUnchecked(e);
+        }
+    }
+
+    @Override
     public @Nullable ByteBuffer value() {
         return bytes(word(Librdkafka.MESSAGE_VALUE), word(Librdkafka.MESSAGE_VALUE_BYTES));
     }
@@ -151,26 +162,12 @@ final class LibrdkafkaRecord implements KafkaRecord {
 
     @Override
     public List<Header> headers() {
-        if (isFollowedByNoHeaders()) {
-            return List.of();
-        }
         try {
             boolean hasAny = (int) HEADERS.invokeExact(message, results) == Librdkafka.NO_ERROR;
             return hasAny ? copy(MEMORY.get(POINTER, results)) : List.of();
         } catch (Throwable e) {
             throw CFunction.asUnchecked(e);
         }
-    }
-
-    /// The library would allocate a parser even for a record without headers, which is a fifth of this thread's work.
-    /// It leaves each value in its batch, where the number of headers comes next. Formats before Kafka 0.11 have no
-    /// headers, so any byte may follow there; it is read only if it is on the value's last page.
-    ///
-    /// Source: `rd_kafka_msgset_reader_msg_v2` of librdkafka.
-    private boolean isFollowedByNoHeaders() {
-        long length = word(Librdkafka.MESSAGE_VALUE_BYTES);
-        long behind = word(Librdkafka.MESSAGE_VALUE) + length;
-        return length > 0 && (int) behind % PAGE_BYTES != 0 && MEMORY.get(JAVA_BYTE, behind) == 0;
     }
 
     private List<Header> copy(long headers) throws Throwable {

@@ -37,11 +37,13 @@ final class LostRecordAlarm {
         telemetry.alarms().raise(Alarm.KAFKA_RECORDS_LOST, partition.toString(), detail);
     }
 
-    /// Reports that records of a topic may be lost whose offsets are not known. The metric cannot count them.
+    /// Reports that records may be lost whose offsets are not known. The metric cannot count them.
     ///
-    /// @param event what has happened to the topic
-    void addUnknown(String topic, String event) {
-        String detail = "topic " + topic + " " + event + ": any records that the group had not read are lost";
-        telemetry.alarms().raise(Alarm.KAFKA_RECORDS_LOST, topic, detail);
+    /// @param subject the topic or the partition
+    /// @param event what has happened to it
+    void addUnknown(String subject, String event) {
+        String detail = event + ": any records that the group had not read are lost";
+        LOG.warning(detail);
+        telemetry.alarms().raise(Alarm.KAFKA_RECORDS_LOST, subject, detail);
     }
 }

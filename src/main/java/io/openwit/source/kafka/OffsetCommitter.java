@@ -1,13 +1,13 @@
 package io.openwit.source.kafka;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Invariant;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /// Commits the progress of each partition until the broker has confirmed it. Not thread-safe.
 final class OffsetCommitter {
@@ -22,6 +22,9 @@ final class OffsetCommitter {
 
     private static final long DELAY_AFTER_REVOKE_NANOS = 1_000_000_000L;
 
+    /// The pause after a failed [#commitAwaited]. Each attempt may block the source for seconds.
+    private static final long AWAITED_RETRY_NANOS = 250_000_000L;
+
     private final KafkaClient client;
     private final Duration interval;
     private final Clocks clocks;
@@ -32,6 +35,8 @@ final class OffsetCommitter {
     private long sentNanos;
 
     private boolean hasUnconfirmedCommit;
+
+    private long awaitedRetryNanos;
 
     /// Set when the brokers refuse the metadata of a commit as too long. Later commits have only the offsets.
     private boolean isOffsetOnly;
@@ -45,6 +50,7 @@ final class OffsetCommitter {
         this.clocks = clocks;
         this.telemetry = telemetry;
         nextNanos = clocks.monotonicNanos();
+        awaitedRetryNanos = nextNanos;
     }
 
     /// Returns whether the next commit is due. If so, it also schedules the one after it.
@@ -62,16 +68,45 @@ final class OffsetCommitter {
         nextNanos += Math.max(0, clocks.monotonicNanos() + DELAY_AFTER_REVOKE_NANOS - nextNanos);
     }
 
+    /// Commits the partitions whose batches wait for a commit, as [KafkaAssignment] describes. It waits for the answer,
+    /// so no earlier commit can overwrite this one.
+    ///
+    /// @return the partitions whose commit has failed
+    Set<PartitionReadState> commitAwaited(Collection<PartitionReadState> states) {
+        Map<PartitionReadState, Long> awaited = new HashMap<>();
+        states.forEach(state -> state.assignment().awaitedCommit().ifPresent(number -> awaited.put(state, number)));
+        if (awaited.isEmpty() || clocks.monotonicNanos() - awaitedRetryNanos < 0) {
+            return Set.of();
+        }
+        try {
+            commit(awaited.keySet(), true, true);
+            awaited.forEach((state, number) -> state.assignment().onCommitConfirmed(number));
+            return Set.of();
+        } catch (KafkaFailure e) {
+            onFailure(e);
+            awaitedRetryNanos = clocks.monotonicNanos() + AWAITED_RETRY_NANOS;
+            awaited.keySet().forEach(
+                    state -> state.setWaitReason("its records wait for a commit: " + failure, clocks.wallNanos()));
+            return awaited.keySet();
+        }
+    }
+
     /// Commits the progress that the broker has not confirmed yet.
     ///
     /// @param wait whether to return only when the broker has confirmed it
     /// @throws Invariant.Broken a partition's progress fails [PartitionReadState#checkCommit], and is not sent
     void commit(Collection<PartitionReadState> states, boolean wait) throws KafkaFailure {
+        commit(states, wait, false);
+    }
+
+    /// @param evenIfKnown whether to commit also the progress that the broker has confirmed before
+    private void commit(Collection<PartitionReadState> states, boolean wait, boolean evenIfKnown) throws KafkaFailure {
         Map<PartitionReadState, PartitionProgress> chunk = new HashMap<>();
         int chars = 0;
         for (PartitionReadState state : states) {
+            state.assignment().dropUnusedNodes(state.firstUnsettledOffset(), clocks.monotonicNanos());
             PartitionProgress progress = isOffsetOnly ? state.progress().offsetOnly() : state.progress();
-            if (progress.equals(state.committed())) {
+            if (!evenIfKnown && progress.equals(state.committed())) {
                 continue;
             }
             state.checkCommit(progress);
@@ -138,7 +173,7 @@ final class OffsetCommitter {
         if (hasUnconfirmedCommit && now - sentNanos >= CONFIRM_LIMIT_NANOS) {
             telemetry.alarms().raise(Alarm.KAFKA_COMMITS_FAIL,
                     "Kafka has confirmed no offset for a minute or longer: " + failure
-                            + "; records are still read, but a restart reads them again");
+                            + "; a restart reads the records again");
         }
     }
 }

@@ -1,21 +1,38 @@
 package io.openwit.source.kafka;
 
+import io.openwit.base.model.NodeId;
+import io.openwit.gateway.KafkaRecordHolders;
 import io.openwit.source.kafka.KafkaClient.TopicId;
 import java.util.Base64;
 import java.util.BitSet;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// How far a group has read a partition. The brokers keep it for the next member that reads the partition.
 ///
 /// @param next first record that is not settled
-/// @param metadata later records that are settled already, and the topic's id, in the format of [#of] and
-///     [#withTopicId]. Brokers may return any text, because other programs may commit, too.
+/// @param metadata `openwit1:NEXT:SETTLED[:TOPIC_ID:CLUSTER_ID][ next=NEXT[ last=OFFSET@EPOCH][ nodes=A,B]]`, as [#of],
+///     [#withTopicId] and [#withNotes] write it. Brokers may return any text, because other programs may commit, too.
 record PartitionProgress(long next, String metadata) {
     /// Limits how far after [#next] a settled record can be noted. Brokers keep metadata of up to 4,096 characters
     /// (`offset.metadata.max.bytes`).
     static final int MAX_AHEAD = 24_000;
 
+    private static final int MAX_METADATA_CHARS = 4_096;
+
     private static final String VERSION = "openwit1:";
+
+    /// Releases up to 0.8.0 take the notes for a part of the cluster's id, and may commit them again with a later
+    /// offset. So the notes repeat the offset.
+    private static final Pattern NOTES = Pattern.compile(
+            " next=(\\d+)(?: last=(\\d{1,18})@(\\d{1,9}))?(?: nodes=((?:[\\w.-]{1,64}(?:,|$))*+))?$");
+
+    /// The last record that was fetched. Its leader epoch shows whether the brokers have lost it since.
+    record LastRecord(long offset, int epoch) {}
 
     /// @param settled distances from `next`; all are below [#MAX_AHEAD]
     static PartitionProgress of(long next, BitSet settled) {
@@ -43,10 +60,53 @@ record PartitionProgress(long next, String metadata) {
         return new PartitionProgress(next, settled + ':' + topic.topic() + ':' + topic.cluster());
     }
 
+    /// Adds or replaces the notes, unless the brokers would refuse so long a text. Call this last.
+    ///
+    /// @param last null if it is not known
+    PartitionProgress withNotes(@Nullable LastRecord last, KafkaRecordHolders holders) {
+        String notes = (last == null ? "" : " last=" + last.offset + '@' + last.epoch) + (holders.isAnyNode()
+                ? ""
+                : holders.nodes().stream().map(NodeId::value).sorted().collect(Collectors.joining(",", " nodes=", "")));
+        String plain = withoutNotes();
+        String head = plain.startsWith(VERSION) ? plain : prefix(next);
+        // The colon ends the list of settled records for the earlier releases.
+        String text = head + (head.split(":", -1).length == 3 ? ":" : "") + " next=" + next + notes;
+        return new PartitionProgress(next, notes.isEmpty() || text.length() > MAX_METADATA_CHARS ? plain : text);
+    }
+
+    private String withoutNotes() {
+        return NOTES.matcher(metadata).replaceFirst("");
+    }
+
+    private Optional<Matcher> notes() {
+        return Optional.of(NOTES.matcher(metadata)).filter(notes -> metadata.startsWith(prefix(next)) && notes.find()
+                && notes.group(1).equals(Long.toString(next)));
+    }
+
+    /// The ingest nodes that may have records from [#next] on.
+    KafkaRecordHolders holders() {
+        return notes().map(notes -> notes.group(4))
+                .map(names -> Stream.of(names.split(",")).filter(name -> !name.isEmpty()).map(NodeId::new).toList())
+                .map(KafkaRecordHolders::of).orElse(KafkaRecordHolders.ANY);
+    }
+
+    @Nullable
+    LastRecord lastRecord() {
+        return notes().filter(notes -> notes.group(2) != null)
+                .map(notes -> new LastRecord(Long.parseLong(notes.group(2)), Integer.parseInt(notes.group(3))))
+                .orElse(null);
+    }
+
+    /// The progress without the records from `offset` on, which the brokers have lost.
+    PartitionProgress before(long offset) {
+        BitSet kept = settled().get(0, Math.clamp(offset - next, 0, MAX_AHEAD));
+        return of(Math.min(next, offset), kept).withTopicId(topic()).withNotes(null, holders());
+    }
+
     /// The id that [#withTopicId] added; null if there is none. It is valid even if the offset has changed.
     @Nullable
     TopicId topic() {
-        String[] parts = metadata.split(":", 5);
+        String[] parts = withoutNotes().split(":", 5);
         return parts.length == 5 && metadata.startsWith(VERSION) ? new TopicId(parts[4], parts[3]) : null;
     }
 

@@ -4,6 +4,7 @@ import io.openwit.base.model.Invariant;
 import io.openwit.gateway.KafkaAssignment;
 import io.openwit.source.kafka.KafkaClient.Range;
 import io.openwit.source.kafka.KafkaClient.TopicId;
+import io.openwit.source.kafka.PartitionProgress.LastRecord;
 import io.openwit.source.kafka.SettledOffsetTracker.State;
 import java.time.Instant;
 import java.util.BitSet;
@@ -60,6 +61,16 @@ final class PartitionReadState {
     /// The damaged batch that the partition is skipping; null if there is none.
     private @Nullable DamagedKafkaBatchEndFinder damaged;
 
+    /// Why the partition cannot be read, while it has that alarm.
+    private @Nullable String unreadable;
+
+    /// The highest offset that was fetched, and its leader epoch; the epoch is negative if it is not known.
+    private long lastOffset = -1;
+    private int lastEpoch = -1;
+
+    /// Whether a record has come since the last seek. Only then does the client itself notice a truncation.
+    private boolean isFollowing;
+
     private boolean paused;
     private long resumeNanos;
     private long resumedNanos;
@@ -81,13 +92,12 @@ final class PartitionReadState {
     private String pausedWhy = "";
 
     /// @param begin first offset to read
-    /// @param endAtAssignment the end offset of the partition
     /// @param known progress of the partition so far
     /// @param isCommitted whether the group knows that progress; otherwise it is committed at once, or a restart would
     ///     begin elsewhere
-    PartitionReadState(KafkaPartition partition, TopicMapping rule, long begin, long endAtAssignment,
+    PartitionReadState(KafkaPartition partition, TopicMapping rule, long begin, KafkaAssignment assignment,
             PartitionProgress known, boolean isCommitted) {
-        assignment = new KafkaAssignment(endAtAssignment, PartitionProgress.MAX_AHEAD);
+        this.assignment = assignment;
         this.partition = partition;
         this.rule = rule;
         offsets = new SettledOffsetTracker(begin, known);
@@ -96,6 +106,10 @@ final class PartitionReadState {
         position = begin;
         topic = known.topic();
         committed = isCommitted ? known : null;
+        if (known.lastRecord() instanceof LastRecord last) {
+            lastOffset = last.offset();
+            lastEpoch = last.epoch();
+        }
     }
 
     KafkaPartition partition() {
@@ -131,12 +145,29 @@ final class PartitionReadState {
     }
 
     void topicId(TopicId id) {
+        // The epochs of a mirrored topic have nothing to do with those of the original.
+        lastEpoch = topic == null || topic.equals(id) ? lastEpoch : -1;
         topic = id;
     }
 
     /// The lowest offset that the client may bring next, unless the brokers truncate the partition's log.
     long position() {
         return position;
+    }
+
+    /// Notes the leader epoch of a record that has come; negative if the client does not know it.
+    ///
+    /// @return false if the record may have replaced earlier ones that the brokers have lost. It is then not noted
+    boolean followsOn(long offset, int epoch) {
+        if (epoch > lastEpoch && lastEpoch >= 0 && topic != null && (offset <= lastOffset || !isFollowing)) {
+            return false;
+        }
+        isFollowing = true;
+        if (offset > lastOffset) {
+            lastOffset = offset;
+            lastEpoch = epoch;
+        }
+        return true;
     }
 
     /// Notes that a record has come.
@@ -258,6 +289,15 @@ final class PartitionReadState {
         return offsets.exceedsCommitWindow(offset);
     }
 
+    @Nullable
+    String unreadable() {
+        return unreadable;
+    }
+
+    void setUnreadable(@Nullable String why) {
+        unreadable = why;
+    }
+
     // --- pauses
 
     boolean paused() {
@@ -305,6 +345,7 @@ final class PartitionReadState {
     void resumed(long from, long now) {
         position = from;
         resumedNanos = now;
+        isFollowing = false;
         paused = false;
     }
 
@@ -324,6 +365,11 @@ final class PartitionReadState {
         end = seen;
     }
 
+    /// The records that the client has yet to fetch, if it has fetched some since [#takeFetched].
+    long backlog() {
+        return hasFetched && !paused ? Math.max(0, end - position) : 0;
+    }
+
     /// The range from the first to the last unsettled record, up to the end that was last seen.
     Optional<Range> unsettledRange() {
         return firstUnsettledOffset() < end
@@ -333,7 +379,15 @@ final class PartitionReadState {
 
     /// The progress to commit.
     PartitionProgress progress() {
-        return offsets.progress().withTopicId(topic);
+        return offsets.progress().withTopicId(topic).withNotes(
+                lastEpoch < 0 ? null : new LastRecord(lastOffset, lastEpoch), assignment.holders(offsets.next()));
+    }
+
+    /// Notes that no further run is submitted. Unless one is still in flight, the last commit then lists no node.
+    void finish() {
+        if (!runs.hasInFlight()) {
+            assignment.endCleanly(offsets.next());
+        }
     }
 
     /// Checks that a commit covers no record that is in flight, waits to be read again, or has not been read.

@@ -22,7 +22,6 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -49,8 +48,8 @@ final class RunSubmitter {
     /// `group.min.session.timeout.ms`.
     private static final Duration MIN_SESSION = Duration.ofSeconds(6);
 
-    /// The longest time for which a consumer keeps fetching before it notices that it has lost its partitions.
-    private static final Duration LOSS_DETECTION_LIMIT = Duration.ofSeconds(30);
+    /// While the source waits for its last answers, it looks this often for batches that wait for a commit.
+    private static final long DRAIN_POLL_NANOS = 10_000_000L;
 
     private final Gateway gateway;
     private final AssignedPartitions partitions;
@@ -71,8 +70,6 @@ final class RunSubmitter {
     /// When [#submitDue] last ran. A long gap means that the process was paused.
     private long lastSubmitCheckNanos;
 
-    private long ownershipUncertainUntilNanos;
-
     private volatile boolean isClosed;
 
     private record Answer(PartitionReadState state, FetchedRun run, Outcome outcome) {}
@@ -86,7 +83,6 @@ final class RunSubmitter {
         this.clocks = clocks;
         this.metrics = metrics;
         lastSubmitCheckNanos = clocks.monotonicNanos();
-        ownershipUncertainUntilNanos = lastSubmitCheckNanos;
     }
 
     /// Adds a record to the open run of its partition, tenant and signal.
@@ -177,8 +173,8 @@ final class RunSubmitter {
     /// @param closeOpenRuns whether the open runs take no further records
     void submitDue(boolean closeOpenRuns) {
         long now = clocks.monotonicNanos();
-        if (now - lastSubmitCheckNanos >= MIN_SESSION.toNanos()) {
-            ownershipUncertainUntilNanos = now + LOSS_DETECTION_LIMIT.toNanos();
+        if (now - lastSubmitCheckNanos >= MIN_SESSION.toNanos() && gateway.isInCluster()) {
+            partitions.all().forEach(state -> state.assignment().requireCommit());
         }
         lastSubmitCheckNanos = now;
         for (PartitionReadState state : partitionsWithRuns) {
@@ -198,9 +194,6 @@ final class RunSubmitter {
 
     private void submit(PartitionReadState state, FetchedRun run) {
         ExportRequest request = run.request(state.rule(), gateway);
-        if (lastSubmitCheckNanos - ownershipUncertainUntilNanos < 0) {
-            state.assignment().markPossiblyStored(Objects.requireNonNull(request.record()));
-        }
         gateway.submit(request, run.records()).outcome().thenAccept(outcome -> {
             request.trace().end(outcome);
             answers.add(new Answer(state, run, outcome));
@@ -229,12 +222,15 @@ final class RunSubmitter {
     }
 
     /// Waits until these partitions have no run in flight, but no longer than the limit.
-    void awaitAnswers(Collection<PartitionReadState> states, Duration limit) {
+    ///
+    /// @param meanwhile makes the commits that batches wait for
+    void awaitAnswers(Collection<PartitionReadState> states, Duration limit, Runnable meanwhile) {
         long end = clocks.monotonicNanos() + limit.toNanos();
         settleAnswers();
         while (expectsAnswers && clocks.monotonicNanos() - end < 0
                 && states.stream().anyMatch(state -> state.runs().hasInFlight())) {
-            answered.await(end - clocks.monotonicNanos());
+            meanwhile.run();
+            answered.await(Math.min(DRAIN_POLL_NANOS, end - clocks.monotonicNanos()));
             settleAnswers();
         }
     }

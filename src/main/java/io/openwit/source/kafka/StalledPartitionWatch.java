@@ -3,36 +3,19 @@ package io.openwit.source.kafka;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// Shows the lag of each partition, and raises an alarm for each partition that is not being read. Not thread-safe.
 ///
-/// Both clients retry most faults in silence, so this class asks for evidence instead of waiting for errors. A
-/// partition is being read if its first unsettled record advances, or if it is at an end that its leader just reported.
-/// The rule applies to the partitions of this node, and to those that no member of the group has.
-///
-/// An end comes from a fetch or from a [BrokerTopicMetadata], and expires. Without an end, a partition has no lag.
+/// Both clients retry most faults in silence, so this class asks for [ReadEvidence] instead of waiting for errors. It
+/// also names the partitions that no member of the group has. Without a recent end, a partition has no lag.
 final class StalledPartitionWatch {
-    /// How long an end is valid, and how long a partition may lack evidence that it is being read.
-    private static final long LIMIT_NANOS = 60_000_000_000L;
-
-    private static final long REFRESH_NANOS = 10_000_000_000L;
-
-    /// After this time without an end, a partition is fetched anew, so that librdkafka reports its end again. An idle
-    /// partition needs that if there is no metadata, because Apache's client cannot log in with the properties.
-    private static final long FETCH_AGAIN_NANOS = 20_000_000_000L;
-
     /// Limits the lines of the alarm, and the partitions that one line names.
     private static final int MAX_NAMED = 10;
 
@@ -42,71 +25,18 @@ final class StalledPartitionWatch {
 
     private final KafkaClient client;
     private final AssignedPartitions partitions;
+    private final TopicMetadataRefresher topics;
     private final Telemetry telemetry;
-
-    /// All partitions of this node, including those that it has not begun to read.
-    private final Set<KafkaPartition> assigned = new HashSet<>();
-
-    private final Map<KafkaPartition, Evidence> watched = new TreeMap<>();
-
-    /// The last metadata; [BrokerTopicMetadata#NONE] when it has expired.
-    private BrokerTopicMetadata metadata = BrokerTopicMetadata.NONE;
-
-    private long refreshedNanos;
-    private long nextRefreshNanos;
-
-    /// Set when a partition is assigned, whose lag should not wait for the next regular refresh.
-    private boolean needsRefresh = true;
-
-    /// The pending refresh; null if there is none.
-    private @Nullable CompletableFuture<BrokerTopicMetadata> answer;
 
     /// Whether the source has waited for room since the last check.
     private boolean isSaturated;
 
-    /// The partitions that have had no member since this node joined its group; null before the first refresh.
-    private @Nullable Set<KafkaPartition> neverAssigned;
-
-    private long joinedNanos;
-
-    /// What is known of one partition. All times are monotonic.
-    private static final class Evidence {
-        /// When the partition was last known to be read.
-        private long readNanos;
-
-        /// The state in which the partition was read at the last check; null before it has begun.
-        private @Nullable PartitionReadState state;
-
-        /// The first unsettled record at the last check.
-        private long next = -1;
-
-        /// The end that the last fetch gave; negative if there is none, or if it has expired.
-        private long fetchedEnd = -1;
-
-        private long fetchedNanos;
-
-        /// When an end came last, or was asked for by a new fetch.
-        private long quietSinceNanos;
-
-        private Evidence(long now) {
-            readNanos = now;
-            quietSinceNanos = now;
-        }
-    }
-
-    StalledPartitionWatch(KafkaClient client, AssignedPartitions partitions, Telemetry telemetry) {
+    StalledPartitionWatch(
+            KafkaClient client, AssignedPartitions partitions, TopicMetadataRefresher topics, Telemetry telemetry) {
         this.client = client;
         this.partitions = partitions;
+        this.topics = topics;
         this.telemetry = telemetry;
-    }
-
-    void assigned(KafkaPartition partition) {
-        assigned.add(partition);
-        needsRefresh = true;
-    }
-
-    void revoked(Collection<KafkaPartition> gone) {
-        gone.forEach(assigned::remove);
     }
 
     /// Notes that the source has had no room for further records.
@@ -114,37 +44,41 @@ final class StalledPartitionWatch {
         isSaturated = true;
     }
 
-    /// The partition's high watermark; empty if its leader has not reported it lately.
-    OptionalLong end(KafkaPartition partition) {
-        Evidence evidence = watched.get(partition);
-        long end = Math.max(metadata.ends().getOrDefault(partition, -1L), evidence == null ? -1 : evidence.fetchedEnd);
-        return end < 0 ? OptionalLong.empty() : OptionalLong.of(end);
-    }
-
     /// Updates the lag and the alarm. Call this about once a second, also while the client fails.
-    void check(long now) {
-        refreshMetadata(now);
-        Set<KafkaPartition> wanted = new HashSet<>(assigned);
-        wanted.addAll(metadata.unassigned());
-        watched.keySet().retainAll(wanted);
-        wanted.forEach(partition -> watched.computeIfAbsent(partition, _ -> new Evidence(now)));
-
+    ///
+    /// @param ends those that a refresh of the metadata has just brought
+    /// @param isThrottled whether a quota of the brokers delays the fetches
+    void check(Map<KafkaPartition, Long> ends, boolean isThrottled, long now) {
         Map<String, List<KafkaPartition>> stalled = new LinkedHashMap<>();
-        watched.forEach((partition, evidence) -> {
-            PartitionReadState state = partitions.find(partition);
-            if (now - evidence.fetchedNanos >= LIMIT_NANOS) {
-                evidence.fetchedEnd = -1;
+        BiConsumer<KafkaPartition, String> report = (partition, cause) -> {
+            if (!hasOtherAlarm(partition)) {
+                stalled.computeIfAbsent(cause, _ -> new ArrayList<>()).add(partition);
             }
-            if (state != null) {
-                gather(state, evidence, now);
-                partitions.updateLagMetric(state, end(partition));
+        };
+        for (AssignedPartition partition : partitions.assigned()) {
+            if (partition.state() instanceof PartitionReadState state) {
+                partition.evidence().update(state, reportedEnd(state, ends), isSaturated, now);
+                partitions.updateLagMetric(state, partition.evidence().end());
             }
-            if (now - evidence.readNanos >= LIMIT_NANOS && !hasOtherAlarm(partition)) {
-                stalled.computeIfAbsent(cause(partition, state), _ -> new ArrayList<>()).add(partition);
+            if (partition.evidence().isStalled(now)) {
+                report.accept(partition.id(), cause(partition, isThrottled));
+            }
+        }
+        topics.unassignedNanos().forEach((partition, since) -> {
+            if (now - since >= ReadEvidence.LIMIT_NANOS && !partitions.isAssigned(partition)) {
+                report.accept(partition, "not assigned to any member of the group");
             }
         });
         telemetry.alarms().set(Alarm.KAFKA_PARTITION_STALLED, "", describe(stalled));
         isSaturated = false;
+    }
+
+    /// The client keeps a partition's last end for ever, so it counts only after a fetch.
+    private OptionalLong reportedEnd(PartitionReadState state, Map<KafkaPartition, Long> ends) {
+        OptionalLong fetched = client.end(state.partition());
+        fetched.ifPresent(state::setEndOffset);
+        long end = Math.max(ends.getOrDefault(state.partition(), -1L), state.takeFetched() ? fetched.orElse(-1) : -1);
+        return end < 0 ? OptionalLong.empty() : OptionalLong.of(end);
     }
 
     private boolean hasOtherAlarm(KafkaPartition partition) {
@@ -152,88 +86,24 @@ final class StalledPartitionWatch {
                 || MORE_EXACT.stream().anyMatch(its -> telemetry.alarms().isRaised(its, partition.toString()));
     }
 
-    private void refreshMetadata(long now) {
-        if (answer != null && answer.isDone()) {
-            metadata = answer.join();
-            refreshedNanos = now;
-            answer = null;
-            rejoinIfPartitionsAreLeftOut(now);
-        } else if (now - refreshedNanos >= LIMIT_NANOS) {
-            metadata = BrokerTopicMetadata.NONE;
-        }
-        if (answer == null && (needsRefresh || now - nextRefreshNanos >= 0)) {
-            needsRefresh = false;
-            nextRefreshNanos = now + REFRESH_NANOS;
-            answer = client.describeTopics(Set.copyOf(assigned));
-        }
-    }
-
-    /// A node that returns after a kill gets its former partitions without a rebalance. Partitions that were added
-    /// meanwhile then have no member, and the clients do not notice that.
-    private void rejoinIfPartitionsAreLeftOut(long now) {
-        if (!client.isMember() || metadata.equals(BrokerTopicMetadata.NONE)) {
-            return;
-        }
-        if (neverAssigned == null) {
-            neverAssigned = new HashSet<>(metadata.unassigned());
-            joinedNanos = now;
-        }
-        neverAssigned.retainAll(metadata.unassigned());
-        if (!neverAssigned.isEmpty() && now - joinedNanos >= REFRESH_NANOS / 2) {
-            neverAssigned.clear();
-            client.enforceRebalance();
-        }
-    }
-
-    private void gather(PartitionReadState state, Evidence evidence, long now) {
-        KafkaPartition partition = state.partition();
-        if (evidence.state != null && evidence.state != state) {
-            // The topic was recreated or the partition truncated, so the known ends are wrong.
-            evidence.fetchedEnd = -1;
-            metadata = BrokerTopicMetadata.NONE;
-            needsRefresh = true;
-        }
-        evidence.state = state;
-        OptionalLong fetched = client.end(partition);
-        fetched.ifPresent(state::setEndOffset);
-        boolean hasFetchedEnd = state.takeFetched() && fetched.isPresent();
-        if (hasFetchedEnd) {
-            evidence.fetchedEnd = fetched.getAsLong();
-            evidence.fetchedNanos = now;
-        }
-        boolean hasNewEnd = hasFetchedEnd || (refreshedNanos == now && metadata.ends().containsKey(partition));
-        // In a backlog of many partitions, each waits for its turn to be fetched.
-        boolean awaitsTurn =
-                isSaturated && hasNewEnd && !state.paused() && state.firstUnsettledOffset() == state.position();
-        if (state.firstUnsettledOffset() != evidence.next || awaitsTurn
-                || (hasNewEnd && state.firstUnsettledOffset() >= end(partition).orElseThrow())) {
-            evidence.next = state.firstUnsettledOffset();
-            evidence.readNanos = now;
-        }
-        if (hasNewEnd) {
-            evidence.quietSinceNanos = now;
-        } else if (now - evidence.quietSinceNanos >= FETCH_AGAIN_NANOS) {
-            evidence.quietSinceNanos = now;
-            partitions.seekToPosition(state);
-        }
-    }
-
-    private String cause(KafkaPartition partition, @Nullable PartitionReadState state) {
-        if (!assigned.contains(partition)) {
-            return "not assigned to any member of the group";
-        }
-        Optional<String> leader = metadata.leaders().getOrDefault(partition, Optional.of("unknown"));
-        if (end(partition).isEmpty()) {
+    private String cause(AssignedPartition partition, boolean isThrottled) {
+        Optional<String> leader = topics.metadata().leaders().getOrDefault(partition.id(), Optional.of("unknown"));
+        if (partition.evidence().end().isEmpty() && !topics.metadata().ends().containsKey(partition.id())) {
             return leader.map(its -> "no answer from the leader (" + its + ")").orElse("no leader");
         }
+        PartitionReadState state = partition.state();
         if (state == null) {
             return "not begun; the log says why";
         }
-        return state.status(OptionalLong.empty()).pause()
-                .map(pause -> "paused: " + pause.why())
-                .orElse(state.heldBytes() > 0
-                        ? "records wait for the WAL, or for the answer of an ingest node"
-                        : "no records come from the leader (" + leader.orElse("none") + "); a transaction may be open");
+        if (state.status(OptionalLong.empty()).pause().orElse(null) instanceof PartitionStatus.Pause pause) {
+            return "paused: " + pause.why();
+        }
+        if (state.heldBytes() > 0) {
+            return "records wait for the WAL, or for the answer of an ingest node";
+        }
+        return isThrottled
+                ? BrokerHealthChecker.THROTTLED
+                : "no records come from the leader (" + leader.orElse("none") + "); a transaction may be open";
     }
 
     /// One line for each cause; empty if no partition is stalled.

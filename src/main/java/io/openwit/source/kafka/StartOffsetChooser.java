@@ -2,35 +2,29 @@ package io.openwit.source.kafka;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.collect.Maps;
 import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.Gateway;
+import io.openwit.gateway.KafkaAssignment;
+import io.openwit.gateway.KafkaRecordHolders;
+import io.openwit.source.kafka.AssignedPartition.Unplaced;
 import io.openwit.source.kafka.KafkaClient.Range;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /// Decides at which offset the node begins to read a partition: one that the group has just assigned, or one whose next
 /// record is gone. Not thread-safe.
 final class StartOffsetChooser {
     private static final Logger LOG = Logger.getLogger(StartOffsetChooser.class.getName());
-
-    /// Progress of a partition whose committed offset has to be looked up.
-    private static final PartitionProgress NOT_KNOWN = new PartitionProgress(-1, "");
-
-    /// Progress of a partition that is read from its first record, whatever the group has committed.
-    private static final PartitionProgress BEGINNING = new PartitionProgress(-2, "");
 
     /// Commit metadata that records where a partition ended when the group began with `auto_offset_reset: latest`.
     private static final String AT_LATEST = "openwit:latest";
@@ -44,181 +38,154 @@ final class StartOffsetChooser {
     /// Partitions in one lookup.
     private static final int MAX_TOGETHER = 1_000;
 
-    private final List<TopicMapping> topics;
+    /// After this many failed lookups, a partition is read even if the brokers do not say whether it was truncated.
+    private static final int MAX_TRUNCATION_LOOKUPS = 3;
+
     private final boolean fromEarliest;
     private final KafkaClient client;
+    private final AssignedPartitions partitions;
+    private final Gateway gateway;
     private final LostRecordAlarm lost;
     private final Clocks clocks;
     private final Telemetry telemetry;
 
-    /// Assigned partitions that the node does not read yet, with the progress known of each.
-    private final Map<KafkaPartition, PartitionProgress> unplaced = new TreeMap<>();
-
     /// Records that were not settled when the node stopped reading a partition. They are lost if its topic is
-    /// recreated.
+    /// recreated, which also revokes the partition.
     private final Map<KafkaPartition, Range> unread = new HashMap<>();
-
-    /// Partitions that were restarted since the last [#takeReadAnew], because they ended before the committed offset.
-    private final Set<KafkaPartition> readAnew = new HashSet<>();
-
-    /// Partitions without a committed offset that began after their first record, because `auto_offset_reset` is
-    /// `latest`.
-    private final Set<KafkaPartition> skipped = new HashSet<>();
-
-    /// Partitions whose last lookup failed.
-    private final Map<KafkaPartition, Retry> retries = new HashMap<>();
 
     /// Size of the next lookup. It halves after a failure, so that a partition without an answer is soon looked up
     /// alone.
     private int together = MAX_TOGETHER;
 
-    /// @param failures consecutive ones
-    /// @param nanos monotonic time of the next lookup
-    private record Retry(int failures, long nanos) {}
+    /// What a lookup has found out about a partition.
+    ///
+    /// @param known from the group if `isCommitted`
+    /// @param range records that this client may read
+    /// @param end the high watermark, which may be after that range
+    private record Found(PartitionProgress known, boolean isCommitted, Range range, long end) {}
 
-    StartOffsetChooser(
-            ConfigValues keys, List<TopicMapping> topics, KafkaClient client, LostRecordAlarm lost, Clocks clocks,
-            Telemetry telemetry) {
-        this.topics = topics;
+    StartOffsetChooser(ConfigValues keys, KafkaClient client, AssignedPartitions partitions, Gateway gateway,
+            LostRecordAlarm lost, Clocks clocks, Telemetry telemetry) {
         fromEarliest = keys.get(KafkaSettings.KAFKA_OFFSET_RESET) == KafkaSettings.OffsetReset.EARLIEST;
         this.client = client;
+        this.partitions = partitions;
+        this.gateway = gateway;
         this.lost = lost;
         this.clocks = clocks;
         this.telemetry = telemetry;
     }
 
-    /// Adds a partition that the group has just assigned.
-    void add(KafkaPartition partition) {
-        if (ruleOf(partition).isPresent()) {
-            unplaced.put(partition, NOT_KNOWN);
-        } else {
-            LOG.warning("partition not read, because the topic's name has no valid tenant: " + partition);
-        }
-    }
-
-    /// Adds a partition whose next record the broker does not have.
-    void add(KafkaPartition partition, PartitionProgress known) {
-        unplaced.put(partition, known);
-    }
-
     /// Remembers what was not read of a partition that the node reads no more.
-    void onRemoved(PartitionReadState state) {
-        skipped.remove(state.partition());
+    void rememberUnread(PartitionReadState state) {
         if (state.committed() != null) {
             state.unsettledRange().ifPresent(range -> unread.put(state.partition(), range));
         }
     }
 
-    /// Reads a partition again from `offset`, because the brokers have lost its end and given the offsets to new
+    /// Reports that the brokers have lost a partition's records from `offset` on, and have given these offsets to new
     /// records.
-    void seekBack(PartitionReadState state, long offset) {
-        KafkaPartition partition = state.partition();
-        LOG.log(Level.WARNING, "the brokers have lost the end of a partition: {0} read again from={1}", new Object[] {
-            partition, Long.toString(offset)
-        });
-        long unsettled = Math.max(offset, state.firstUnsettledOffset());
-        if (unsettled < state.position()) {
-            String why = "the brokers have lost the partition's end; some of these records may be stored nevertheless";
-            lost.add(partition, unsettled, state.position() - 1, why);
-        }
-        unplaced.put(partition, new PartitionProgress(offset, "").withTopicId(state.topicId()));
-    }
-
-    /// Reads a partition of a recreated topic from its beginning, whatever the group has committed.
     ///
-    /// @param before records of the old topic that were not read when it was last seen; null for none
-    void restart(KafkaPartition partition, @Nullable Range before) {
-        LOG.warning("the topic was deleted and created again, and is read from its beginning: " + partition);
-        if (before != null) {
-            String why = "the topic was created again; some of these records may have been read";
-            lost.add(partition, before.first(), before.end() - 1, why);
+    /// @param fetchedEnd the offset after the last record that was fetched
+    /// @return the progress from which the partition is read again
+    PartitionProgress onTruncated(KafkaPartition partition, PartitionProgress known, long offset, long fetchedEnd) {
+        lost.addUnknown(partition.toString(), "the brokers have lost the end of " + partition + " from offset " + offset
+                + " on, and the node reads the new records at these offsets");
+        long unsettled = Math.max(offset, known.next());
+        if (unsettled < fetchedEnd) {
+            String why = "the brokers have lost the partition's end; some of these records may be stored nevertheless";
+            lost.add(partition, unsettled, fetchedEnd - 1, why);
         }
         unread.remove(partition);
-        unplaced.put(partition, BEGINNING);
-    }
-
-    /// Partitions that were restarted since the last call, because they ended before the committed offset.
-    Set<KafkaPartition> takeReadAnew() {
-        Set<KafkaPartition> taken = Set.copyOf(readAnew);
-        readAnew.clear();
-        return taken;
-    }
-
-    boolean hasSkipped(KafkaPartition partition) {
-        return skipped.contains(partition);
-    }
-
-    void remove(KafkaPartition partition) {
-        unplaced.remove(partition);
-        retries.remove(partition);
-        telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString());
-    }
-
-    /// Assigned partitions that the node does not read yet.
-    Set<KafkaPartition> unplaced() {
-        return unplaced.keySet();
-    }
-
-    /// The status of each partition in [#unplaced].
-    List<PartitionStatus> statuses() {
-        return unplaced.entrySet().stream().map(entry -> status(entry.getKey(), entry.getValue())).toList();
-    }
-
-    private PartitionStatus status(KafkaPartition partition, PartitionProgress known) {
-        Optional<TopicMapping> rule = ruleOf(partition);
-        return new PartitionStatus(
-                partition,
-                rule.map(TopicMapping::toString).orElse(""),
-                rule.flatMap(its -> its.findStream(partition.topic(), List.of())).map(TopicMapping.Stream::tenant),
-                known.next(),
-                -1,
-                OptionalLong.empty(),
-                Optional.empty());
-    }
-
-    private Optional<TopicMapping> ruleOf(KafkaPartition partition) {
-        return topics.stream().filter(each -> each.matches(partition.topic())).findFirst();
+        return known.before(offset);
     }
 
     /// Looks up many partitions at once and begins to read them. After a failure the next lookup has fewer partitions,
     /// and a partition that fails alone is tried again later. So it delays the others by one timeout at most.
-    ///
-    /// @param begun takes each partition that the node reads from this call on
-    void initPositions(Consumer<PartitionReadState> begun) {
-        List<KafkaPartition> due = due();
+    void initPositions() {
+        long began = clocks.monotonicNanos();
+        Map<KafkaPartition, Unplaced> due = partitions.dueToBePlaced(began, together);
         if (due.isEmpty()) {
             return;
         }
-        long began = clocks.monotonicNanos();
         try {
-            Map<KafkaPartition, PartitionProgress> committed =
-                    findCommitted(due.stream().filter(partition -> known(partition).equals(NOT_KNOWN)).toList());
-            Map<KafkaPartition, Range> ranges = client.ranges(due);
-            // An open transaction hides the records after it, so only the high watermark tells whether a partition has
-            // shrunk.
-            Map<KafkaPartition, Long> ends = client.highWatermarks(due.stream()
-                    .filter(each -> {
-                        PartitionProgress known = committed.getOrDefault(each, known(each));
-                        return known.end() > requireNonNull(ranges.get(each)).end();
-                    })
-                    .toList());
-            for (KafkaPartition partition : due) {
-                Range range = requireNonNull(ranges.get(partition));
-                long end = ends.getOrDefault(partition, range.end());
-                PartitionReadState state = begin(partition, range, end, committed.get(partition));
-                if (retries.containsKey(partition)) {
-                    retries.clear(); // the same broker may answer for the others again
-                }
-                remove(partition);
-                begun.accept(state);
+            Map<KafkaPartition, Found> found = lookUp(due);
+            boolean hasGroupRead = hasGroupRead(found);
+            for (Map.Entry<KafkaPartition, Unplaced> each : due.entrySet()) {
+                begin(each.getKey(), each.getValue().rule(), requireNonNull(found.get(each.getKey())), hasGroupRead);
+            }
+            if (due.values().stream().anyMatch(each -> each.failures() > 0)) {
+                partitions.retryPlacing(began); // the same broker may answer for the others again
             }
             together = Math.min(MAX_TOGETHER, 2 * together);
         } catch (KafkaFailure e) {
             together = Math.max(1, due.size() / 2);
             if (due.size() == 1) {
-                later(due.getFirst(), e, clocks.monotonicNanos() - began);
+                due.forEach((partition, unplaced) -> later(partition, unplaced, e, clocks.monotonicNanos() - began));
             }
         }
+    }
+
+    private Map<KafkaPartition, Found> lookUp(Map<KafkaPartition, Unplaced> due) throws KafkaFailure {
+        Map<KafkaPartition, PartitionProgress> committed = findCommitted(
+                List.copyOf(Maps.filterValues(due, each -> each.known().equals(Unplaced.NOT_KNOWN)).keySet()));
+        Map<KafkaPartition, PartitionProgress> known = new HashMap<>(Maps.transformValues(due, Unplaced::known));
+        known.putAll(committed);
+        Map<KafkaPartition, Range> ranges = client.ranges(List.copyOf(due.keySet()));
+        // An open transaction hides the records after it, so only the high watermark tells whether a partition has
+        // shrunk.
+        Map<KafkaPartition, Long> ends = new HashMap<>(Maps.transformValues(ranges, Range::end));
+        ends.putAll(client.highWatermarks(List.copyOf(endingEarly(known, ends))));
+        Set<KafkaPartition> suspects = new HashSet<>(endingEarly(known, ends));
+        suspects.addAll(Maps.filterValues(due, Unplaced::mayBeTruncated).keySet());
+        Map<KafkaPartition, Long> truncations = findTruncations(Maps.filterKeys(known, suspects::contains),
+                due.values().stream().allMatch(each -> each.failures() >= MAX_TRUNCATION_LOOKUPS));
+        Map<KafkaPartition, Found> found = new HashMap<>();
+        known.forEach((partition, progress) -> {
+            Range range = requireNonNull(ranges.get(partition));
+            long end = requireNonNull(ends.get(partition));
+            if (truncations.get(partition) instanceof Long first) {
+                long fetchedEnd = requireNonNull(progress.lastRecord()).offset() + 1;
+                PartitionProgress rest = onTruncated(partition, progress, Math.max(first, range.first()), fetchedEnd);
+                found.put(partition, new Found(rest, false, range, end));
+            } else {
+                // The last record has been checked, and must not make the partition suspect again.
+                found.put(partition, suspects.contains(partition)
+                        ? new Found(progress.withNotes(null, progress.holders()), false, range, end)
+                        : new Found(progress, committed.containsKey(partition), range, end));
+            }
+        });
+        return found;
+    }
+
+    private static Set<KafkaPartition> endingEarly(
+            Map<KafkaPartition, PartitionProgress> known, Map<KafkaPartition, Long> ends) {
+        return Maps.filterEntries(known, each -> each.getValue().end() > requireNonNull(ends.get(each.getKey())))
+                .keySet();
+    }
+
+    private Map<KafkaPartition, Long> findTruncations(
+            Map<KafkaPartition, PartitionProgress> suspects, boolean isLastTry) throws KafkaFailure {
+        Map<KafkaPartition, PartitionProgress> asked =
+                Map.copyOf(Maps.filterValues(suspects, each -> each.lastRecord() != null && each.topic() != null));
+        try {
+            return asked.isEmpty() ? Map.of() : client.truncations(asked);
+        } catch (KafkaFailure e) {
+            if (!isLastTry) {
+                throw e;
+            }
+            LOG.warning("records that replace a lost end may be missed: " + asked.keySet() + ": " + e.getMessage());
+            return Map.of();
+        }
+    }
+
+    /// Whether a partition without a commit is new. Otherwise the group is, and may be another one under a new name.
+    private boolean hasGroupRead(Map<KafkaPartition, Found> found) throws KafkaFailure {
+        if (found.values().stream().anyMatch(Found::isCommitted) || !partitions.all().isEmpty()) {
+            return true;
+        }
+        List<KafkaPartition> others = found.keySet().stream().map(each -> new KafkaPartition(each.topic(), 0))
+                .filter(first -> !found.containsKey(first)).distinct().toList();
+        return gateway.isInCluster() && !client.committed(others).isEmpty();
     }
 
     /// Asks for the group's offsets. A partition without one is read from its beginning.
@@ -256,59 +223,38 @@ final class StartOffsetChooser {
         return offsets;
     }
 
-    private PartitionProgress known(KafkaPartition partition) {
-        return unplaced.getOrDefault(partition, NOT_KNOWN);
-    }
-
-    /// The partitions of the next lookup.
-    private List<KafkaPartition> due() {
-        long now = clocks.monotonicNanos();
-        return unplaced.keySet().stream()
-                .filter(each -> !(retries.get(each) instanceof Retry retry) || now - retry.nanos >= 0)
-                .limit(together)
-                .toList();
-    }
-
     /// The first failure may be no more than a rebalance. The pause grows with each further one.
-    private void later(KafkaPartition partition, KafkaFailure why, long nanos) {
-        Retry before = retries.remove(partition);
-        int failures = before == null ? 1 : before.failures + 1;
-        long pause = Math.max(PAUSE_NANOS, Math.min(failures, MAX_PAUSE_FACTOR) * nanos * (retries.size() + 1));
-        retries.put(partition, new Retry(failures, clocks.monotonicNanos() + pause));
+    private void later(KafkaPartition partition, Unplaced before, KafkaFailure why, long nanos) {
+        long failing = partitions.assigned().stream().filter(each -> !each.id().equals(partition)
+                && each.phase() instanceof Unplaced other && other.failures() > 0).count() + 1;
+        long pause = Math.max(PAUSE_NANOS, Math.min(before.failures() + 1, MAX_PAUSE_FACTOR) * nanos * failing);
+        partitions.setPhase(partition, before.retryAt(clocks.monotonicNanos() + pause));
         telemetry.alarms().raise(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString(),
                 partition + " is not read yet: " + why.getMessage());
     }
 
     /// Begins at the committed offset. If its record is gone, `auto_offset_reset` decides, and lost records are
     /// reported.
-    ///
-    /// @param range records that this client may read
-    /// @param end the high watermark, which may be after that range
-    private PartitionReadState begin(KafkaPartition partition, Range range, long end,
-            @Nullable PartitionProgress committed)
+    private void begin(KafkaPartition partition, TopicMapping rule, Found found, boolean hasGroupRead)
             throws KafkaFailure {
-        PartitionProgress known = committed == null ? known(partition) : committed;
+        PartitionProgress known = found.known;
+        Range range = found.range;
         boolean fromFirst = fromEarliest || known.next() < 0;
         boolean isKnown = known.next() >= 0 && !known.metadata().equals(AT_LATEST);
         long wanted = known.next();
         // The broker lacks records that are settled already, so their offsets belong to other records, or soon will.
-        boolean hasShrunk = known.end() > end;
+        boolean hasShrunk = known.end() > found.end;
         boolean there = wanted >= range.first() && !hasShrunk;
         long begin = there ? wanted : fromFirst ? range.first() : range.end();
         client.resume(partition, begin);
-        if (hasShrunk && begin == range.first()) {
-            readAnew.add(partition);
-        }
-        if (!isKnown && begin > range.first()) {
-            skipped.add(partition);
-        }
         Range before = unread.remove(partition);
-        // The brokers delete committed offsets together with their topic.
-        if (before != null && (!isKnown || hasShrunk)) {
+        // The brokers delete committed offsets together with their topic. A restart has reported the loss already.
+        if (before != null && (!isKnown || hasShrunk) && !known.equals(Unplaced.BEGINNING)) {
             String why = "the topic was created again before they were read, or the broker has lost its end";
             lost.add(partition, before.first(), before.end() - 1, why);
         } else if (hasShrunk) {
-            lost.add(partition, end, known.end() - 1, "the topic was created again, or the broker has lost its end");
+            String why = "the topic was created again, or the broker has lost its end";
+            lost.add(partition, found.end, known.end() - 1, why);
         } else if (isKnown && wanted < range.first()) {
             String why = "the broker deleted them before they were read; its retention is too short";
             lost.add(partition, wanted, known.lastUnsettledBefore(begin), why);
@@ -316,7 +262,14 @@ final class StartOffsetChooser {
         LOG.log(Level.INFO, "partition assigned: {0} from={1}", new Object[] {partition, begin});
         boolean isProgressValid = isKnown && !hasShrunk;
         PartitionProgress progress = isProgressValid ? known : new PartitionProgress(begin, "");
-        return new PartitionReadState(
-                partition, ruleOf(partition).orElseThrow(), begin, end, progress, isProgressValid && committed != null);
+        // A reader commits before it sends, so it cannot have sent records of a partition without a commit. The live
+        // nodes are asked all the same, in case the operator has deleted the commit.
+        boolean isNew = hasGroupRead && !isKnown && !known.equals(Unplaced.BEGINNING);
+        KafkaRecordHolders holders = isNew ? gateway.routedNodes() : progress.holders();
+        KafkaAssignment assignment = gateway.newAssignment(found.end, PartitionProgress.MAX_AHEAD, holders);
+        partitions.begin(
+                new PartitionReadState(partition, rule, begin, assignment, progress,
+                        isProgressValid && found.isCommitted))
+                .topicIds().onPlaced(hasShrunk && begin == range.first(), !isKnown && begin > range.first());
     }
 }

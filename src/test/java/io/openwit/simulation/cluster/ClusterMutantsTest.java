@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.cluster.StandaloneMemberRoutes;
 import io.openwit.gateway.IngestNodeRoutes;
+import io.openwit.gateway.KafkaRecordHolders;
 import io.openwit.guards.Effort;
 import java.lang.classfile.CodeTransform;
 import java.lang.classfile.Opcode;
@@ -104,6 +105,19 @@ class ClusterMutantsTest {
     @Test
     void findsKafkaBatchesThatReturnUnderANewName() throws ReflectiveOperationException {
         assertFinds(KafkaTopic.TWICE, changing("gateway.PendingRequest", "isFromKafka", RETURN_FALSE));
+    }
+
+    @Test
+    void findsAReaderThatSendsBeforeItsCommitListsTheNode() throws ReflectiveOperationException {
+        assertFinds(KafkaTopic.TWICE,
+                changing("gateway.KafkaAssignment", "maySend", instead(code -> code.iconst_1().ireturn())));
+    }
+
+    @Test
+    void findsAReaderThatAsksAllNodesAfterACleanEnd() throws ReflectiveOperationException {
+        ClassDesc holders = described(KafkaRecordHolders.class);
+        assertFinds(KafkaWaits.WAITED, changing("cluster.KafkaOffsetClaimer", "inherit",
+                instead(code -> code.getstatic(holders, "ANY", holders).areturn())));
     }
 
     @Test

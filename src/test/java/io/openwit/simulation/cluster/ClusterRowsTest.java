@@ -51,7 +51,7 @@ class ClusterRowsTest {
     private static void assertChecksHadWork(Map<String, Integer> counts) {
         assertThat(counts).containsKeys(
                 ClusterRun.ONE_FULL, Oracle.EQUAL_EVENTS, Oracle.ONCE, Oracle.ONCE_ELSEWHERE, Oracle.ONCE_REMEMBERED,
-                Oracle.ONCE_BY_ORIGIN, Oracle.counted(Twice.NO_IDENTITY), KafkaTopic.READ_AGAIN);
+                Oracle.ONCE_BY_ORIGIN, Oracle.counted(Twice.NO_IDENTITY), KafkaTopic.READ_AGAIN, KafkaTopic.CLEAN_END);
         int twiceDespiteIdentity = Stream.of(Twice.values())
                 .filter(excuse -> excuse != Twice.NO_IDENTITY)
                 .mapToInt(excuse -> counts.getOrDefault(Oracle.counted(excuse), 0))

@@ -91,6 +91,9 @@ final class ClusterRun {
             if (seed % 4 == 0) {
                 fillOneNode();
             } else {
+                if (seed % 2 == 1) {
+                    violations.addAll(new KafkaWaits(around, topic, time -> pass(time, TICK)).check());
+                }
                 if (seed % CLUSTERS.size() == 1) {
                     checkWaits();
                 }

@@ -14,6 +14,7 @@ import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.GatewayKeys;
 import io.openwit.gateway.IngestNodeRoutes;
 import io.openwit.gateway.KafkaAssignment;
+import io.openwit.gateway.KafkaRecordHolders;
 import io.openwit.gateway.PendingAnswer;
 import io.openwit.gateway.RecordRun;
 import io.openwit.gateway.RejectedRowSink;
@@ -111,6 +112,10 @@ final class RunningGateway {
         } catch (BodyRejectedException e) {
             throw new AssertionError("the clients of the simulation cannot fill a gateway", e);
         }
+    }
+
+    KafkaAssignment newAssignment(long end, int maxInFlight, KafkaRecordHolders listed) {
+        return gateway.newAssignment(end, maxInFlight, listed);
     }
 
     /// Passes a run of records to the gateway, as the Kafka source does.

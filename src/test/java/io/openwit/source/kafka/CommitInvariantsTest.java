@@ -35,7 +35,8 @@ class CommitInvariantsTest {
     private final SourceFixture fixture = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
     private final PartitionReadState reader =
-            new PartitionReadState(PARTITION, RULE, 0, 0, new PartitionProgress(0, ""), true);
+            new PartitionReadState(PARTITION, RULE, 0, PlayedClient.firstAssignment(),
+                    new PartitionProgress(0, ""), true);
 
     @AfterEach
     void close() {
@@ -80,7 +81,7 @@ class CommitInvariantsTest {
         assertNodeStops(sourceWithMistake());
     }
 
-    /// librdkafka drops whatever the receiver throws in a rebalance, and the partition is gone afterwards.
+    /// A client may wrap what the receiver throws in a rebalance, and the partition is gone afterwards.
     @Test
     void aMistakeInARebalanceStopsTheNodeToo() throws IOException, ReflectiveOperationException {
         KafkaSource source = sourceWithMistake();

@@ -159,6 +159,25 @@ public final class KafkaBroker extends KafkaBrokerProcess {
     ///
     /// @return the offsets of that batch
     public KafkaClient.Range damage(String topic, int partition, long offset) throws IOException {
+        return changeBatch(topic, partition, offset, (file, _, end) -> {
+            ByteBuffer last = ByteBuffer.allocate(1);
+            file.read(last, end - 1);
+            last.put(0, (byte) ~last.get(0));
+            file.write(last.flip(), end - 1);
+        });
+    }
+
+    /// Removes the batch that contains a record and all later ones, as a power cut does. Call this after [#kill].
+    void loseEnd(String topic, int partition, long offset) throws IOException {
+        var _ = changeBatch(topic, partition, offset, (file, start, _) -> file.truncate(start));
+    }
+
+    private interface BatchChange {
+        void apply(FileChannel file, long start, long end) throws IOException;
+    }
+
+    private KafkaClient.Range changeBatch(String topic, int partition, long offset, BatchChange change)
+            throws IOException {
         Path log = directory.resolve("data").resolve(topic + "-" + partition).resolve("00000000000000000000.log");
         try (FileChannel file = FileChannel.open(log, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             ByteBuffer header = ByteBuffer.allocate(BATCH_HEADER_BYTES);
@@ -171,10 +190,7 @@ public final class KafkaBroker extends KafkaBrokerProcess {
                 long end = first + header.getInt(LAST_OFFSET_DELTA) + 1;
                 long next = at + Long.BYTES + Integer.BYTES + header.getInt(BATCH_LENGTH);
                 if (offset < end) {
-                    ByteBuffer last = ByteBuffer.allocate(1);
-                    file.read(last, next - 1);
-                    last.put(0, (byte) ~last.get(0));
-                    file.write(last.flip(), next - 1);
+                    change.apply(file, at, next);
                     return new KafkaClient.Range(first, end);
                 }
                 at = next;

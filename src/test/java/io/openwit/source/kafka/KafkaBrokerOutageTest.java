@@ -2,6 +2,7 @@ package io.openwit.source.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.openwit.base.model.Outcome;
@@ -13,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -23,6 +25,47 @@ import org.junit.jupiter.api.parallel.Isolated;
 /// The broker is killed and comes back. Other tests share the broker, so these tests run alone.
 @Isolated
 class KafkaBrokerOutageTest extends KafkaSourceFixture {
+    /// The broker loses 100 of 200 records in the first partition, 100 in the second and none in the third. It gets
+    /// 150, 20 and 150 new ones before the source polls again.
+    @Test
+    void recordsThatReplaceALostEndAreReadAndTheLossIsNamed() throws Exception {
+        assumeTrue(client == KafkaClientOpener.JAVA || new Librdkafka().knowsEpochs(), "librdkafka is older than 2.1");
+        broker.create(topic, 3);
+        for (int i = 0; i < 6; i++) {
+            broker.sendTogether(topic, i % 3, Collections.nCopies(100, SourceFixture.request(Signal.LOGS, 1)));
+        }
+        Semaphore polls = new Semaphore(1, true);
+        around = inner -> new TroubledClient(inner) {
+            @Override
+            public void poll(Duration limit, Receiver to) throws KafkaFailure {
+                polls.acquireUninterruptibly();
+                polls.release();
+                super.poll(limit, to);
+            }
+        };
+        run();
+        await().atMost(LIMIT).until(() -> committed(0) == 200 && committed(1) == 200
+                && committed(2) == 200 && new PartitionProgress(200, told().metadata()).topic() != null);
+
+        polls.acquire();
+        broker.kill();
+        broker.loseEnd(topic, 0, 100);
+        broker.loseEnd(topic, 1, 100);
+        broker.restart();
+        List<Integer> added = List.of(150, 20, 150);
+        for (int i = 0; i < 3; i++) {
+            broker.send(topic, i, Collections.nCopies(added.get(i), SourceFixture.request(Signal.LOGS, 2)));
+        }
+        elsewhere = 200;
+        polls.release();
+
+        await().atMost(LIMIT).ignoreExceptions()
+                .until(() -> committed(0) == 250 && committed(1) == 120 && committed(2) == 350);
+        assertThat(server.rows()).isEqualTo(600 + 2 * 320);
+        assertThat(server.telemetry.alarms().standing().get("kafka-records-lost"))
+                .contains(topic + "/0 from offset 100", topic + "/1 from offset 100").doesNotContain(topic + "/2");
+    }
+
     @Test
     void aBrokerThatIsKilledAndComesBackLosesNothing() throws Exception {
         broker.create(topic, 1);

@@ -77,6 +77,43 @@ class KafkaGroupTest extends KafkaSourceFixture {
         assertThat(server.rows()).isEqualTo(2);
     }
 
+    @Test
+    void whatTheSourceThrowsInARebalanceFailsThePoll() throws Exception {
+        broker.create(topic, 2);
+        AtomicBoolean isRevoking = new AtomicBoolean();
+        around = inner -> new TroubledClient(inner) {
+            @Override
+            void revoking() {
+                isRevoking.set(true);
+            }
+
+            /// Commits nothing, so the rebalance has something to commit.
+            @Override
+            public void commit(Map<KafkaPartition, PartitionProgress> progress, boolean wait) {
+                if (isRevoking.getAndSet(false)) {
+                    throw new IllegalStateException("a mistake of ours");
+                }
+            }
+        };
+        KafkaSource source = run().source;
+        await().atMost(LIMIT).until(() -> server.telemetry.metrics().kafkaPartitions.get() == 2);
+        around = UnaryOperator.identity();
+
+        run();
+
+        await().atMost(LIMIT).until(() -> String.valueOf(source.status().failure()).contains("a mistake of ours"));
+    }
+
+    @Test
+    void aSessionThatTheBrokersRefuseAsksForANewClient() throws Exception {
+        broker.create(topic, 1);
+        properties = Map.of("session.timeout.ms", "2000");
+
+        KafkaSource source = run().source;
+
+        await().atMost(LIMIT).until(() -> source.isSessionRefused() && source.needsReplacement());
+    }
+
     /// The clock stands still, so the wait for the answers has no other end.
     @Test
     void aCutOffGatewayDoesNotHoldUpARebalance() throws Exception {

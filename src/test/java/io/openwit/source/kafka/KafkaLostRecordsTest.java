@@ -179,7 +179,8 @@ class KafkaLostRecordsTest extends KafkaSourceFixture {
         goesBack.set(true);
 
         await().atMost(LIMIT).until(() -> server.rows() == 4 + 2 && committed(0) == 4);
-        assertThat(server.telemetry.alarms().standing()).isEmpty();
+        assertThat(server.telemetry.alarms().standing()).containsOnlyKeys("kafka-records-lost");
+        assertThat(server.telemetry.metrics().kafkaRecordsLost.labelValues(topic).get()).as("all were stored").isZero();
     }
 
     /// A new topic with the same name starts at offset 0 again, so old offsets do not apply to it.

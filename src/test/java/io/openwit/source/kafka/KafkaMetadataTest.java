@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.openwit.base.model.Signal;
 import io.openwit.source.SourceFixture;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -24,6 +25,25 @@ import org.junit.jupiter.api.Test;
 
 /// The source looks up the leaders and the offsets of its partitions, and some lookups fail.
 class KafkaMetadataTest extends KafkaSourceFixture {
+    @Test
+    void addressesOfTwoClustersAreNamed() throws Exception {
+        broker.create(topic, 1);
+        try (KafkaBroker other = new KafkaBroker(Files.createDirectory(directory.resolve("other")))) {
+            other.create(topic, 1);
+            String sameAgain = broker.address().replace("127.0.0.1", "localhost");
+            try (KafkaClient ofOne = open(broker.address() + "," + sameAgain)) {
+                await().atMost(LIMIT).untilAsserted(() -> assertThat(Set.copyOf(ofOne.clusterIds().join().values()))
+                        .singleElement().isNotEqualTo(Optional.empty()));
+            }
+
+            run(broker.address() + "," + other.address());
+
+            await().atMost(LIMIT.multipliedBy(2)).untilAsserted(() -> assertThat(
+                    server.telemetry.alarms().standing().get("kafka-clusters-differ"))
+                    .contains(broker.address(), other.address()));
+        }
+    }
+
     @Test
     void theMetadataHasLeadersEndsAndThePartitionsOfNoMember() throws Exception {
         KafkaPartition first = new KafkaPartition(topic, 0);

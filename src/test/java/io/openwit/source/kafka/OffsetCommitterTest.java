@@ -28,7 +28,7 @@ class OffsetCommitterTest {
     /// A partition whose first record is waiting, while the later ones are done.
     private static PartitionReadState heldUp(int number, int settled) {
         PartitionReadState reader =
-                new PartitionReadState(new KafkaPartition("otlp_logs", number), RULE, 0, 0,
+                new PartitionReadState(new KafkaPartition("otlp_logs", number), RULE, 0, PlayedClient.firstAssignment(),
                         new PartitionProgress(0, ""), true);
         reader.fetched(0);
         reader.markForRefetch(0);

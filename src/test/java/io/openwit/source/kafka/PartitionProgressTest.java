@@ -2,12 +2,76 @@ package io.openwit.source.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.model.NodeId;
+import io.openwit.gateway.KafkaRecordHolders;
 import io.openwit.source.kafka.KafkaClient.TopicId;
+import io.openwit.source.kafka.PartitionProgress.LastRecord;
 import io.openwit.source.kafka.SettledOffsetTracker.State;
 import java.util.BitSet;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PartitionProgressTest {
+    private static final TopicId TOPIC = new TopicId("cluster", "topic");
+    private static final LastRecord LAST = new LastRecord(104, 3);
+    private static final KafkaRecordHolders TWO = KafkaRecordHolders.of(List.of(new NodeId("n-2"), new NodeId("n.1")));
+    private static final BitSet SECOND = BitSet.valueOf(new byte[] {2});
+
+    @Test
+    void theNotesHaveThisText() {
+        PartitionProgress progress = PartitionProgress.of(100, SECOND).withTopicId(TOPIC).withNotes(LAST, TWO);
+
+        assertThat(progress.metadata()).isEqualTo("openwit1:100:Ag:topic:cluster next=100 last=104@3 nodes=n-2,n.1");
+        assertThat(progress).extracting(PartitionProgress::settled, PartitionProgress::topic,
+                PartitionProgress::lastRecord, PartitionProgress::holders).containsExactly(SECOND, TOPIC, LAST, TWO);
+    }
+
+    /// Release 0.8.0 takes the settled records from between the second and the third colon.
+    @Test
+    void notesWithoutATopicIdLeaveTheSettledRecordsReadable() {
+        PartitionProgress progress = PartitionProgress.of(100, SECOND).withNotes(null, KafkaRecordHolders.NONE);
+
+        assertThat(progress.metadata()).isEqualTo("openwit1:100:Ag: next=100 nodes=");
+        assertThat(progress.holders()).isEqualTo(KafkaRecordHolders.NONE);
+        assertThat(progress.topic()).isNull();
+        assertThat(progress.withNotes(LAST, TWO).metadata())
+                .isEqualTo("openwit1:100:Ag: next=100 last=104@3 nodes=n-2,n.1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "", "openwit:latest", "openwit1:100::topic:cluster", "other next=100 nodes=",
+        "openwit1:99::topic:cluster next=99 nodes=", // a tool has changed the offset
+        "openwit1:100::topic:cluster next=99 nodes=", // 0.8.0 has taken the notes for a part of the id
+        "openwit1:100::topic:cluster next=100 nodes=a b", "openwit1:100::topic:cluster next=100 last=1@2"})
+    void anyNodeMayHaveRecordsUnlessTheNotesOfThisOffsetListTheNodes(String metadata) {
+        assertThat(new PartitionProgress(100, metadata).holders()).isEqualTo(KafkaRecordHolders.ANY);
+    }
+
+    @Test
+    void notesThatTheBrokersWouldRefuseAreLeftOut() {
+        BitSet farthest = new BitSet();
+        farthest.set(PartitionProgress.MAX_AHEAD - 1);
+        KafkaRecordHolders many =
+                KafkaRecordHolders.of(IntStream.range(0, 30).mapToObj(i -> new NodeId("ingest-" + i)).toList());
+        PartitionProgress plain = PartitionProgress.of(100, farthest).withTopicId(TOPIC);
+
+        assertThat(plain.withNotes(LAST, many)).isEqualTo(plain);
+    }
+
+    @Test
+    void recordsThatTheBrokersHaveLostAreNotSettled() {
+        BitSet two = BitSet.valueOf(new byte[] {0b10010});
+        PartitionProgress progress = PartitionProgress.of(100, two).withTopicId(TOPIC).withNotes(LAST, TWO);
+
+        assertThat(progress.before(103))
+                .isEqualTo(PartitionProgress.of(100, SECOND).withTopicId(TOPIC).withNotes(null, TWO));
+        assertThat(progress.before(7)).isEqualTo(new PartitionProgress(7, "").withTopicId(TOPIC).withNotes(null, TWO));
+    }
+
     private static final int MAX_TEXT = 4_096;
 
     private static SettledOffsetTracker settle(SettledOffsetTracker offsets, long first, long last) {

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 class PartitionReadStateTest {
     private final PartitionReadState reader = new PartitionReadState(
             new KafkaPartition("otlp_logs", 0),
-            new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, true), 0, 0,
+            new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, true), 0,
+            PlayedClient.firstAssignment(),
             new PartitionProgress(0, ""),
             true);
 

@@ -1,11 +1,14 @@
 package io.openwit.source.kafka;
 
+import io.openwit.gateway.KafkaAssignment;
+import io.openwit.gateway.KafkaRecordHolders;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +29,7 @@ class PlayedClient implements KafkaClient {
 
     BrokerTopicMetadata survey = BrokerTopicMetadata.NONE;
     boolean isMember = true;
+    Duration throttle = Duration.ZERO;
 
     /// Maximum length of a commit's metadata; a longer text is refused.
     int maxChars = Integer.MAX_VALUE;
@@ -105,6 +109,26 @@ class PlayedClient implements KafkaClient {
         Map<KafkaPartition, Long> ends = new HashMap<>();
         partitions.forEach(partition -> ends.put(partition, range.end()));
         return ends;
+    }
+
+    @Override
+    public Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure {
+        return Map.of();
+    }
+
+    @Override
+    public Duration throttleTime() {
+        return throttle;
+    }
+
+    @Override
+    public CompletableFuture<Map<String, Optional<String>>> clusterIds() {
+        return CompletableFuture.completedFuture(Map.of());
+    }
+
+    /// The assignment of a partition that no earlier reader has had.
+    static KafkaAssignment firstAssignment() {
+        return new KafkaAssignment(0, PartitionProgress.MAX_AHEAD, KafkaRecordHolders.NONE);
     }
 
     @Override

@@ -50,17 +50,19 @@ class StalledPartitionWatchTest {
             return hangs ? new CompletableFuture<>() : super.describeTopics(own);
         }
     };
-    private final AssignedPartitions partitions = new AssignedPartitions(client, source.clocks, source.telemetry);
-    private final StalledPartitionWatch watch = new StalledPartitionWatch(client, partitions, source.telemetry);
-    private final PartitionReadState reader =
-            new PartitionReadState(OWN, RULE, 100, 100, new PartitionProgress(100, ""), true);
+    private final TopicMetadataRefresher metadata = new TopicMetadataRefresher(client);
+    private final AssignedPartitions partitions =
+            new AssignedPartitions(List.of(RULE), client, metadata, source.clocks, source.telemetry);
+    private final StalledPartitionWatch watch =
+            new StalledPartitionWatch(client, partitions, metadata, source.telemetry);
+    private final PartitionReadState reader = readerAt(100);
     private long now = source.clocks.monotonicNanos();
     private boolean hangs;
     private List<String> topics = List.of("lines");
 
     @BeforeEach
     void begin() {
-        watch.assigned(OWN);
+        partitions.assign(OWN);
         partitions.begin(reader);
         brokersSay(Optional.of(LEADER), Map.of(OWN, 100L));
         reader.reached(100);
@@ -102,7 +104,7 @@ class StalledPartitionWatchTest {
 
         assertThat(alarm()).startsWith("lines/0: ").contains(LEADER);
         assertThat(lags()).isEmpty();
-        assertThat(watch.end(OWN)).isEmpty();
+        assertThat(partitions.assigned().iterator().next().evidence().end()).isEmpty();
 
         brokersSay(Optional.of(LEADER), Map.of(OWN, 100L));
         pass(11);
@@ -169,11 +171,11 @@ class StalledPartitionWatchTest {
     @Test
     void aPartitionThatIsNeverBegunIsNamedUntilItIsRevoked() {
         KafkaPartition other = new KafkaPartition("lines", 1);
-        watch.assigned(other);
+        partitions.assign(other);
         pass(61);
         assertThat(alarm()).startsWith("lines/1: ");
 
-        watch.revoked(List.of(other));
+        partitions.revoke(other);
         pass(1);
         assertThat(alarm()).isNull();
     }
@@ -228,11 +230,43 @@ class StalledPartitionWatchTest {
     @Test
     void aRecreatedTopicDoesNotShowTheLagOfTheOldOne() {
         hangs = true;
-        partitions.remove(OWN);
-        partitions.begin(new PartitionReadState(OWN, RULE, 0, 0, new PartitionProgress(0, ""), true));
+        partitions.unplace(OWN, AssignedPartition.Unplaced.BEGINNING, false);
+        partitions.begin(readerAt(0));
         pass(1);
 
         assertThat(lags()).isEmpty();
+    }
+
+    @Test
+    void aPartitionThatAQuotaHoldsUpIsNamedWithIt() {
+        brokersSay(Optional.of(LEADER), Map.of(OWN, 301L));
+        client.throttle = Duration.ofSeconds(7);
+
+        pass(61);
+
+        assertThat(alarm()).contains("consumer_byte_rate").doesNotContain("transaction");
+    }
+
+    @Test
+    void aQuotaIsAFailureOnlyAfterAMinuteWithoutRecords() throws KafkaFailure {
+        BrokerHealthChecker brokers = new BrokerHealthChecker(client, List.of(RULE), source.clocks, source.telemetry);
+        client.throttle = Duration.ofSeconds(7);
+        topics = List.of(); // a query for them would fail
+
+        for (int check = 1; check <= 15; check++) {
+            if (check % 5 == 0 && check < 15) {
+                brokers.onRecord();
+            }
+            brokers.check(now + TimeUnit.SECONDS.toNanos(10L * check));
+        }
+
+        assertThatThrownBy(() -> brokers.check(now + TimeUnit.SECONDS.toNanos(160)))
+                .hasMessageContaining("consumer_byte_rate");
+    }
+
+    private static PartitionReadState readerAt(long offset) {
+        return new PartitionReadState(
+                OWN, RULE, offset, PlayedClient.firstAssignment(), new PartitionProgress(offset, ""), true);
     }
 
     private void brokersSay(Optional<String> leader, Map<KafkaPartition, Long> ends) {
@@ -242,7 +276,8 @@ class StalledPartitionWatchTest {
     private void pass(int seconds) {
         for (int i = 0; i < seconds; i++) {
             now += TimeUnit.SECONDS.toNanos(1);
-            watch.check(now);
+            watch.check(metadata.refresh(partitions.assigned(), now), client.throttle.isPositive(), now);
+            partitions.fetchQuietOnesAgain();
         }
     }
 

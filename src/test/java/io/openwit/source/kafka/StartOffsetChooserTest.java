@@ -6,7 +6,6 @@ import io.openwit.source.SourceFixture;
 import io.openwit.source.kafka.KafkaClient.Range;
 import io.openwit.source.kafka.SettledOffsetTracker.State;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -17,13 +16,12 @@ class StartOffsetChooserTest {
 
     private final SourceFixture source = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
-    private final StartOffsetChooser startOffsets = new StartOffsetChooser(
-            KafkaKeys.of(true, 1, Duration.ofSeconds(1)),
+    private final AssignedPartitions partitions = new AssignedPartitions(
             List.of(new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, false)),
-            client,
-            new LostRecordAlarm(source.telemetry),
-            source.clocks,
-            source.telemetry);
+            client, new TopicMetadataRefresher(client), source.clocks, source.telemetry);
+    private final StartOffsetChooser startOffsets = new StartOffsetChooser(
+            KafkaKeys.of(true, 1, Duration.ofSeconds(1)), client, partitions, source.gateway,
+            new LostRecordAlarm(source.telemetry), source.clocks, source.telemetry);
 
     @AfterEach
     void close() {
@@ -36,10 +34,9 @@ class StartOffsetChooserTest {
         settled.set(1, 101);
         client.committed.put(PARTITION, PartitionProgress.of(100, settled));
         client.range = range;
-        startOffsets.add(PARTITION);
-        List<PartitionReadState> begun = new ArrayList<>();
-        startOffsets.initPositions(begun::add);
-        return begun.getFirst();
+        partitions.assign(PARTITION);
+        startOffsets.initPositions();
+        return partitions.find(PARTITION);
     }
 
     private static State stateWhenItComes(PartitionReadState reader, long offset) {

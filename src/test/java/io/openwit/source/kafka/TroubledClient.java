@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -128,6 +129,21 @@ class TroubledClient implements KafkaClient {
     @Override
     public Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) throws KafkaFailure {
         return inner.highWatermarks(partitions);
+    }
+
+    @Override
+    public Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure {
+        return inner.truncations(known);
+    }
+
+    @Override
+    public Duration throttleTime() {
+        return inner.throttleTime();
+    }
+
+    @Override
+    public CompletableFuture<Map<String, Optional<String>>> clusterIds() {
+        return inner.clusterIds();
     }
 
     @Override

@@ -17,14 +17,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class RecreatedTopicWatchTest {
+class RecreatedTopicRestarterTest {
     private static final KafkaPartition PARTITION = new KafkaPartition("otlp_logs", 0);
 
     private final SourceFixture source = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
-    private final AssignedPartitions partitions = new AssignedPartitions(client, source.clocks, source.telemetry);
+    private final AssignedPartitions partitions = new AssignedPartitions(
+            List.of(new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, false)),
+            client, new TopicMetadataRefresher(client), source.clocks, source.telemetry);
     private StartOffsetChooser startOffsets = startOffsets(false);
-    private RecreatedTopicWatch topics;
+    private RecreatedTopicRestarter topics;
     private long now;
 
     @TempDir
@@ -34,8 +36,7 @@ class RecreatedTopicWatchTest {
     @BeforeEach
     void start() {
         TopicIdFile known = new TopicIdFile(new FileSystemDisk(), directory);
-        topics = new RecreatedTopicWatch(client, partitions, startOffsets, known, new LostRecordAlarm(source.telemetry),
-                0);
+        topics = new RecreatedTopicRestarter(client, partitions, known, new LostRecordAlarm(source.telemetry), 0);
     }
 
     @AfterEach
@@ -46,8 +47,9 @@ class RecreatedTopicWatchTest {
     private StartOffsetChooser startOffsets(boolean fromEarliest) {
         return new StartOffsetChooser(
                 KafkaKeys.of(fromEarliest, 1, Duration.ofSeconds(1)),
-                List.of(new TopicMapping("otlp_{signal}", KafkaPayloadFormat.OTLP_PROTO, null, null, false, false)),
                 client,
+                partitions,
+                source.gateway,
                 new LostRecordAlarm(source.telemetry),
                 source.clocks,
                 source.telemetry);
@@ -56,11 +58,11 @@ class RecreatedTopicWatchTest {
     private void begin() {
         client.committed.put(PARTITION, new PartitionProgress(100, ""));
         client.range = new Range(10, 200);
-        startOffsets.add(PARTITION);
+        partitions.assign(PARTITION);
     }
 
     private void initPositions() {
-        startOffsets.initPositions(partitions::begin);
+        startOffsets.initPositions();
     }
 
     /// Simulates a request to the brokers that returns this id.
@@ -198,7 +200,8 @@ class RecreatedTopicWatchTest {
     void aReassignedPartitionResumesAtTheOtherConsumersOffset() throws Exception {
         begin();
         say("one");
-        topics.forget(List.of(PARTITION));
+        partitions.revoke(PARTITION);
+        partitions.assign(PARTITION);
         say("other");
 
         assertThat(toRead()).isEqualTo(100);
@@ -209,11 +212,11 @@ class RecreatedTopicWatchTest {
         begin();
         initPositions();
         say("one");
-        partitions.remove(PARTITION);
+        partitions.revoke(PARTITION);
         client.committed.compute(PARTITION, (_, _) -> committed);
         startOffsets = startOffsets(false);
         start();
-        startOffsets.add(PARTITION);
+        partitions.assign(PARTITION);
         initPositions();
     }
 

@@ -1,0 +1,101 @@
+package io.openwit.source.kafka;
+
+import static java.util.stream.Collectors.toSet;
+
+import io.openwit.base.model.FailureText;
+import io.openwit.source.kafka.KafkaClient.TopicId;
+import io.openwit.source.kafka.PartitionProgress.LastRecord;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.LogTruncationException;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteBufferDeserializer;
+
+/// Asks the leaders of partitions whether they still have the last record that was read. Thread-safe.
+///
+/// A leader that has lost the end of a partition gives its offsets to new records, under a higher *leader epoch*. Only
+/// Apache's consumer tells at which offset that begins, so this class opens one for a moment, outside the group.
+///
+/// Source: KIP-320, and `LogTruncationException`.
+final class TruncationFinder {
+    private static final Duration LIMIT = Duration.ofSeconds(3);
+
+    private TruncationFinder() {}
+
+    /// Answers [KafkaClient#truncations].
+    ///
+    /// @param properties in librdkafka's names
+    static Map<KafkaPartition, Long> find(Map<String, String> properties, Map<KafkaPartition, PartitionProgress> known)
+            throws KafkaFailure {
+        Map<TopicPartition, OffsetAndMetadata> positions = ofSameTopics(properties, known);
+        if (positions.isEmpty()) {
+            return Map.of();
+        }
+        Map<String, Object> all = new HashMap<>(JavaClientProperties.ofKnown(properties));
+        all.keySet().removeAll(Set.of(ConsumerConfig.GROUP_ID_CONFIG, KafkaClientOpener.INSTANCE));
+        all.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
+        all.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
+        try (var consumer = new KafkaConsumer<>(all, new ByteBufferDeserializer(), new ByteBufferDeserializer())) {
+            return validate(consumer, positions);
+        } catch (KafkaException e) {
+            throw new KafkaFailure("the brokers do not say whether they have lost records: " + FailureText.of(e), e);
+        }
+    }
+
+    /// The epochs of a recreated or mirrored topic have nothing to do with those that were read.
+    private static Map<TopicPartition, OffsetAndMetadata> ofSameTopics(
+            Map<String, String> properties, Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure {
+        Map<String, TopicId> ids;
+        // After an outage, the client's own admin client may wait for a minute before it connects again.
+        try (KafkaAdminQueries queries = new KafkaAdminQueries(properties)) {
+            ids = queries.topicIds(known.keySet().stream().map(KafkaPartition::topic).collect(toSet()))
+                    .completeOnTimeout(Map.of(), LIMIT.toMillis(), TimeUnit.MILLISECONDS).join();
+        }
+        if (ids.isEmpty()) {
+            throw new KafkaFailure("the brokers give no topic ids");
+        }
+        Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
+        known.forEach((partition, progress) -> {
+            if (progress.lastRecord() instanceof LastRecord(long offset, int epoch)
+                    && Objects.equals(progress.topic(), ids.get(partition.topic()))) {
+                positions.put(
+                        JavaKafkaClient.toKafka(partition), new OffsetAndMetadata(offset + 1, Optional.of(epoch), ""));
+            }
+        });
+        return positions;
+    }
+
+    private static Map<KafkaPartition, Long> validate(
+            KafkaConsumer<?, ?> consumer, Map<TopicPartition, OffsetAndMetadata> positions) {
+        consumer.assign(positions.keySet());
+        consumer.endOffsets(positions.keySet(), LIMIT); // the consumer checks a position only if it knows the leader
+        positions.forEach(consumer::seek);
+        Map<KafkaPartition, Long> found = new HashMap<>();
+        Deque<TopicPartition> open = new ArrayDeque<>(positions.keySet());
+        while (!open.isEmpty()) {
+            try {
+                consumer.position(open.getFirst(), LIMIT);
+                open.removeFirst();
+            } catch (LogTruncationException e) {
+                for (TopicPartition partition : e.partitions()) {
+                    // A leader that knows no such epoch has lost all records.
+                    OffsetAndMetadata first = e.divergentOffsets().get(partition);
+                    found.put(JavaKafkaClient.own(partition), first == null ? 0 : first.offset());
+                    consumer.seek(partition, 0);
+                }
+            }
+        }
+        return found;
+    }
+}
