@@ -62,9 +62,9 @@ public final class NodeProcess extends RunningNode implements Killable {
         }
     }
 
-    private final How how;
     private final String role;
     private final List<String> options;
+    private How how;
     private Process process;
 
     private NodeProcess(How how, String role, List<String> options, Map<String, String> settings, Path logDirectory)
@@ -115,6 +115,12 @@ public final class NodeProcess extends RunningNode implements Killable {
         keepAddresses();
         process = launch();
         awaitReady();
+    }
+
+    /// As [#startAgain()], but in another way, such as with the classes of another release.
+    void startAgain(How other) throws IOException {
+        how = other;
+        startAgain();
     }
 
     /// Starts the node after its end with the same addresses, but in the test's JVM, where it cannot be killed again.
