@@ -200,9 +200,10 @@ final class AssignedPartitions {
     }
 
     /// Fetches the partitions anew that have reported no end for a while.
-    void fetchQuietOnesAgain() {
+    void fetchQuietOnesAgain(long now) {
         for (AssignedPartition partition : assigned.values()) {
-            if (partition.evidence().needsFetch() && findReading(partition.id()) instanceof PartitionReadState state) {
+            if (partition.evidence().takeNeedsFetch(now)
+                    && findReading(partition.id()) instanceof PartitionReadState state) {
                 resume(state);
             }
         }

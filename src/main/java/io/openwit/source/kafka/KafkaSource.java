@@ -252,7 +252,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             boolean isThrottled = brokers.checkThrottling(now);
             fetchLimit.check(partitions.all().stream().mapToLong(PartitionReadState::backlog).sum(), isThrottled);
             stalledPartitions.check(metadata.refresh(partitions.assigned(), now), isThrottled, now);
-            partitions.fetchQuietOnesAgain();
+            partitions.fetchQuietOnesAgain(now);
             List<PartitionStatus> all =
                     partitions.assigned().stream().flatMap(its -> its.status(its.evidence().end()).stream()).toList();
             String failure = brokers.failure() == null ? partitions.failure() : brokers.failure();

@@ -8,8 +8,8 @@ final class ReadEvidence {
     /// How long an end is valid, and how long a partition may lack evidence that it is being read.
     static final long LIMIT_NANOS = 60_000_000_000L;
 
-    /// See [#needsFetch].
-    private static final int QUIET_CHECKS = 20;
+    /// See [#takeNeedsFetch].
+    private static final long FETCH_AGAIN_NANOS = 20_000_000_000L;
 
     /// When the partition was last known to be read.
     private long readNanos;
@@ -22,11 +22,12 @@ final class ReadEvidence {
 
     private long endNanos;
 
-    /// The consecutive checks that have brought no end.
-    private int quietChecks;
+    /// When an end came last, or was asked for by a new fetch.
+    private long quietSinceNanos;
 
     ReadEvidence(long now) {
         readNanos = now;
+        quietSinceNanos = now;
     }
 
     /// Forgets the end, because the topic was recreated or the partition truncated.
@@ -42,10 +43,10 @@ final class ReadEvidence {
         if (reported.isPresent()) {
             end = Math.max(end, reported.getAsLong());
             endNanos = now;
+            quietSinceNanos = now;
         } else if (now - endNanos >= LIMIT_NANOS) {
             end = -1;
         }
-        quietChecks = reported.isPresent() ? 0 : quietChecks + 1;
         long first = state.firstUnsettledOffset();
         // In a backlog of many partitions, each waits for its turn to be fetched.
         boolean awaitsTurn = isSaturated && !state.paused() && first == state.position();
@@ -65,7 +66,9 @@ final class ReadEvidence {
 
     /// Whether the partition should be fetched anew, so that librdkafka reports its end again. An idle partition needs
     /// that if there is no metadata, because Apache's client cannot log in with the properties.
-    boolean needsFetch() {
-        return quietChecks > 0 && quietChecks % QUIET_CHECKS == 0;
+    boolean takeNeedsFetch(long now) {
+        boolean isDue = now - quietSinceNanos >= FETCH_AGAIN_NANOS;
+        quietSinceNanos = isDue ? now : quietSinceNanos;
+        return isDue;
     }
 }

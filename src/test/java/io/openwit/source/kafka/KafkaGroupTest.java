@@ -40,7 +40,9 @@ class KafkaGroupTest extends KafkaSourceFixture {
         List<byte[]> backlog = Collections.nCopies(records, "x".repeat(2_000).getBytes(UTF_8));
         IntStream.range(0, partitions).forEach(partition -> broker.send(topic, partition, backlog));
         run();
-        await().atMost(LIMIT).until(() -> server.rows() == partitions * records);
+        for (int partition : IntStream.range(0, partitions).toArray()) {
+            await().atMost(LIMIT).until(() -> committed(partition) == records);
+        }
         Running second = run();
         await().atMost(LIMIT).until(() -> partitionsByMember().equals(List.of(3, 3)));
         second.stop();

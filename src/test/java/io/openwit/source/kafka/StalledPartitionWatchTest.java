@@ -277,7 +277,7 @@ class StalledPartitionWatchTest {
         for (int i = 0; i < seconds; i++) {
             now += TimeUnit.SECONDS.toNanos(1);
             watch.check(metadata.refresh(partitions.assigned(), now), client.throttle.isPositive(), now);
-            partitions.fetchQuietOnesAgain();
+            partitions.fetchQuietOnesAgain(now);
         }
     }
 
