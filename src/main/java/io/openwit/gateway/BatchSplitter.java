@@ -70,7 +70,10 @@ final class BatchSplitter {
 
     /// The next slices in the order of their rows. They end when they take as much memory as the whole batch.
     /// Call it again only after all of them are accepted.
-    List<Batch> next() throws MalformedBatchException {
+    ///
+    /// @param isOrdered whether later batches wait for the last slice, so that each further call costs them a round
+    ///     trip. Then the slices may take twice the bytes of their OTLP
+    List<Batch> next(boolean isOrdered) throws MalformedBatchException {
         List<Batch> slices = new ArrayList<>();
         // Opened rows are several times as large, so a gateway opens one batch at a time.
         synchronized (shared) {
@@ -78,7 +81,7 @@ final class BatchSplitter {
                     .open(header.signal(), whole.rows().duplicate());
             BatchSealer sealer = new BatchSealer(BatchSealer.Codec.LZ4_FRAME, shared.buffers()::room);
             SelectedRowsBatchBuilder copy = new SelectedRowsBatchBuilder();
-            long bytesLeft = whole.rows().array().length;
+            long bytesLeft = Math.max(whole.rows().array().length, isOrdered ? 2L * header.sourceBytes() : 0);
             do {
                 BatchHeader next = nextHeader();
                 copy.reset();

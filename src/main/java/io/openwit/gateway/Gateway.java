@@ -3,6 +3,7 @@ package io.openwit.gateway;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.keys.ConfigValues;
+import io.openwit.base.model.AsyncBatchConsumer;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FingerprintKey;
@@ -10,6 +11,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.system.OperatingSystem;
@@ -57,6 +59,11 @@ public final class Gateway implements AutoCloseable {
 
     /// A request of this size gains more from a worker that is free than from a batch that it shares.
     private static final int LARGE_BYTES = 256 << 10;
+
+    /// An ordered run takes at most this fraction of the buffer, so that a worker finds the memory to read it.
+    private static final int RUNS_PER_BUFFER = 16;
+
+    private static final int MIN_ORDERED_BATCH_BYTES = 1 << 20;
 
     private final GatewayDependencies shared;
     private final Metrics metrics;
@@ -179,10 +186,25 @@ public final class Gateway implements AutoCloseable {
                 : new KafkaAssignment(Long.MAX_VALUE, maxInFlight, KafkaRecordHolders.ANY);
     }
 
-    /// Begins a run of Kafka records. It gets no larger than a batch, or than the tenant's quota allows in a second.
-    public RecordRun newRun(KafkaAssignment assignment, TenantId tenant, String source) throws BodyRejectedException {
+    /// Begins a run of Kafka records. It gets no larger than the tenant's quota allows in a second.
+    public RecordRun newRun(KafkaAssignment assignment, TenantId tenant, Signal signal, String source)
+            throws BodyRejectedException {
+        ConfigValues keys = shared.config().keys();
+        boolean isOrdered = signal == Signal.METRICS && isOrderCheap();
+        long maxBytes = isOrdered
+                ? Math.clamp(keys.get(GatewaySettings.BUFFER_BYTES) / RUNS_PER_BUFFER, RecordRun.MAX_BYTES,
+                        RecordRun.MAX_ORDERED_BYTES)
+                : RecordRun.MAX_BYTES;
         return new RecordRun(assignment, admission.newBodyDespiteQuota(tenant, source),
-                shared.config().keys().get(GatewaySettings.BATCH_SIZE), admission.bytesPerSecond(tenant));
+                keys.get(GatewaySettings.BATCH_SIZE), Math.min(maxBytes, admission.bytesPerSecond(tenant)), isOrdered);
+    }
+
+    /// A remote node takes a round trip for each batch of an ordered run, which is too slow if batches are small.
+    private boolean isOrderCheap() {
+        GatewayConfig config = shared.config();
+        return config.maxBatchRows() >= GatewaySettings.BATCH_SIZE.defaultValue()
+                && config.keys().get(GatewaySettings.BATCH_BYTES) >= MIN_ORDERED_BATCH_BYTES
+                || shared.routes().get().nodes().stream().allMatch(route -> route.node() instanceof AsyncBatchConsumer);
     }
 
     /// Passes a request to a worker, and waits for neither a disk nor a node. The calling thread may decode a small

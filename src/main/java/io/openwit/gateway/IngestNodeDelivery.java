@@ -63,30 +63,47 @@ final class IngestNodeDelivery {
 
     /// Sends a batch without waiting for the answer.
     void send(Key key, Batch batch, List<Part> parts) {
-        Consumer<Outcome> onEnd = outcome -> settle(key, parts, outcome);
-        if (batch.header().rows() > maxBatchRows) {
-            onThread(onEnd, () -> deliverSlices(key, batch, parts));
+        BatchTurn turn = new BatchTurn(key.route(), parts);
+        Consumer<Outcome> onEnd = outcome -> {
+            turn.end(outcome);
+            settle(key, parts, outcome);
+        };
+        Runnable inTurn = () -> turn.due().join().ifPresentOrElse(onEnd, () -> {
+            if (batch.header().rows() > maxBatchRows) {
+                onThread(onEnd, () -> deliverSlices(key, batch, parts, turn));
+            } else if (sendWhole(key, batch, parts, onEnd)) {
+                turn.pass();
+            }
+        });
+        if (turn.due().isDone()) {
+            inTurn.run();
         } else {
-            sendWhole(key, batch, parts, onEnd);
+            var _ = turn.due().thenRun(() -> onThread(onEnd, inTurn));
         }
     }
 
     /// Delivers a batch that exceeds `batch_size`. If a slice fails, the rows that are not sent yet get its outcome.
-    private void deliverSlices(Key key, Batch batch, List<Part> parts) {
+    private void deliverSlices(Key key, Batch batch, List<Part> parts, BatchTurn turn) {
         Deque<Part> unsent = new ArrayDeque<>(parts);
         Outcome failure = null;
         try {
             BatchSplitter splitter = new BatchSplitter(shared, batch, maxBatchRows, key.route());
             while (failure == null && !unsent.isEmpty()) {
                 List<CompletableFuture<Outcome>> answers = new ArrayList<>();
-                for (Batch slice : splitter.next()) {
+                for (Batch slice : splitter.next(turn.isOrdered())) {
                     List<Part> owners = OpenBatch.take(unsent, slice.header().rows());
                     CompletableFuture<Outcome> answer = new CompletableFuture<>();
                     answers.add(answer);
-                    sendWhole(key, slice, owners, outcome -> {
+                    boolean isQueued = sendWhole(key, slice, owners, outcome -> {
                         answer.complete(outcome);
                         settle(key, owners, outcome);
                     });
+                    if (turn.isOrdered() && !isQueued && !(answer.join() instanceof Accepted)) {
+                        break;
+                    }
+                    if (unsent.isEmpty()) {
+                        turn.pass();
+                    }
                 }
                 failure = answers.stream().map(CompletableFuture::join)
                         .filter(outcome -> !(outcome instanceof Accepted)).findFirst().orElse(null);
@@ -95,31 +112,37 @@ final class IngestNodeDelivery {
         } catch (MalformedBatchException | RuntimeException | Error e) {
             failure = failed(key.route(), OpenBatch.rowsOf(parts), e);
         }
+        if (failure != null) {
+            turn.end(failure);
+        }
         if (failure != null && !unsent.isEmpty()) {
             settle(key, List.copyOf(unsent), failure);
         }
     }
 
-    private void sendWhole(Key key, Batch batch, List<Part> parts, Consumer<Outcome> onEnd) {
+    /// @return whether the batch is in the queue of this process's ingest node, which no later batch overtakes
+    private boolean sendWhole(Key key, Batch batch, List<Part> parts, Consumer<Outcome> onEnd) {
         FailedDeliveryAttempts attempts = new FailedDeliveryAttempts(key, shared, refusals);
         IngestNodeRoute to;
         try {
             to = attempts.next().orElseThrow();
         } catch (RuntimeException | Error e) {
             onEnd.accept(failed(key.route(), OpenBatch.rowsOf(parts), e));
-            return;
+            return false;
         }
         if (!to.name().equals(key.route().name())) {
             metrics.reroutes.labelValues("node_out").inc();
         }
         BatchInDelivery inFlight = new BatchInDelivery(key, batch, parts, OpenBatch.rowsOf(parts), attempts, to, onEnd);
         if (to.node() instanceof AsyncBatchConsumer queue) {
-            submit(queue, inFlight);
-        } else if (to.node() instanceof ClusterIngestNode && parts.stream().anyMatch(p -> p.request().isFromKafka())) {
+            return submit(queue, inFlight);
+        }
+        if (to.node() instanceof ClusterIngestNode && parts.stream().anyMatch(p -> p.request().isFromKafka())) {
             onThread(onEnd, () -> onEnd.accept(deliverRecords(inFlight)));
         } else {
             onThread(onEnd, () -> end(inFlight, consume(to, batch)));
         }
+        return false;
     }
 
     /// A batch that is being delivered.
@@ -144,7 +167,8 @@ final class IngestNodeDelivery {
         }
     }
 
-    private void submit(AsyncBatchConsumer queue, BatchInDelivery inFlight) {
+    /// @return false if the node has answered at once, as it does when it has no room
+    private boolean submit(AsyncBatchConsumer queue, BatchInDelivery inFlight) {
         // A node that throws may have answered before, or may still answer. Only the first outcome counts.
         AtomicBoolean isAnswered = new AtomicBoolean();
         Consumer<Outcome> once = outcome -> {
@@ -157,6 +181,7 @@ final class IngestNodeDelivery {
         } catch (RuntimeException | Error e) {
             once.accept(failed(inFlight.first, inFlight.rows, e));
         }
+        return !isAnswered.get();
     }
 
     /// Runs on a thread of the ingest node, so it neither waits nor throws.

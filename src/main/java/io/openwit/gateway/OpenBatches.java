@@ -27,7 +27,7 @@ import java.util.logging.Logger;
 ///
 /// A batch is closed:
 ///
-/// - at [#batchRows] rows or [#batchBytes] of OTLP, after the whole request has been read;
+/// - at [#batchRows] rows or [#batchBytes] of OTLP, after the whole request or ordered run has been read;
 /// - before a request that would exceed `batchBytes` or [#maxBatchRows], or that needs its own batch, and after a
 ///   request with its own batch;
 /// - [#batchTimeout] after its first row;
@@ -143,13 +143,16 @@ final class OpenBatches {
     void partEnded(OpenBatch batch) {
         if (batch.parts().isEmpty()) {
             partAbandoned(batch);
-        } else if (batch.full()
-                || batch.columns().rows() >= batchRows
-                || batch.bytes() >= batchBytes) {
+        } else if (batch.full() || hasEnoughRows(batch) || batch.bytes() >= batchBytes) {
             close(batch);
         } else {
             linger.joined(batch);
         }
+    }
+
+    /// An ordered run gets as few batches as possible, because each takes a round trip to a remote node.
+    private boolean hasEnoughRows(OpenBatch batch) {
+        return batch.columns().rows() >= (batch.parts().getLast().request().isContinued() ? maxBatchRows : batchRows);
     }
 
     /// Handles a part that left no rows. The batch is dropped if it is empty.

@@ -45,6 +45,10 @@ final class PendingRequest {
     private volatile boolean mayBeStored;
     private volatile boolean areDuplicatesEstimated;
 
+    /// Set for a [#part] of a run that needs its batches in order.
+    private @Nullable RecordRun orderedRun;
+    private boolean isContinued;
+
     private volatile FirstRejectedRows firstRejections = FirstRejectedRows.NONE;
 
     /// @param run null unless the body has the values of a run
@@ -72,7 +76,19 @@ final class PendingRequest {
     PendingRequest part(RecordRun of, int from, int to, RequestBody values) {
         PendingRequest part = new PendingRequest(request.part(of, from, to, values), null, namer, true, _ -> {});
         part.assignment = of.assignment();
+        part.orderedRun = of.needsOrder() ? of : null;
+        part.isContinued = of.needsOrder() && of.next(to) < of.size();
         return part;
+    }
+
+    @Nullable
+    RecordRun orderedRun() {
+        return orderedRun;
+    }
+
+    /// Whether the worker reads further records of the [#orderedRun] next.
+    boolean isContinued() {
+        return isContinued;
     }
 
     /// Whether this is a [#part] of a run. Only then does it have an [#assignment] and [#records].

@@ -5,6 +5,8 @@ import io.openwit.gateway.limits.RequestBody;
 import io.openwit.wire.encoding.JoinedRecords;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -13,29 +15,43 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The source owns the run, except from [Gateway#submit(ExportRequest, RecordRun)] to its answer. A run may be
 /// submitted again, which leaves out the records that the source has removed.
+///
+/// The batches of an *ordered* run reach each ingest node one after the other; see [BatchTurn]. Such a run may be much
+/// larger than others, because the source sends the next one only after the answer.
 public final class RecordRun {
-    /// Most bytes of a run with several records.
+    /// Most bytes of a run with several records, unless it is ordered. Also limits the records that are read together.
     public static final int MAX_BYTES = 256 << 10;
 
-    /// A larger record has a run to itself, which spares the gateway a copy.
+    static final int MAX_ORDERED_BYTES = 4 << 20;
+
+    /// The run in flight and the next one must fit into the 24,000 records that a commit can describe.
+    private static final int MAX_ORDERED_RECORDS = 8_192;
+
+    /// A larger record joins only an ordered run. A run of its own spares the gateway a copy.
     private static final int MAX_JOINED_BYTES = 64 << 10;
 
     private final KafkaAssignment assignment;
     private final RequestBody body;
     private final int maxRecords;
     private final long maxBytes;
+    private final boolean isOrdered;
     private final BitSet removed = new BitSet();
+
+    /// The turn of the last batch of this submission for each route. Owned by the worker that reads the run.
+    private final Map<String, BatchTurn> lastTurns = new HashMap<>();
+
     private long[] offsets = new long[16];
     private long[] millis = new long[16];
     private int[] ends = new int[16];
     private @Nullable Outcome[] outcomes = {};
     private int size;
 
-    RecordRun(KafkaAssignment assignment, RequestBody body, int maxRecords, long maxBytes) {
+    RecordRun(KafkaAssignment assignment, RequestBody body, int maxRecords, long maxBytes, boolean isOrdered) {
         this.assignment = assignment;
         this.body = body;
         this.maxRecords = Math.min(maxRecords, JoinedRecords.MAX);
-        this.maxBytes = Math.min(maxBytes, Math.min(MAX_BYTES, body.maxBytes() / 4));
+        this.maxBytes = Math.min(maxBytes, body.maxBytes() / 4);
+        this.isOrdered = isOrdered;
     }
 
     KafkaAssignment assignment() {
@@ -49,7 +65,26 @@ public final class RecordRun {
 
     /// Whether a further record with a value of this size may join the first one.
     public boolean hasRoomFor(int bytes) {
-        return size < maxRecords && Math.max(bytes, ends[0]) <= MAX_JOINED_BYTES && body.length() + bytes <= maxBytes;
+        boolean mayJoin = isOrdered
+                ? size < MAX_ORDERED_RECORDS
+                : size < maxRecords && Math.max(bytes, ends[0]) <= MAX_JOINED_BYTES;
+        return mayJoin && body.length() + bytes <= maxBytes;
+    }
+
+    /// Whether the records from `first` to `last` are few enough to be read as one request.
+    boolean fitInRequest(int first, int last) {
+        return first == last || last - first < maxRecords && ends[last] - start(first) <= MAX_BYTES;
+    }
+
+    /// The batches of a single record need no order, because a record seldom has two points of one series.
+    boolean needsOrder() {
+        return isOrdered && size > 1;
+    }
+
+    /// Notes the turn of the next batch for a route, and returns that of the batch before.
+    @Nullable
+    BatchTurn replaceLastTurn(String route, BatchTurn next) {
+        return lastTurns.put(route, next);
     }
 
     /// Adds the record whose value has just been written to the body.
@@ -113,6 +148,7 @@ public final class RecordRun {
 
     void clearOutcomes() {
         outcomes = new @Nullable Outcome[size];
+        lastTurns.clear();
     }
 
     /// Any thread may call this for its own records. The answer to the run publishes their outcome.

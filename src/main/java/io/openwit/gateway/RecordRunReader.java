@@ -3,6 +3,7 @@ package io.openwit.gateway;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
@@ -14,12 +15,13 @@ import io.openwit.wire.otlp.answer.RejectedPositions;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import java.util.BitSet;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// Reads a [RecordRun] in the order of its records. Owned by one worker.
 ///
-/// Ordinary records are joined and read as one request. A record with any flaw is *odd*, and is read as a request of
-/// its own, so that its verdict and its dead letter do not depend on its neighbours. Most flaws show while the records
-/// are joined. If one shows only in the rows, the records around it are read again.
+/// Ordinary records are joined and read as one request, or as several if the run is large. A record with any flaw is
+/// *odd*, and is read as a request of its own, so that its verdict and its dead letter do not depend on its neighbours.
+/// Most flaws show while the records are joined. If one shows only in the rows, the records around it are read again.
 final class RecordRunReader {
     private static final Accepted NO_ROWS = new Accepted(0, 0, 0, "");
 
@@ -33,6 +35,9 @@ final class RecordRunReader {
     /// The rows that the run has had so far.
     private long rows;
 
+    /// Set when a record has found no memory. The later records of an ordered run then stay unread.
+    private @Nullable Throttled noRoom;
+
     /// @param result gets the counts of `decoder`
     RecordRunReader(RequestDecoder decoder, RequestTranscoder transcoder, RequestRowOutcomes result) {
         this.decoder = decoder;
@@ -44,13 +49,14 @@ final class RecordRunReader {
     Outcome read(PendingRequest whole, RecordRun run) {
         odd.clear();
         rows = 0;
+        noRoom = null;
         int from = run.next(0);
-        while (from < run.size()) {
+        while (from < run.size() && (noRoom == null || !run.needsOrder())) {
             boolean isAlone = odd.get(from) || run.size() == 1;
             from = run.next(isAlone ? readAlone(whole, run, from) : readTogether(whole, run, from));
         }
         whole.decoded(rows);
-        return NO_ROWS;
+        return noRoom == null ? NO_ROWS : noRoom;
     }
 
     /// @return the next record to read
@@ -60,6 +66,7 @@ final class RecordRunReader {
             keep(whole, part, run, record, record + 1, decoder.decode(part));
         } catch (BodyRejectedException e) {
             run.setOutcome(record, record + 1, e.outcome());
+            noteNoRoom(e.outcome());
         }
         return record + 1;
     }
@@ -94,7 +101,7 @@ final class RecordRunReader {
         result.clear();
         joined.clear();
         int record = from;
-        while (record < run.size() && joinIfOrdinary(request, run, from, record)) {
+        while (record < run.size() && run.fitInRequest(from, record) && joinIfOrdinary(request, run, from, record)) {
             record++;
         }
         return record;
@@ -149,5 +156,10 @@ final class RecordRunReader {
             whole.onOutcome(outcome instanceof Rejected ? NO_ROWS : outcome);
         });
         part.onOutcome(ofReading);
+        noteNoRoom(ofReading);
+    }
+
+    private void noteNoRoom(Outcome ofReading) {
+        noRoom = ofReading instanceof Throttled throttled ? throttled : noRoom;
     }
 }

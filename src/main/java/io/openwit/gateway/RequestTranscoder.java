@@ -84,7 +84,7 @@ final class RequestTranscoder {
         }
         if (out.length() == 0) {
             // The further records need about this much, and the sink would be copied each time it doubles.
-            out.truncate(out.reserve((request.body().length() - from) * 5 / 4));
+            out.truncate(out.reserve(Math.min(request.body().length() - from, RecordRun.MAX_BYTES) * 5 / 4));
         }
         append(request, from, end - from);
         return true;

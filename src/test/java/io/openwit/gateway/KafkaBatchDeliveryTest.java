@@ -216,7 +216,7 @@ class KafkaBatchDeliveryTest {
     }
 
     private CompletableFuture<Outcome> submit(Signal signal) throws BodyRejectedException {
-        RecordRun run = at.gateway.newRun(assignment, GatewayFixture.ACME, "kafka");
+        RecordRun run = at.gateway.newRun(assignment, GatewayFixture.ACME, signal, "kafka");
         run.body().write(ByteBuffer.wrap(SourceFixture.request(signal, 3)));
         run.add(0, 0);
         at.clockSuspect = true; // the rows are dated by the real clock

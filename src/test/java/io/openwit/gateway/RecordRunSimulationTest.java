@@ -237,7 +237,7 @@ class RecordRunSimulationTest {
     private List<String> read(Signal signal, RequestEncoding encoding, List<byte[]> topic, int from, int to)
             throws BodyRejectedException {
         KafkaAssignment assignment = new KafkaAssignment(0, 0, KafkaRecordHolders.NONE);
-        RecordRun run = at.gateway.newRun(assignment, GatewayFixture.ACME, "kafka");
+        RecordRun run = at.gateway.newRun(assignment, GatewayFixture.ACME, signal, "kafka");
         try (RequestBody body = run.body()) {
             for (int offset = from; offset < to; offset++) {
                 body.write(ByteBuffer.wrap(topic.get(offset)));

@@ -3,6 +3,7 @@ package io.openwit.source.kafka;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The runs of one partition, until their records are accepted or rejected. A run is open, then queued, then in
@@ -44,12 +46,21 @@ final class PartitionRuns {
         }
     }
 
+    /// Queues the open runs. A run of metrics that would wait for an earlier one stays open, and grows meanwhile.
     void queueOpen() {
+        queueOpen(run -> !mustFollow(run, inFlight) && !mustFollow(run, queued));
+    }
+
+    private void queueOpen(Predicate<FetchedRun> isReady) {
         if (!open.isEmpty()) {
-            queued.addAll(open.values());
-            open.clear();
+            open.values().removeIf(run -> isReady.test(run) && queued.add(run));
             newest = null;
         }
+    }
+
+    private static boolean mustFollow(FetchedRun run, Collection<FetchedRun> earlier) {
+        return run.stream().signal() == Signal.METRICS
+                && earlier.stream().anyMatch(each -> each.stream().equals(run.stream()));
     }
 
     /// The next run to submit, which is in flight from then on; null if none is due.
@@ -62,10 +73,7 @@ final class PartitionRuns {
         if (next == null || isBackingOff && now - retryNanos < 0) {
             return null;
         }
-        boolean waits = isBackingOff ? !inFlight.isEmpty()
-                : next.stream().signal() == Signal.METRICS
-                        && inFlight.stream().anyMatch(earlier -> earlier.stream().equals(next.stream()));
-        if (waits) {
+        if (isBackingOff ? !inFlight.isEmpty() : mustFollow(next, inFlight)) {
             return null;
         }
         inFlight.add(queued.remove());
@@ -91,7 +99,7 @@ final class PartitionRuns {
 
     /// Removes the runs that are not in flight.
     List<FetchedRun> takeUnsent() {
-        queueOpen();
+        queueOpen(_ -> true);
         List<FetchedRun> unsent = List.copyOf(queued);
         queued.clear();
         isBackingOff = false;

@@ -145,7 +145,8 @@ final class RunSubmitter {
         int expectedBytes = run == null ? 0 : Math.min(run.records().body().length(), RecordRun.MAX_BYTES);
         boolean isNew = false;
         if (run == null || needsOwnBatch || !run.hasRoomFor(offset, value)) {
-            RecordRun records = gateway.newRun(state.assignment(), stream.tenant(), KafkaSource.SOURCE);
+            RecordRun records =
+                    gateway.newRun(state.assignment(), stream.tenant(), stream.signal(), KafkaSource.SOURCE);
             run = new FetchedRun(state.partition(), stream, records, needsOwnBatch);
             isNew = true;
         }

@@ -122,7 +122,7 @@ final class RunningGateway {
     CompletableFuture<Outcome> submit(KafkaAssignment assignment, SourceRange offsets, List<Request> records) {
         try {
             Request first = records.getFirst();
-            RecordRun run = gateway.newRun(assignment, first.tenant(), "kafka");
+            RecordRun run = gateway.newRun(assignment, first.tenant(), first.signal(), "kafka");
             for (Request record : records) {
                 run.body().write(record.body(), 0, record.body().length);
                 run.add(offsets.first() + run.size(), 0);
