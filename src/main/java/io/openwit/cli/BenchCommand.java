@@ -21,11 +21,11 @@ import io.openwit.cli.bench.ProtocolsBench;
 import io.openwit.cli.bench.StagesBench;
 import io.openwit.cli.bench.SustainedLoadTarget;
 import io.openwit.cli.bench.WalBench;
-import io.openwit.cli.demo.KafkaBrokerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.logging.Level;
@@ -334,7 +334,7 @@ final class BenchCommand extends Subcommand {
     @Command(
             name = "kafka",
             description = {
-                "Measures a node that reads Kafka, beside a Collector or another build, and prints a table in"
+                "Measures a node that reads Kafka, beside a Collector or other builds, and prints a table in"
                         + " Markdown.",
                 "A record is one JSON line of about 350 bytes, in batches of up to 64 KiB with LZ4. A new process reads"
                         + " each backlog, and forwards the rows with gzip to a sink. The command fails if the sink gets"
@@ -355,11 +355,15 @@ final class BenchCommand extends Subcommand {
                 description = "Any of: p1, p12, p200 (that many partitions; the other cases have 12), java (the Java"
                         + " client), parquet (the node stores the rows), paced (5,000 records a second instead of a"
                         + " backlog), bad (one record in 100 is cut off), spans (one OTLP span in a record), large"
-                        + " (1,000 OTLP logs in a record). Default: all")
+                        + " (1,000 OTLP logs in a record), metrics (one partition gets a burst of records of 74 kB; the"
+                        + " WAL has a copy), distant (like large, but uncompressed, at a round trip of 30 ms to"
+                        + " the broker, and handed off over Flight), distant_java (the same with the Java client)."
+                        + " Default: all")
         private List<KafkaBench.Case> cases = List.of(KafkaBench.Case.values());
 
         @Option(names = "--records", paramLabel = "N", defaultValue = "3000000",
-                description = "Records in a backlog; large has a thousandth of them. Default: ${DEFAULT-VALUE}")
+                description = "Records in a backlog; cases with large records have as many rows, but metrics has at"
+                        + " most 160 records, and distant 500. Default: ${DEFAULT-VALUE}")
         private int records;
 
         @Option(names = "--rounds", paramLabel = "N", defaultValue = "3",
@@ -368,12 +372,14 @@ final class BenchCommand extends Subcommand {
 
         @Option(names = "--collector", paramLabel = "PROGRAM",
                 description = "A recent Collector with the Kafka receiver, the batch processor and the OTLP exporter."
-                        + " It gets batches of 4,000 rows and a queue in memory, and skips java and parquet.")
+                        + " It gets batches of 4,000 rows and a queue in memory, and skips java, parquet, metrics and"
+                        + " the distant cases.")
         private @Nullable Path collector;
 
         @Option(names = "--against", paramLabel = "SCRIPT",
-                description = "The script openwit of another build, which runs with the same settings.")
-        private @Nullable Path against;
+                description = "The script openwit of another build, which runs with the same settings. Repeat the"
+                        + " option for several builds; the table numbers them in that order.")
+        private List<Path> against = List.of();
 
         Kafka() {
             super(30);
@@ -386,17 +392,18 @@ final class BenchCommand extends Subcommand {
             }
             setup.directory().require(records * DISK_BYTES_PER_RECORD);
             Optional<Path> peer = collector == null ? Optional.empty() : Optional.of(program("--collector", collector));
-            Optional<Path> other =
-                    against == null ? Optional.empty() : Optional.of(prepared(program("--against", against)));
+            List<Path> others = new ArrayList<>();
+            for (Path script : against) {
+                others.add(prepared(program("--against", script)));
+            }
             KafkaBench.Plan plan = new KafkaBench.Plan(
-                    cases.stream().distinct().toList(), records, rounds, preparedScript(), other, peer);
+                    cases.stream().distinct().toList(), records, rounds, preparedScript(), others, peer);
             progress("starting a Kafka broker");
-            Path brokerDirectory = Files.createDirectory(setup.directory().resolve("broker"));
             // Kafka's default. Each program completes its start meanwhile, as it does with users' brokers.
             String joinDelay = "group.initial.rebalance.delay.ms=3000\n";
             try (LevelChange _ = new LevelChange(PRODUCER_LOG, Level.SEVERE);
-                    KafkaBrokerProcess broker = new KafkaBrokerProcess(brokerDirectory, joinDelay)) {
-                new KafkaBench(setup, plan, broker).run(out());
+                    KafkaBench bench = new KafkaBench(setup, plan, joinDelay)) {
+                bench.run(out());
             }
         }
     }

@@ -13,6 +13,7 @@ import io.openwit.cli.load.KafkaTopicWriter.Content;
 import io.openwit.node.KafkaComponent;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,9 +31,10 @@ import java.util.function.ToDoubleFunction;
 ///
 /// Each run has a new process in a new consumer group. The measurement begins when the group has its partitions. The
 /// rate counts until the last row has arrived, and the CPU time until the process is at rest. The paced case runs
-/// twice, and the second time counts.
-public final class KafkaBench extends DiskWritingBench {
+/// twice, and the second time counts. So does the case of metrics, whose first time is shorter.
+public final class KafkaBench extends DiskWritingBench implements AutoCloseable {
     private static final int PACED_RECORDS_PER_SECOND = 5_000;
+    private static final Duration DISTANT_ROUND_TRIP = Duration.ofMillis(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
     /// For the threads' times and the page of metrics, which are costly to read.
@@ -47,6 +49,7 @@ public final class KafkaBench extends DiskWritingBench {
             Sample::cpuMicros, Sample::rowsPerSecond, Sample::fetches, Sample::residentMib, Sample::consumerMicros);
 
     private final Plan plan;
+    private final DelayingRelay relay;
     private final KafkaBrokerProcess broker;
     private final Set<String> filledTopics = new HashSet<>();
 
@@ -60,14 +63,38 @@ public final class KafkaBench extends DiskWritingBench {
         PACED(Content.LINE, 12),
         BAD(Content.LINE_OR_BAD, 12),
         SPANS(Content.OTLP_SPAN, 12),
-        LARGE(Content.OTLP_LOGS, 12);
+        LARGE(Content.OTLP_LOGS, 12),
+        METRICS(Content.OTLP_POINTS, 1, 160),
+        DISTANT(Content.OTLP_LOGS_UNCOMPRESSED, 12, 500),
+        DISTANT_JAVA(Content.OTLP_LOGS_UNCOMPRESSED, 12, 500);
 
         private final Content content;
         private final int partitions;
 
+        /// Lets a build that waits a round trip for each record or fetch end in about 20 seconds.
+        private final int maxRecords;
+
         Case(Content content, int partitions) {
+            this(content, partitions, Integer.MAX_VALUE);
+        }
+
+        Case(Content content, int partitions, int maxRecords) {
             this.content = content;
             this.partitions = partitions;
+            this.maxRecords = maxRecords;
+        }
+
+        /// Whether a warm node reads the records while they are written. So few would mostly measure the JVM's start.
+        private boolean isLive() {
+            return this == PACED || this == METRICS;
+        }
+
+        private boolean isDistant() {
+            return this == DISTANT || this == DISTANT_JAVA;
+        }
+
+        private boolean hasCollector() {
+            return this != JAVA && this != PARQUET && this != METRICS && !isDistant();
         }
 
         String label() {
@@ -75,11 +102,11 @@ public final class KafkaBench extends DiskWritingBench {
         }
     }
 
-    /// @param rows in each backlog
+    /// @param rows most rows in a backlog
     /// @param script the script `openwit` of this build
-    /// @param against the script of another build
+    /// @param against the scripts of other builds
     public record Plan(
-            List<Case> cases, int rows, int rounds, Path script, Optional<Path> against, Optional<Path> collector) {}
+            List<Case> cases, int rows, int rounds, Path script, List<Path> against, Optional<Path> collector) {}
 
     private record Run(Case benchCase, String group, BenchedProgram program) {}
 
@@ -88,16 +115,32 @@ public final class KafkaBench extends DiskWritingBench {
     private record Sample(
             double cpuMicros, double rowsPerSecond, double fetches, double residentMib, double consumerMicros) {}
 
-    /// @param broker without topics or other clients
-    public KafkaBench(Setup setup, Plan plan, KafkaBrokerProcess broker) {
+    /// Starts a broker. It has a second listener, which clients reach through the relay.
+    ///
+    /// @param brokerSettings one per line
+    public KafkaBench(Setup setup, Plan plan, String brokerSettings) throws IOException, InterruptedException {
         super(setup);
         this.plan = plan;
-        this.broker = broker;
+        Path files = Files.createDirectory(directory.resolve("broker"));
+        int port = KafkaBrokerProcess.freePort();
+        relay = new DelayingRelay(port, DISTANT_ROUND_TRIP);
+        try {
+            broker = new KafkaBrokerProcess(files, ",DISTANT://127.0.0.1:" + port, ",DISTANT://" + distantAddress(),
+                    "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,DISTANT:PLAINTEXT\n"
+                            + brokerSettings);
+        } catch (IOException | InterruptedException e) {
+            relay.close();
+            throw e;
+        }
+    }
+
+    private String distantAddress() {
+        return "127.0.0.1:" + relay.port();
     }
 
     /// Prints a table in Markdown case by case, so that a failure keeps the earlier results.
     public void run(PrintWriter out) throws CommandException, IOException, InterruptedException {
-        out.print(format("Measured with backlogs of %,d rows and %d cores; rounds for each median: %d.\n\n",
+        out.print(format("Measured with backlogs of up to %,d rows and %d cores; rounds for each median: %d.\n\n",
                 plan.rows, Runtime.getRuntime().availableProcessors(), plan.rounds) + HEAD);
         for (Case benchCase : plan.cases) {
             Map<String, List<Sample>> samplesByProgram = new LinkedHashMap<>();
@@ -118,8 +161,11 @@ public final class KafkaBench extends DiskWritingBench {
     private List<Run> runs(Case benchCase, int round) {
         String prefix = benchCase.label() + "-" + round;
         List<Run> runs = new ArrayList<>(List.of(nodeRun(benchCase, prefix + "-own", "OpenWit", plan.script)));
-        plan.against.ifPresent(script -> runs.add(nodeRun(benchCase, prefix + "-other", "other build", script)));
-        if (plan.collector.isPresent() && benchCase != Case.JAVA && benchCase != Case.PARQUET) {
+        for (int i = 1; i <= plan.against.size(); i++) {
+            String name = plan.against.size() == 1 ? "other build" : "other build " + i;
+            runs.add(nodeRun(benchCase, prefix + "-other-" + i, name, plan.against.get(i - 1)));
+        }
+        if (plan.collector.isPresent() && benchCase.hasCollector()) {
             String group = prefix + "-collector";
             runs.add(new Run(benchCase, group, new BenchedProgram.KafkaCollector(
                     plan.collector.get(), broker.address(), group, topic(benchCase, group), benchCase.content)));
@@ -128,20 +174,26 @@ public final class KafkaBench extends DiskWritingBench {
     }
 
     private Run nodeRun(Case benchCase, String group, String name, Path script) {
-        List<String> settings = List.of(
+        boolean isJava = benchCase == Case.JAVA || benchCase == Case.DISTANT_JAVA;
+        List<String> settings = new ArrayList<>(List.of(
                 "ingestion.sources.kafka.enabled=true",
-                "ingestion.kafka.brokers=" + broker.address(),
+                "ingestion.kafka.brokers=" + (benchCase.isDistant() ? distantAddress() : broker.address()),
                 "ingestion.kafka.group_id=" + group,
-                "ingestion.kafka.client=" + (benchCase == Case.JAVA ? "java" : "librdkafka"),
+                "ingestion.kafka.client=" + (isJava ? "java" : "librdkafka"),
                 format("ingestion.kafka.topics=[{pattern: %s, signal: %s, format: %s}]", topic(benchCase, group),
-                        benchCase.content.signal().label(), benchCase.content.isOtlp() ? "otlp_proto" : "ndjson"));
-        BenchDestination destination = benchCase == Case.PARQUET ? BenchDestination.STORAGE : BenchDestination.GZIP;
+                        benchCase.content.signal().label(), benchCase.content.isOtlp() ? "otlp_proto" : "ndjson")));
+        if (benchCase == Case.METRICS) {
+            settings.add("processing.wal.copy.url=file://" + directory.resolve(group + "-copy").toAbsolutePath());
+        }
+        // With gzip, the output would limit the rate before a distant broker does.
+        BenchDestination destination = benchCase == Case.PARQUET ? BenchDestination.STORAGE
+                : benchCase.isDistant() ? BenchDestination.FLIGHT : BenchDestination.GZIP;
         return new Run(benchCase, group, new BenchedProgram.OpenWit(name, script, destination, settings));
     }
 
-    /// Cases with the same backlog share a topic. Each paced run needs an empty one.
+    /// Cases with the same backlog share a topic. Each live run needs an empty one.
     private static String topic(Case benchCase, String group) {
-        return benchCase == Case.PACED ? group : benchCase.content + "-" + benchCase.partitions;
+        return benchCase.isLive() ? group : benchCase.content + "-" + benchCase.partitions;
     }
 
     private Sample measure(Run run) throws CommandException, IOException, InterruptedException {
@@ -150,25 +202,27 @@ public final class KafkaBench extends DiskWritingBench {
         boolean isPaced = run.benchCase == Case.PACED;
         long records = isPaced
                 ? PACED_RECORDS_PER_SECOND * time.toSeconds()
-                : Math.ceilDiv(plan.rows, content.rowsPerRecord());
+                : Math.min(run.benchCase.maxRecords, Math.ceilDiv(plan.rows, content.rowsPerRecord()));
         long rows = content.validRowsIn(records);
-        fillOnce(topic, run.benchCase, isPaced ? 0 : records);
+        boolean isLive = run.benchCase.isLive();
+        fillOnce(topic, run.benchCase, isLive ? 0 : records);
         long bytesBefore = LinuxProcessStats.outputBytes(broker.process());
         try (DiscardingFlightServer sink = new DiscardingFlightServer();
                 BenchedProcess process = new BenchedProcess(run.program, directory.resolve(run.group), sink.port())) {
             while (!broker.hasAssigned(run.group)) {
                 process.pauseDuringStart("did not join its consumer group");
             }
-            long warmRows = isPaced ? rows : 0;
-            if (isPaced) {
-                // So few rows would mostly measure the JVM's compiler.
-                writePaced(topic, warmRows);
+            long warmRecords = !isLive ? 0 : isPaced ? records : records / 4;
+            long warmRows = content.validRowsIn(warmRecords);
+            if (isLive) {
+                writeLive(topic, run.benchCase, warmRecords);
+                process.awaitCount(sink::rows, warmRows, POLL_INTERVAL, STALL_LIMIT);
             }
-            long cpuBefore = (isPaced ? process.awaitRest() : process.cpuTime()).nanos();
+            long cpuBefore = (isLive ? process.awaitRest() : process.cpuTime()).nanos();
             long began = System.nanoTime();
             try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, RARE_POLL)) {
-                if (isPaced) {
-                    writePaced(topic, records);
+                if (isLive) {
+                    writeLive(topic, run.benchCase, records);
                 }
                 process.awaitCount(() -> process.arrivedRows(sink::rows) - warmRows, rows,
                         run.benchCase == Case.PARQUET ? RARE_POLL : POLL_INTERVAL, STALL_LIMIT);
@@ -180,8 +234,8 @@ public final class KafkaBench extends DiskWritingBench {
                             run.benchCase.label()));
                 }
                 double bytes = LinuxProcessStats.outputBytes(broker.process()) - bytesBefore;
-                // During a paced run, the broker also writes each byte to its own log.
-                double fetches = bytes / broker.sizeBytes(topic) - (isPaced ? 1 : 0);
+                // During a live run, the broker also writes each byte to its own log.
+                double fetches = bytes / broker.sizeBytes(topic) - (isLive ? 1 : 0);
                 return new Sample(cpuNanos / 1e3 / rows, rows * 1e9 / nanos, fetches,
                         process.peakResidentBytes() / (double) (1 << 20),
                         threads.microsPerRow(records).getOrDefault(KafkaComponent.LOOP, Double.NaN));
@@ -199,13 +253,14 @@ public final class KafkaBench extends DiskWritingBench {
         }
     }
 
-    private void writePaced(String topic, long records) throws IOException, InterruptedException {
-        try (KafkaTopicWriter writer = writer(topic, Content.LINE)) {
+    private void writeLive(String topic, Case benchCase, long records) throws IOException, InterruptedException {
+        try (KafkaTopicWriter writer = writer(topic, benchCase.content)) {
             long began = System.nanoTime();
             long due = 0;
             while (due < records) {
                 Thread.sleep(POLL_INTERVAL);
                 due = Math.min(records, (System.nanoTime() - began) * PACED_RECORDS_PER_SECOND / 1_000_000_000);
+                due = benchCase == Case.PACED ? due : records;
                 writer.writeUpTo(due);
             }
         }
@@ -221,5 +276,11 @@ public final class KafkaBench extends DiskWritingBench {
             cells.add(number(Quantiles.median().compute(samples.stream().mapToDouble(column).toArray())));
         }
         return line(cells);
+    }
+
+    @Override
+    public void close() throws IOException {
+        broker.close();
+        relay.close();
     }
 }

@@ -68,6 +68,12 @@ public class KafkaBrokerProcess implements AutoCloseable {
     /// @param listeners each with a comma before it: `,LOGIN://127.0.0.1:9093`
     protected KafkaBrokerProcess(Path directory, String listeners, String settings)
             throws IOException, InterruptedException {
+        this(directory, listeners, listeners, settings);
+    }
+
+    /// @param advertised the further listeners, with the addresses that clients are told
+    public KafkaBrokerProcess(Path directory, String listeners, String advertised, String settings)
+            throws IOException, InterruptedException {
         this.directory = directory;
         port = freePort();
         int controller = freePort();
@@ -76,7 +82,7 @@ public class KafkaBrokerProcess implements AutoCloseable {
                 node.id=1
                 controller.quorum.voters=1@127.0.0.1:%2$d
                 listeners=PLAINTEXT://127.0.0.1:%1$d,CONTROLLER://127.0.0.1:%2$d%4$s
-                advertised.listeners=PLAINTEXT://127.0.0.1:%1$d%4$s
+                advertised.listeners=PLAINTEXT://127.0.0.1:%1$d%5$s
                 controller.listener.names=CONTROLLER
                 inter.broker.listener.name=PLAINTEXT
                 log.dirs=%3$s
@@ -85,7 +91,7 @@ public class KafkaBrokerProcess implements AutoCloseable {
                 offsets.topic.num.partitions=1
                 group.initial.rebalance.delay.ms=0
                 auto.create.topics.enable=false
-                """.formatted(port, controller, directory.resolve("data"), listeners) + settings);
+                """.formatted(port, controller, directory.resolve("data"), listeners, advertised) + settings);
         process = java("kafka.tools.StorageTool", "format", "-t", Uuid.randomUuid().toString(), "-c", properties());
         try {
             if (process.waitFor() != 0) {

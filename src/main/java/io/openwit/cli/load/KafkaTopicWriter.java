@@ -16,8 +16,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
-/// Writes generated records to a topic as a log shipper does: without keys, with LZ4, in batches of up to 64 KiB. Not
-/// thread-safe.
+/// Writes generated records to a topic as a log shipper does: without keys, in batches of up to 64 KiB, and usually
+/// with LZ4. Not thread-safe.
 public final class KafkaTopicWriter implements AutoCloseable {
     private static final int SERVICES = 20;
     private static final int HOSTS = 40;
@@ -45,18 +45,26 @@ public final class KafkaTopicWriter implements AutoCloseable {
         /// The same line, but one in 100 is cut off.
         LINE_OR_BAD,
         OTLP_SPAN,
-        OTLP_LOGS;
+        OTLP_LOGS,
+        /// The same logs, in batches without compression.
+        OTLP_LOGS_UNCOMPRESSED,
+        /// About 74 kB of metric points.
+        OTLP_POINTS;
 
         public boolean isOtlp() {
-            return this == OTLP_SPAN || this == OTLP_LOGS;
+            return this != LINE && this != LINE_OR_BAD;
         }
 
         public Signal signal() {
-            return this == OTLP_SPAN ? Signal.TRACES : Signal.LOGS;
+            return this == OTLP_SPAN ? Signal.TRACES : this == OTLP_POINTS ? Signal.METRICS : Signal.LOGS;
         }
 
         public int rowsPerRecord() {
-            return this == OTLP_LOGS ? 1_000 : 1;
+            return switch (this) {
+                case LINE, LINE_OR_BAD, OTLP_SPAN -> 1;
+                case OTLP_LOGS, OTLP_LOGS_UNCOMPRESSED -> 1_000;
+                case OTLP_POINTS -> 230;
+            };
         }
 
         public long validRowsIn(long records) {
@@ -72,7 +80,7 @@ public final class KafkaTopicWriter implements AutoCloseable {
         otlp = new OtlpGenerator("bench", 1, Duration.between(Instant.EPOCH, start).toNanos(), NANOS_PER_ROW);
         Map<String, Object> properties = Map.of(
                 "bootstrap.servers", broker,
-                "compression.type", "lz4",
+                "compression.type", content == Content.OTLP_LOGS_UNCOMPRESSED ? "none" : "lz4",
                 "batch.size", 64 << 10,
                 "linger.ms", 100,
                 // A new partition may refuse the first batch, and the second batch must not overtake it.

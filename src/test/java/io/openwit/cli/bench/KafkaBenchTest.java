@@ -7,13 +7,15 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.cli.bench.DiskWritingBench.Setup;
 import io.openwit.cli.bench.KafkaBench.Case;
 import io.openwit.cli.bench.KafkaBench.Plan;
-import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.container.BuiltPackage;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -33,19 +35,37 @@ class KafkaBenchTest {
     @Test
     @Tag(Effort.WIDE)
     void eachCaseGetsItsFiguresUntilANodeDeliversAWrongNumberOfRows() throws Exception {
-        Plan plan = new Plan(
-                List.of(Case.P1, Case.BAD), 1_000, 1, nodeThatAcceptsBadLines(), Optional.empty(), Optional.empty());
+        Plan plan = new Plan(List.of(Case.P1, Case.METRICS, Case.DISTANT_JAVA, Case.BAD), 1_000, 1,
+                nodeThatAcceptsBadLines(), List.of(), Optional.empty());
         StringWriter table = new StringWriter();
 
-        // The benchmark counts the bytes of the broker's process, so it cannot use the shared broker.
         try (BenchDirectory files = BenchDirectory.below(directory);
-                var broker = new KafkaBrokerProcess(Files.createDirectory(files.resolve("broker")), "")) {
-            KafkaBench bench = new KafkaBench(new Setup(files, Duration.ZERO, System.out::println), plan, broker);
-
+                KafkaBench bench = new KafkaBench(new Setup(files, Duration.ZERO, System.out::println), plan, "")) {
             assertThatThrownBy(() -> bench.run(new PrintWriter(table)))
                     .hasMessageStartingWith("OpenWit delivered 1,000 rows instead of 990 in the case bad");
         }
-        assertThat(table.toString()).containsPattern("`p1` \\| OpenWit( \\| [0-9][0-9,.]+){5} \\|\n");
+        for (String label : List.of("p1", "metrics", "distant_java")) {
+            assertThat(table.toString()).containsPattern("`" + label + "` \\| OpenWit( \\| [0-9][0-9,.]+){5} \\|\n");
+        }
+    }
+
+    @Test
+    void theRelayDelaysBothDirectionsAndPassesTheEndOfAConnectionOn() throws Exception {
+        Duration roundTrip = Duration.ofMillis(200);
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        try (ServerSocket target = new ServerSocket(0, 1, loopback);
+                DelayingRelay relay = new DelayingRelay(target.getLocalPort(), roundTrip);
+                Socket client = new Socket(loopback, relay.port())) {
+            long began = System.nanoTime();
+
+            client.getOutputStream().write(7);
+            try (Socket server = target.accept()) {
+                server.getOutputStream().write(server.getInputStream().read() + 1);
+            }
+
+            assertThat(client.getInputStream().readAllBytes()).containsExactly(8);
+            assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThanOrEqualTo(roundTrip);
+        }
     }
 
     @ParameterizedTest
