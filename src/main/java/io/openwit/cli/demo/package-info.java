@@ -1,4 +1,4 @@
-/// The demo, and the Kafka broker that it starts.
+/// The demo, the Kafka broker that it starts, and a relay that makes this broker distant for a benchmark.
 @NullMarked
 package io.openwit.cli.demo;
 

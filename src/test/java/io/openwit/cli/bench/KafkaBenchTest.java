@@ -7,6 +7,7 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.cli.bench.DiskWritingBench.Setup;
 import io.openwit.cli.bench.KafkaBench.Case;
 import io.openwit.cli.bench.KafkaBench.Plan;
+import io.openwit.cli.demo.DelayingRelay;
 import io.openwit.container.BuiltPackage;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;

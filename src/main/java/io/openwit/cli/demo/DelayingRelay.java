@@ -1,4 +1,4 @@
-package io.openwit.cli.bench;
+package io.openwit.cli.demo;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -16,7 +16,7 @@ import java.util.logging.Logger;
 
 /// Relays TCP connections on loopback, and delays each byte by half a round trip. It reads on meanwhile, so the delay
 /// limits no bandwidth. Thread-safe.
-final class DelayingRelay implements AutoCloseable {
+public final class DelayingRelay implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(DelayingRelay.class.getName());
 
     private static final int CHUNK_BYTES = 64 << 10;
@@ -35,7 +35,7 @@ final class DelayingRelay implements AutoCloseable {
         void run() throws IOException, InterruptedException;
     }
 
-    DelayingRelay(int targetPort, Duration roundTrip) throws IOException {
+    public DelayingRelay(int targetPort, Duration roundTrip) throws IOException {
         delayNanos = roundTrip.toNanos() / 2;
         start(() -> {
             while (true) {
@@ -50,7 +50,7 @@ final class DelayingRelay implements AutoCloseable {
         });
     }
 
-    int port() {
+    public int port() {
         return listener.getLocalPort();
     }
 
