@@ -35,6 +35,10 @@ public final class KafkaAssignment {
     private long requestedCommits;
 
     private long confirmedCommits;
+
+    /// Whether [#maySend] has held a batch back since the last confirmed commit.
+    private boolean isBatchWaiting;
+
     private boolean isEnding;
     private boolean isRevoked;
 
@@ -65,13 +69,12 @@ public final class KafkaAssignment {
 
     /// The number for [#onCommitConfirmed]; empty if no batch waits for a commit. Call this before [#holders].
     public synchronized OptionalLong awaitedCommit() {
-        return confirmedCommits == requestedCommits || isRevoked
-                ? OptionalLong.empty()
-                : OptionalLong.of(requestedCommits);
+        return isBatchWaiting && !isRevoked ? OptionalLong.of(requestedCommits) : OptionalLong.empty();
     }
 
     public synchronized void onCommitConfirmed(long awaited) {
         confirmedCommits = awaited;
+        isBatchWaiting = confirmedCommits != requestedCommits;
     }
 
     /// Holds all batches back until the group has confirmed a further commit, which shows that this reader still has
@@ -115,7 +118,8 @@ public final class KafkaAssignment {
         if (before == null) {
             requireCommit();
         }
-        return confirmedCommits == requestedCommits;
+        isBatchWaiting = confirmedCommits != requestedCommits;
+        return !isBatchWaiting;
     }
 
     /// The nodes that may have these records from another batch.

@@ -205,13 +205,10 @@ class KafkaBatchDeliveryTest {
     }
 
     private boolean confirmCommit() {
-        // A batch asks for a commit after its claim, and again for a new node. Only then does it wait.
-        if (assignment.holders(0).isAnyNode() || assignment.holders(0).contains(new NodeId("n1"))) {
-            assignment.awaitedCommit().ifPresent(number -> {
-                node.calls.add("commit " + new TreeSet<>(assignment.holders(0).nodes()));
-                assignment.onCommitConfirmed(number);
-            });
-        }
+        assignment.awaitedCommit().ifPresent(number -> {
+            node.calls.add("commit " + new TreeSet<>(assignment.holders(0).nodes()));
+            assignment.onCommitConfirmed(number);
+        });
         return true;
     }
 

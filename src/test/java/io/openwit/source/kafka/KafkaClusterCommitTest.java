@@ -3,6 +3,7 @@ package io.openwit.source.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
@@ -11,9 +12,11 @@ import io.openwit.gateway.KafkaRecordHolders;
 import io.openwit.gateway.ScriptedClusterNode;
 import io.openwit.source.SourceFixture;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -115,6 +118,7 @@ class KafkaClusterCommitTest extends KafkaSourceFixture {
     @Test
     void afterAStandstillTheNextBatchWaitsForACommit() throws Exception {
         broker.create(topic, 1);
+        CountDownLatch answer = new CountDownLatch(1);
         AtomicInteger awaitedCommits = new AtomicInteger();
         around = inner -> new TroubledClient(inner) {
             @Override
@@ -123,14 +127,24 @@ class KafkaClusterCommitTest extends KafkaSourceFixture {
                 awaitedCommits.addAndGet(wait ? 1 : 0);
             }
         };
+        server.node = batch -> {
+            Uninterruptibles.awaitUninterruptibly(answer); // so the node stays listed
+            return new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+        };
         time.stop();
         KafkaSource source = run().source;
         await().atMost(LIMIT).until(() -> server.telemetry.metrics().kafkaPartitions.get() == 1);
+        List<Integer> commitsBeforeEachBatch = new ArrayList<>();
 
-        letPass(source, Duration.ofSeconds(2));
-        assertThat(awaitedCommits).hasValue(0);
-        letPass(source, Duration.ofSeconds(6));
-        await().atMost(LIMIT).until(() -> awaitedCommits.get() == 1);
+        for (int seconds : List.of(1, 2, 6)) {
+            letPass(source, Duration.ofSeconds(seconds));
+            sendToEach(1);
+            await().atMost(LIMIT).until(() -> server.rows() > commitsBeforeEachBatch.size());
+            commitsBeforeEachBatch.add(awaitedCommits.getAndSet(0));
+        }
+
+        answer.countDown();
+        assertThat(commitsBeforeEachBatch).containsExactly(1, 0, 1);
     }
 
     @Test
