@@ -30,6 +30,9 @@ final class KafkaWeek {
     private static final Duration AFTER_NEW_PARTITIONS = PLANNED.plus(METADATA_REFRESH);
     private static final Duration AFTER_KILL = Duration.ofSeconds(Effort.of(60, 15));
 
+    /// The time to read a backlog depends on the machine, so this limit only detects a stop.
+    private static final Duration WITH_BACKLOG = Duration.ofSeconds(60);
+
     /// The clients pause for up to 10 seconds between two attempts to connect, and then join their group again.
     private static final Duration AFTER_OUTAGE = Duration.ofSeconds(Effort.of(60, 30));
 
@@ -67,7 +70,7 @@ final class KafkaWeek {
 
     void play(Step step) throws Exception {
         Event event = switch (step) {
-            case BACKLOG -> () -> measure("a backlog arrives", HANG_LIMIT, () -> probes.sendBacklog(random));
+            case BACKLOG -> () -> measure("a backlog arrives", WITH_BACKLOG, () -> probes.sendBacklog(random));
             case IDLE_TIME -> () -> measure("records follow an idle time", PLANNED, () -> idle(random.nextInt(5, 40)));
             case RESTART -> () -> measure("a reader restarts", PLANNED, () -> restart(anyReader()));
             case ROLLING_RESTART -> () -> measure("a rolling restart", PLANNED, this::restartAll);
@@ -124,7 +127,7 @@ final class KafkaWeek {
             reader.stop();
         }
         probes.sendBacklog(random);
-        measure("a single reader starts with a backlog", HANG_LIMIT, () -> {
+        measure("a single reader starts with a backlog", WITH_BACKLOG, () -> {
             first.startAgain();
             probes.restartClock();
         });

@@ -71,7 +71,8 @@ class KafkaWeekTest {
                 KafkaProbes probes = new KafkaProbes(broker, KafkaWeek.GROUP);
                 KafkaCluster cluster = new KafkaCluster(directory, shape, kafkaSettings(broker, client))) {
             KafkaWeek week = new KafkaWeek(broker, probes, cluster, random);
-            cluster.start(EARLIER_SCRIPT.isEmpty() ? How.plain() : earlierRelease());
+            How thisBuild = How.plain(); // the first call builds a cache, which must not prolong an upgrade
+            cluster.start(EARLIER_SCRIPT.isEmpty() ? thisBuild : earlierRelease());
             week.awaitGroup();
             Needs.need(client == Client.JAVA || cluster.readers.getFirst().errors().contains("read by librdkafka"),
                     "librdkafka is missing: install the package librdkafka1");
