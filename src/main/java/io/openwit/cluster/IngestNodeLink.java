@@ -2,13 +2,13 @@ package io.openwit.cluster;
 
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.RowMask;
 import io.openwit.cluster.IngestNodeRouteUpdater.Connection;
 import io.openwit.gateway.ClusterIngestNode;
 import io.openwit.gateway.ClusterIngestNode.Claim;
-import io.openwit.gateway.KafkaRecordHolders;
 import java.util.Optional;
 
 /// One ingest node of the cluster as a gateway uses it. Thread-safe.

@@ -2,6 +2,7 @@ package io.openwit.gateway;
 
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.RowMask;
 import java.time.Duration;
 import java.util.Optional;

@@ -16,6 +16,7 @@ import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRejectedException;
+import io.openwit.gateway.limits.DryRunTooLargeException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.gateway.rules.RowRuleSupplier;
 import io.openwit.gateway.rules.SeenAttributeTypes;

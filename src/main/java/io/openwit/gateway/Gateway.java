@@ -7,6 +7,7 @@ import io.openwit.base.model.AsyncBatchConsumer;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Refusal;

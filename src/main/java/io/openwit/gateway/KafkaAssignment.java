@@ -2,6 +2,7 @@ package io.openwit.gateway;
 
 import com.google.common.collect.Maps;
 import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.NodeId;
 import java.time.Duration;
 import java.util.HashMap;

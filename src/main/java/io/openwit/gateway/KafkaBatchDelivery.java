@@ -4,6 +4,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Invariant;
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;

@@ -1,10 +1,10 @@
 package io.openwit.cluster;
 
+import static io.openwit.base.model.KafkaRecordHolders.ANY;
 import static io.openwit.cluster.SeenMembers.ingest;
 import static io.openwit.cluster.SeenMembers.leader;
 import static io.openwit.cluster.SeenMembers.silent;
 import static io.openwit.cluster.SeenMembers.view;
-import static io.openwit.gateway.KafkaRecordHolders.ANY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
@@ -14,6 +14,7 @@ import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.IngestRoutingExclusions;
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -23,7 +24,6 @@ import io.openwit.base.model.RowMask;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.ClusterIngestNode;
-import io.openwit.gateway.KafkaRecordHolders;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
 import java.time.Duration;

@@ -15,6 +15,7 @@ import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.DryRunTooLargeException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.gateway.rules.RowRuleSupplier;
 import io.openwit.gateway.rules.SeenAttributeTypes;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.DuplicateLookup;
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;

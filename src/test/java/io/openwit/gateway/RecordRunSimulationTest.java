@@ -9,6 +9,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchCopy;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;

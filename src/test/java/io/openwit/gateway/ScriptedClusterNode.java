@@ -4,6 +4,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.RowMask;

@@ -184,7 +184,8 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
                 format("ingestion.kafka.topics=[{pattern: %s, signal: %s, format: %s}]", topic(benchCase, group),
                         benchCase.content.signal().label(), benchCase.content.isOtlp() ? "otlp_proto" : "ndjson")));
         if (benchCase == Case.METRICS) {
-            settings.add("processing.wal.copy.url=file://" + directory.resolve(group + "-copy").toAbsolutePath());
+            Path copy = directory.resolve(group + "-copy").toAbsolutePath().normalize();
+            settings.add("processing.wal.copy.url=file://" + copy);
         }
         // With gzip, the output would limit the rate before a distant broker does.
         BenchDestination destination = benchCase == Case.PARQUET ? BenchDestination.STORAGE

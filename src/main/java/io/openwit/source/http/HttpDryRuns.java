@@ -5,8 +5,8 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.DryRun;
 import io.openwit.gateway.DryRunJson;
-import io.openwit.gateway.DryRunTooLargeException;
 import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.limits.DryRunTooLargeException;
 import io.openwit.gateway.limits.RequestBody;
 
 /// Answers requests with what would be stored. The answer is JSON for every encoding, because people read it.

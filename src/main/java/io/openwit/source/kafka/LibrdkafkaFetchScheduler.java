@@ -12,8 +12,12 @@ import java.util.function.Function;
 ///
 /// With a short queue, librdkafka lists the partitions in the same order in each fetch, and the first one fills it. So
 /// a partition that has had its turn *rests*: it is paused until no other partition with unread records is left. The
-/// pause begins when the queue is empty, so it drops nothing that was fetched.
+/// pause begins when the queue is empty, so it seldom drops a fetch.
 final class LibrdkafkaFetchScheduler {
+    /// A turn lasts until this much has come, after decompression. The library may begin the next fetch just before a
+    /// pause, which then wastes a round trip.
+    static final int TURN_BYTES = 2 << 20;
+
     /// A rest ends after this much waiting for the other partitions. An open transaction or a dead broker may hold
     /// their records back.
     private static final int MAX_WAIT_MILLIS = 200;
@@ -21,11 +25,11 @@ final class LibrdkafkaFetchScheduler {
     /// A small fetch counts as this much waiting, so that a trickle cannot prolong a rest.
     private static final int SMALL_FETCH_MILLIS = 50;
 
-    /// No partition rests for this many full fetches after all have had their turn.
-    private static final int FREE_FETCHES = 4;
+    /// No partition rests for this many turns after all have had their turn.
+    private static final int FREE_TURNS = 4;
 
     /// The same after a rest that has helped no partition.
-    private static final int FREE_FETCHES_AFTER_FAILURE = 100;
+    private static final int FREE_TURNS_AFTER_FAILURE = 100;
 
     private final long fullBytes;
     private final Function<KafkaPartition, OptionalLong> ends;
@@ -40,8 +44,9 @@ final class LibrdkafkaFetchScheduler {
     /// The bytes of values since the queue was last empty.
     private long fetchedBytes;
 
+    private long turnBytes;
     private int waitedMillis;
-    private int freeFetches;
+    private int freeTurns;
 
     /// Whether a rest has reached [#MAX_WAIT_MILLIS], and no further partition has had its turn since.
     private boolean hasWaitedInVain;
@@ -89,11 +94,15 @@ final class LibrdkafkaFetchScheduler {
     boolean onEmptyQueue(int polledMillis) {
         boolean hasFetched = fetchedBytes > 0;
         if (fetchedBytes >= fullBytes) {
-            onFullFetch();
+            waitedMillis = 0;
+            turnBytes += fetchedBytes;
+            if (turnBytes >= TURN_BYTES) {
+                endTurn();
+            }
         } else if ((hasFetched || polledMillis > 0) && served.containsValue(true)) {
             waitedMillis += hasFetched ? SMALL_FETCH_MILLIS : polledMillis;
             if (!isAnyWaiting()) {
-                endTurns(FREE_FETCHES);
+                endRound(FREE_TURNS);
             } else if (waitedMillis >= MAX_WAIT_MILLIS) {
                 hasWaitedInVain = true;
                 endRests();
@@ -103,16 +112,16 @@ final class LibrdkafkaFetchScheduler {
         return hasFetched;
     }
 
-    private void onFullFetch() {
-        waitedMillis = 0;
-        if (freeFetches > 0) {
-            endTurns(freeFetches - 1);
+    private void endTurn() {
+        turnBytes = 0;
+        if (freeTurns > 0) {
+            endRound(freeTurns - 1);
         } else if (hasWaitedInVain) {
-            endTurns(FREE_FETCHES_AFTER_FAILURE);
+            endRound(FREE_TURNS_AFTER_FAILURE);
         } else if (isAnyWaiting()) {
             setResting(withRest(false).stream().filter(this::hasUnreadRecords).toList(), true);
         } else {
-            endTurns(FREE_FETCHES);
+            endRound(FREE_TURNS);
         }
     }
 
@@ -125,11 +134,11 @@ final class LibrdkafkaFetchScheduler {
         return ends.apply(partition).orElse(Long.MAX_VALUE) > positions.getOrDefault(partition, Long.MAX_VALUE);
     }
 
-    private void endTurns(int free) {
+    private void endRound(int free) {
         endRests();
         served.clear();
         hasWaitedInVain = false;
-        freeFetches = free;
+        freeTurns = free;
     }
 
     private void endRests() {

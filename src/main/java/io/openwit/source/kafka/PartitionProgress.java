@@ -1,7 +1,7 @@
 package io.openwit.source.kafka;
 
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.NodeId;
-import io.openwit.gateway.KafkaRecordHolders;
 import io.openwit.source.kafka.KafkaClient.TopicId;
 import java.util.Base64;
 import java.util.BitSet;

@@ -2,6 +2,7 @@ package io.openwit.simulation.cluster;
 
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Stepper;
@@ -14,7 +15,6 @@ import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.GatewayKeys;
 import io.openwit.gateway.IngestNodeRoutes;
 import io.openwit.gateway.KafkaAssignment;
-import io.openwit.gateway.KafkaRecordHolders;
 import io.openwit.gateway.PendingAnswer;
 import io.openwit.gateway.RecordRun;
 import io.openwit.gateway.RejectedRowSink;

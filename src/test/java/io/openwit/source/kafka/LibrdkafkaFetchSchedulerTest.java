@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 /// Plays a broker that fills each fetch with the first partition that has records and is not paused.
 class LibrdkafkaFetchSchedulerTest {
-    private static final int FETCH_BYTES = 1_000;
-    private static final int BACKLOG = 1_000_000;
+    private static final int FETCH_BYTES = LibrdkafkaFetchScheduler.TURN_BYTES;
+    private static final long BACKLOG = 1_000L * FETCH_BYTES;
 
     private final long[] ends = new long[20];
     private final long[] positions = new long[ends.length];

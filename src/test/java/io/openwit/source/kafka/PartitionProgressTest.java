@@ -2,8 +2,8 @@ package io.openwit.source.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.NodeId;
-import io.openwit.gateway.KafkaRecordHolders;
 import io.openwit.source.kafka.KafkaClient.TopicId;
 import io.openwit.source.kafka.PartitionProgress.LastRecord;
 import io.openwit.source.kafka.SettledOffsetTracker.State;

@@ -1,7 +1,7 @@
 package io.openwit.source.kafka;
 
+import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.gateway.KafkaAssignment;
-import io.openwit.gateway.KafkaRecordHolders;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,7 +1,6 @@
-package io.openwit.gateway;
+package io.openwit.base.model;
 
 import com.google.common.collect.Sets;
-import io.openwit.base.model.NodeId;
 import java.util.Collection;
 import java.util.Set;
 

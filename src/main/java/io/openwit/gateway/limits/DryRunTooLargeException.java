@@ -1,14 +1,14 @@
-package io.openwit.gateway;
+package io.openwit.gateway.limits;
 
 /// The rows of a dry run are too large to be shown.
 public final class DryRunTooLargeException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    DryRunTooLargeException(int maxBytes) {
+    public DryRunTooLargeException(int maxBytes) {
         super(detail(maxBytes));
     }
 
-    static String detail(int maxBytes) {
+    public static String detail(int maxBytes) {
         return "the rows that would be stored need more than " + maxBytes + " bytes to be shown: send fewer rows";
     }
 }
