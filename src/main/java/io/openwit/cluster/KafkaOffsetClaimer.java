@@ -69,11 +69,12 @@ public final class KafkaOffsetClaimer {
     /// The silent nodes for which the log says that records wait.
     private final Set<NodeId> logged = ConcurrentHashMap.newKeySet();
 
+    /// The gateways of a version [#WITHOUT_LISTS] that run or have died lately, and when gossip saw each last, by the
+    /// wall clock. One that returns with a newer version stays here too.
+    private final Map<NodeId, Long> olderGateways = new ConcurrentHashMap<>();
+
     private volatile List<Holder> holders = List.of();
     private volatile long alarmNanos;
-
-    /// Whether a gateway of a version [#WITHOUT_LISTS] runs, or has died lately.
-    private volatile boolean hasOlderGateway;
 
     /// When the gateway last reached no node at all. Each node then has [ClusterIngestNode#CLAIM_LIMIT] to return.
     private volatile long cutOffNanos;
@@ -120,7 +121,8 @@ public final class KafkaOffsetClaimer {
                 .filter(seen -> seen.alive() || clocks.wallNanos() - seen.lastSeenNanos() < MEMORY.toNanos() / 2)
                 .map(SeenMember::member).filter(member -> member.roles().contains(MemberRole.INGEST))
                 .forEach(member -> answeredNanos.putIfAbsent(member.node(), now));
-        hasOlderGateway = view.members().stream().anyMatch(this::isOlderGateway);
+        view.members().forEach(this::noteVersion);
+        olderGateways.values().removeIf(seenNanos -> clocks.wallNanos() - seenNanos >= MEMORY.toNanos());
         Set<NodeId> drained = view.members().stream().map(SeenMember::member).filter(its -> its.health().isDrained())
                 .map(Member::node).collect(Collectors.toSet());
         drainedNanos.keySet().retainAll(drained);
@@ -159,17 +161,20 @@ public final class KafkaOffsetClaimer {
         }
     }
 
-    private boolean isOlderGateway(SeenMember seen) {
+    private void noteVersion(SeenMember seen) {
         Member member = seen.member();
-        return member.roles().contains(MemberRole.GATEWAY) && WITHOUT_LISTS.matcher(member.program()).matches()
-                && (seen.alive() || member.state() != MemberState.LEAVING
-                        && clocks.wallNanos() - seen.lastSeenNanos() < MEMORY.toNanos());
+        long seenNanos = seen.alive() ? clocks.wallNanos() : seen.lastSeenNanos();
+        if (member.roles().contains(MemberRole.GATEWAY) && WITHOUT_LISTS.matcher(member.program()).matches()) {
+            boolean isGone =
+                    member.state() == MemberState.LEAVING || clocks.wallNanos() - seenNanos >= MEMORY.toNanos();
+            olderGateways.compute(member.node(), (_, _) -> isGone ? null : seenNanos);
+        }
     }
 
     /// As [ClusterIngestNode#inherit]. A listed node may have died before this gateway could learn of it.
     KafkaRecordHolders inherit(KafkaRecordHolders listed) {
         listed.nodes().forEach(node -> answeredNanos.putIfAbsent(node, clocks.monotonicNanos()));
-        return hasOlderGateway ? KafkaRecordHolders.ANY : listed;
+        return olderGateways.isEmpty() ? listed : KafkaRecordHolders.ANY;
     }
 
     /// As [ClusterIngestNode#claim].
@@ -179,7 +184,7 @@ public final class KafkaOffsetClaimer {
     Optional<Claim> claim(BatchHeader plain, Connection own, KafkaRecordHolders asked, boolean isWithinLimit) {
         turns.acquireUninterruptibly();
         try {
-            return claimInTurn(plain, own, hasOlderGateway ? KafkaRecordHolders.ANY : asked, isWithinLimit);
+            return claimInTurn(plain, own, olderGateways.isEmpty() ? asked : KafkaRecordHolders.ANY, isWithinLimit);
         } finally {
             turns.release();
         }

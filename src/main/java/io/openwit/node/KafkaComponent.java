@@ -14,7 +14,6 @@ import io.openwit.source.kafka.KafkaClientOpener;
 import io.openwit.source.kafka.KafkaFailure;
 import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.source.kafka.KafkaSource;
-import io.openwit.source.kafka.KafkaStatus;
 import io.openwit.source.kafka.TopicIdFile;
 import io.openwit.source.kafka.TopicMapping;
 import java.io.IOException;
@@ -95,7 +94,7 @@ public final class KafkaComponent {
     }
 
     /// Empty while the node drains.
-    synchronized Optional<KafkaStatus> status() {
+    synchronized Optional<KafkaSource.Status> status() {
         return Optional.ofNullable(reader).map(open -> open.source.status());
     }
 

@@ -43,7 +43,7 @@ import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.source.kafka.KafkaPartition;
 import io.openwit.source.kafka.KafkaSettings;
-import io.openwit.source.kafka.KafkaStatus;
+import io.openwit.source.kafka.KafkaSource;
 import io.openwit.source.kafka.PartitionStatus;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryResultSink;
@@ -109,7 +109,7 @@ class AdminServerTest {
     private ErasureRunner erasures;
     private volatile boolean ready = true;
     private final List<DeadLettersOfKind> letters = new ArrayList<>();
-    private volatile Optional<KafkaStatus> kafka = Optional.empty();
+    private volatile Optional<KafkaSource.Status> kafka = Optional.empty();
     private volatile BatchSearchCriteria searched;
     private Config config;
     private DrainState drain;
@@ -644,7 +644,7 @@ class AdminServerTest {
     @Test
     void aTenantSeesItsOwnPartitionsAlone() throws Exception {
         assertThat(get("/api/sources/kafka", "root").statusCode()).isEqualTo(404);
-        kafka = Optional.of(new KafkaStatus("librdkafka 2.0.2", null, Stream.of("acme", "other", "many")
+        kafka = Optional.of(new KafkaSource.Status("librdkafka 2.0.2", null, Stream.of("acme", "other", "many")
                 .map(name -> new PartitionStatus(
                         new KafkaPartition("of-" + name, 0), "*",
                         Optional.of(new TenantId(name)).filter(_ -> !name.equals("many")), -1, -1, OptionalLong.empty(),

@@ -306,6 +306,12 @@ class IngestNodeRouteUpdaterTest {
         see(gateway("0.8.0", MemberState.READY, false), ingest("n1"));
         assertThat(firstNode().inherit(listed())).as("after its kill").isEqualTo(ANY);
 
+        see(gateway("0.9.0", MemberState.READY, true), ingest("n1"));
+        assertThat(firstNode().inherit(listed())).as("after its return with a newer version").isEqualTo(ANY);
+        pass(300);
+        assertThat(firstNode().inherit(listed())).isEqualTo(listed());
+
+        see(gateway("0.8.0", MemberState.READY, true), ingest("n1"));
         see(gateway("0.8.0", MemberState.LEAVING, false), ingest("n1"));
         assertThat(firstNode().inherit(listed())).as("after its stop").isEqualTo(listed());
     }

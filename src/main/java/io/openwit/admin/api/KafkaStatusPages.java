@@ -6,7 +6,7 @@ import io.openwit.admin.AdminRoute;
 import io.openwit.admin.AdminRouteException;
 import io.openwit.base.keys.Config;
 import io.openwit.source.kafka.KafkaSettings;
-import io.openwit.source.kafka.KafkaStatus;
+import io.openwit.source.kafka.KafkaSource;
 import io.openwit.source.kafka.PartitionStatus;
 import java.time.Instant;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Shows the status of the Kafka source and of its partitions, for the admin port.
 ///
 /// @param source empty while the node drains
-public record KafkaStatusPages(Config config, Supplier<Optional<KafkaStatus>> source) implements AdminRoute {
+public record KafkaStatusPages(Config config, Supplier<Optional<KafkaSource.Status>> source) implements AdminRoute {
     private record Page(
             String client, String brokers, String group, String state, @Nullable String failure,
             List<Shown> partitions) {}
@@ -28,7 +28,7 @@ public record KafkaStatusPages(Config config, Supplier<Optional<KafkaStatus>> so
 
     @Override
     public Record answer(AdminRequest request) throws AdminRouteException {
-        KafkaStatus status = source.get().orElseThrow(AdminPath.KAFKA::missing);
+        KafkaSource.Status status = source.get().orElseThrow(AdminPath.KAFKA::missing);
         String reading = status.partitions().isEmpty() ? "waiting" : "reading";
         return new Page(
                 status.client(),

@@ -4,12 +4,9 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -34,9 +31,6 @@ final class BrokerHealthChecker {
     /// After this many checks without a record, a quota counts as a failure.
     private static final int MAX_THROTTLED_CHECKS = 6;
 
-    /// How often the addresses of the brokers are asked for their cluster while some give no answer.
-    private static final int MAX_CLUSTER_QUERIES = 5;
-
     /// How long the node may be outside its group before that is a failure.
     private static final long OUTSIDE_NANOS = 60_000_000_000L;
 
@@ -56,8 +50,7 @@ final class BrokerHealthChecker {
     /// Until when a quota of the brokers counts as the cause of delays.
     private long throttledUntilNanos;
 
-    /// The admin clients' threads clear this when all addresses have answered.
-    private volatile int clusterQueriesLeft = MAX_CLUSTER_QUERIES;
+    private boolean hasComparedClusters;
 
     /// When the node was last seen in its group, or began to join it.
     private long memberNanos;
@@ -126,7 +119,10 @@ final class BrokerHealthChecker {
         if (isMinuteOver) {
             nextLogNanos = now + LOG_NANOS;
             logUnreadParts();
-            compareClusters();
+        }
+        if (!hasComparedClusters) {
+            hasComparedClusters = true;
+            var _ = client.clusterIds().thenAccept(this::compareClusters);
         }
     }
 
@@ -143,23 +139,12 @@ final class BrokerHealthChecker {
         }
     }
 
-    private void compareClusters() {
-        if (clusterQueriesLeft == 0) {
-            return;
+    /// Runs on an admin client's thread.
+    private void compareClusters(Map<String, String> ids) {
+        if (Set.copyOf(ids.values()).size() > 1) {
+            telemetry.alarms().raise(Alarm.KAFKA_CLUSTERS_DIFFER, "ingestion.kafka.brokers has addresses of different"
+                    + " Kafka clusters, and only one of them is read; their ids are " + ids);
         }
-        clusterQueriesLeft = clusterQueriesLeft - 1;
-        var _ = client.clusterIds().thenAccept(ids -> {
-            Map<String, List<String>> addresses = new TreeMap<>();
-            ids.forEach((address, id) -> id
-                    .ifPresent(cluster -> addresses.computeIfAbsent(cluster, _ -> new ArrayList<>()).add(address)));
-            if (addresses.size() > 1) {
-                telemetry.alarms().raise(Alarm.KAFKA_CLUSTERS_DIFFER, "ingestion.kafka.brokers has addresses of"
-                        + " different Kafka clusters, and only one of them is read: " + addresses);
-            }
-            if (!ids.containsValue(Optional.empty())) {
-                clusterQueriesLeft = 0;
-            }
-        });
     }
 
     private void logUnreadParts() {

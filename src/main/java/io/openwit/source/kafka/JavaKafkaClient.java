@@ -164,7 +164,7 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Map<String, Optional<String>>> clusterIds() {
+    public CompletableFuture<Map<String, String>> clusterIds() {
         return queries.clusterIds();
     }
 

@@ -105,22 +105,20 @@ final class KafkaAdminQueries implements AutoCloseable {
     }
 
     /// Answers [KafkaClient#clusterIds].
-    CompletableFuture<Map<String, Optional<String>>> clusterIds() {
+    CompletableFuture<Map<String, String>> clusterIds() {
         List<String> addresses = Stream.of(properties.getOrDefault(BOOTSTRAP, "").split(",")).map(String::strip)
                 .distinct().limit(MAX_ADDRESSES).toList();
-        Map<String, Optional<String>> ids = new ConcurrentSkipListMap<>();
+        Map<String, String> ids = new ConcurrentSkipListMap<>();
         List<CompletableFuture<?>> answers = new ArrayList<>();
         for (String address : addresses.size() > 1 ? addresses : List.<String>of()) {
-            ids.put(address, Optional.empty());
             Map<String, String> alone = new HashMap<>(properties);
             alone.put(BOOTSTRAP, address);
             try {
                 Admin asked = open(alone);
                 answers.add(asked.describeCluster(new DescribeClusterOptions().timeoutMs(DESCRIBE_LIMIT_MILLIS))
                         .clusterId().toCompletionStage().toCompletableFuture()
-                        .thenApply(Optional::ofNullable)
-                        .exceptionally(e -> noAnswer(e, Optional.empty()))
-                        .thenAccept(id -> ids.put(address, id))
+                        .thenApply(id -> ids.put(address, String.valueOf(id)) == null)
+                        .exceptionally(e -> noAnswer(e, false))
                         .thenRun(() -> asked.close(Duration.ZERO)));
             } catch (KafkaFailure | KafkaException e) {
                 LOG.log(Level.FINE, "an address of the brokers cannot be asked for its cluster", e);

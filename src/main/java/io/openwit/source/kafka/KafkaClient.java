@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -36,8 +35,8 @@ public interface KafkaClient extends AutoCloseable {
 
     /// Asks each address of `bootstrap.servers` for the id of its cluster. Does not wait.
     ///
-    /// @return never fails; completes with the addresses that have answered, and empty for the others
-    CompletableFuture<Map<String, Optional<String>>> clusterIds();
+    /// @return never fails; completes with the addresses that have answered
+    CompletableFuture<Map<String, String>> clusterIds();
 
     /// Whether the consumer has joined its group, with or without partitions, and has not lost its place since.
     boolean isMember();

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
@@ -94,8 +95,12 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private boolean rebalanced;
 
     private long nextStatusNanos;
-    private volatile KafkaStatus status;
+    private volatile Status status;
     private volatile @Nullable KafkaFailure endOfClient;
+
+    /// @param client its name and version
+    /// @param failure why nothing is read; null if Kafka can be read
+    public record Status(String client, @Nullable String failure, List<PartitionStatus> partitions) {}
 
     /// @param topics the first rule that matches a topic applies to it
     /// @param client already subscribed; closed with this source
@@ -129,11 +134,11 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         recreatedTopics = new RecreatedTopicRestarter(client, partitions, knownTopics, lost, nextStatusNanos);
         stalledPartitions = new StalledPartitionWatch(client, partitions, metadata, telemetry);
         fetchLimit = new FetchLimitAdvice(KafkaClientOpener.fetchBytes(keys.all(KafkaSettings.KAFKA_PROPERTIES)));
-        status = new KafkaStatus(client.name(), null, List.of());
+        status = new Status(client.name(), null, List.of());
     }
 
     /// The status of this source, at most one step and one second old. Any thread may call this.
-    public KafkaStatus status() {
+    public Status status() {
         return status;
     }
 
@@ -256,7 +261,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             List<PartitionStatus> all =
                     partitions.assigned().stream().flatMap(its -> its.status(its.evidence().end()).stream()).toList();
             String failure = brokers.failure() == null ? partitions.failure() : brokers.failure();
-            status = new KafkaStatus(client.name(), failure, all);
+            status = new Status(client.name(), failure, all);
         }
     }
 
@@ -285,7 +290,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             return;
         }
         if (!state.followsOn(record.offset(), record.leaderEpoch())) {
-            partitions.unplace(state.partition(), state.progress(), true);
+            checkForTruncation(state);
             return;
         }
         partitions.clearUnreadableAlarm(state);
@@ -302,6 +307,17 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
                 }
             }
         }
+    }
+
+    /// Most often only the leader has changed. So the partition first settles and commits the records that it has.
+    private void checkForTruncation(PartitionReadState state) {
+        if (state.isBusy()) {
+            partitions.pause(state, IDLE_POLL, "its leader has changed");
+            return;
+        }
+        state.finish();
+        partitions.unplace(state.partition(), state.progress(), true);
+        commitRemoved(List.of(state), false);
     }
 
     @Override
@@ -331,7 +347,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         List<PartitionReadState> states = revoked.stream().map(partitions::find).filter(Objects::nonNull).toList();
         try {
             // The next owner may have another WAL, so it must not read a record that this node is still storing.
-            drain(states, lost ? Duration.ZERO : DRAIN_TIMEOUT);
+            drain(states, lost ? Duration.ZERO : DRAIN_TIMEOUT, false);
             rejectedRecords.flush(DEAD_LETTER_FLUSH_TIMEOUT);
         } finally {
             revoked.forEach(partitions::revoke); // the client gives them up even if this call fails
@@ -342,33 +358,50 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             LOG.log(Level.WARNING, "partitions lost, so their uncommitted records are read again: {0}", revoked);
             return;
         }
-        try {
-            commits.commit(states, true);
-        } catch (KafkaFailure e) {
-            LOG.log(
-                    Level.WARNING,
-                    "offsets not committed, so records are read again: partitions={0}: {1}",
-                    new Object[] {revoked, e.getMessage()});
-        } catch (Invariant.Broken e) {
-            broken = e;
-        }
+        commitRemoved(states, true);
         commits.postpone();
     }
 
+    private void commitRemoved(List<PartitionReadState> states, boolean wait) {
+        try {
+            commits.commit(states, wait);
+        } catch (KafkaFailure e) {
+            LOG.log(
+                    Level.WARNING,
+                    "offsets not committed, so records may be read again: partitions={0}: {1}",
+                    new Object[] {states.stream().map(PartitionReadState::partition).toList(), e.getMessage()});
+        } catch (Invariant.Broken e) {
+            broken = e;
+        }
+    }
+
     /// Waits for the last answers of partitions that this node gives up.
-    private void drain(List<PartitionReadState> states, Duration limit) {
+    ///
+    /// @param mayPoll false within a poll. In a rebalance, the group refuses commits until this thread polls again
+    private void drain(List<PartitionReadState> states, Duration limit, boolean mayPoll) {
         states.forEach(state -> state.assignment().beginEnd());
         runs.awaitAnswers(states, limit, () -> {
             try {
-                // The group may refuse commits until this thread polls again, so these batches cannot be sent.
-                commits.commitAwaited(partitions.all()).stream().filter(states::contains)
-                        .forEach(state -> state.assignment().revoke());
+                Set<PartitionReadState> failed = commits.commitAwaited(partitions.all());
+                if (!failed.isEmpty() && !(mayPoll && tryPoll())) {
+                    failed.stream().filter(states::contains).forEach(state -> state.assignment().revoke());
+                }
             } catch (Invariant.Broken e) {
                 broken = e;
                 runs.abandonAnswers();
             }
         });
         states.forEach(PartitionReadState::finish);
+    }
+
+    private boolean tryPoll() {
+        try {
+            poll(IDLE_POLL);
+            return true;
+        } catch (KafkaFailure e) {
+            LOG.log(Level.WARNING, "the last records are not sent, and will be read again: {0}", e.getMessage());
+            return false;
+        }
     }
 
     @Override
@@ -421,7 +454,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         long end = clocks.monotonicNanos() + DRAIN_TIMEOUT.toNanos();
         partitions.pauseAll(DRAIN_TIMEOUT, "the node is stopping");
         try {
-            drain(partitions.all(), DRAIN_TIMEOUT);
+            drain(partitions.all(), DRAIN_TIMEOUT, true);
             rejectedRecords.flush(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
             throwIfBroken();
             commitLast(end);

@@ -20,7 +20,6 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedMap;
 import java.util.Set;
@@ -520,7 +519,7 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Map<String, Optional<String>>> clusterIds() {
+    public CompletableFuture<Map<String, String>> clusterIds() {
         return queries.clusterIds();
     }
 

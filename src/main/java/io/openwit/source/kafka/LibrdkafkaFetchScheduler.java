@@ -22,14 +22,14 @@ final class LibrdkafkaFetchScheduler {
     /// their records back.
     private static final int MAX_WAIT_MILLIS = 200;
 
-    /// A small fetch counts as this much waiting, so that a trickle cannot prolong a rest.
-    private static final int SMALL_FETCH_MILLIS = 50;
+    /// A fetch that is part of no turn counts as this much waiting, so that other traffic cannot prolong a rest.
+    private static final int OTHER_FETCH_MILLIS = 50;
 
     /// No partition rests for this many turns after all have had their turn.
     private static final int FREE_TURNS = 4;
 
     /// The same after a rest that has helped no partition.
-    private static final int FREE_TURNS_AFTER_FAILURE = 100;
+    private static final int FREE_TURNS_AFTER_FAILURE = 50;
 
     private final long fullBytes;
     private final Function<KafkaPartition, OptionalLong> ends;
@@ -93,14 +93,14 @@ final class LibrdkafkaFetchScheduler {
     /// @return whether records have come since the last call
     boolean onEmptyQueue(int polledMillis) {
         boolean hasFetched = fetchedBytes > 0;
-        if (fetchedBytes >= fullBytes) {
+        if (fetchedBytes >= fullBytes && withRest(false).stream().anyMatch(this::hasUnreadRecords)) {
             waitedMillis = 0;
             turnBytes += fetchedBytes;
             if (turnBytes >= TURN_BYTES) {
                 endTurn();
             }
         } else if ((hasFetched || polledMillis > 0) && served.containsValue(true)) {
-            waitedMillis += hasFetched ? SMALL_FETCH_MILLIS : polledMillis;
+            waitedMillis += hasFetched ? OTHER_FETCH_MILLIS : polledMillis;
             if (!isAnyWaiting()) {
                 endRound(FREE_TURNS);
             } else if (waitedMillis >= MAX_WAIT_MILLIS) {

@@ -22,8 +22,9 @@ final class OffsetCommitter {
 
     private static final long DELAY_AFTER_REVOKE_NANOS = 1_000_000_000L;
 
-    /// The pause after a failed [#commitAwaited]. Each attempt may block the source for seconds.
-    private static final long AWAITED_RETRY_NANOS = 250_000_000L;
+    /// [#commitAwaited] blocks the source. So it pauses for three times as long as a commit took, up to this limit.
+    /// After a failure it pauses for this long, or as long as the attempt took.
+    private static final long AWAITED_PAUSE_NANOS = 250_000_000L;
 
     private final KafkaClient client;
     private final Duration interval;
@@ -36,7 +37,7 @@ final class OffsetCommitter {
 
     private boolean hasUnconfirmedCommit;
 
-    private long awaitedRetryNanos;
+    private long nextAwaitedNanos;
 
     /// Set when the brokers refuse the metadata of a commit as too long. Later commits have only the offsets.
     private boolean isOffsetOnly;
@@ -50,7 +51,7 @@ final class OffsetCommitter {
         this.clocks = clocks;
         this.telemetry = telemetry;
         nextNanos = clocks.monotonicNanos();
-        awaitedRetryNanos = nextNanos;
+        nextAwaitedNanos = nextNanos;
     }
 
     /// Returns whether the next commit is due. If so, it also schedules the one after it.
@@ -69,22 +70,26 @@ final class OffsetCommitter {
     }
 
     /// Commits the partitions whose batches wait for a commit, as [KafkaAssignment] describes. It waits for the answer,
-    /// so no earlier commit can overwrite this one.
+    /// because a later answer could belong to an earlier commit.
     ///
     /// @return the partitions whose commit has failed
     Set<PartitionReadState> commitAwaited(Collection<PartitionReadState> states) {
         Map<PartitionReadState, Long> awaited = new HashMap<>();
         states.forEach(state -> state.assignment().awaitedCommit().ifPresent(number -> awaited.put(state, number)));
-        if (awaited.isEmpty() || clocks.monotonicNanos() - awaitedRetryNanos < 0) {
+        long began = clocks.monotonicNanos();
+        if (awaited.isEmpty() || began - nextAwaitedNanos < 0) {
             return Set.of();
         }
         try {
             commit(awaited.keySet(), true, true);
             awaited.forEach((state, number) -> state.assignment().onCommitConfirmed(number));
+            long now = clocks.monotonicNanos();
+            nextAwaitedNanos = now + Math.min(AWAITED_PAUSE_NANOS, 3 * (now - began));
             return Set.of();
         } catch (KafkaFailure e) {
             onFailure(e);
-            awaitedRetryNanos = clocks.monotonicNanos() + AWAITED_RETRY_NANOS;
+            long now = clocks.monotonicNanos();
+            nextAwaitedNanos = now + Math.max(AWAITED_PAUSE_NANOS, now - began);
             awaited.keySet().forEach(
                     state -> state.setWaitReason("its records wait for a commit: " + failure, clocks.wallNanos()));
             return awaited.keySet();
@@ -105,7 +110,7 @@ final class OffsetCommitter {
         int chars = 0;
         for (PartitionReadState state : states) {
             state.assignment().dropUnusedNodes(state.firstUnsettledOffset(), clocks.monotonicNanos());
-            PartitionProgress progress = isOffsetOnly ? state.progress().offsetOnly() : state.progress();
+            PartitionProgress progress = isOffsetOnly ? state.progress().offsetOnly() : state.progress().withinLimit();
             if (!evenIfKnown && progress.equals(state.committed())) {
                 continue;
             }

@@ -60,7 +60,7 @@ record PartitionProgress(long next, String metadata) {
         return new PartitionProgress(next, settled + ':' + topic.topic() + ':' + topic.cluster());
     }
 
-    /// Adds or replaces the notes, unless the brokers would refuse so long a text. Call this last.
+    /// Adds or replaces the notes. Call this last.
     ///
     /// @param last null if it is not known
     PartitionProgress withNotes(@Nullable LastRecord last, KafkaRecordHolders holders) {
@@ -71,7 +71,12 @@ record PartitionProgress(long next, String metadata) {
         String head = plain.startsWith(VERSION) ? plain : prefix(next);
         // The colon ends the list of settled records for the earlier releases.
         String text = head + (head.split(":", -1).length == 3 ? ":" : "") + " next=" + next + notes;
-        return new PartitionProgress(next, notes.isEmpty() || text.length() > MAX_METADATA_CHARS ? plain : text);
+        return new PartitionProgress(next, notes.isEmpty() ? plain : text);
+    }
+
+    /// The progress without its notes, if the brokers would refuse so long a text.
+    PartitionProgress withinLimit() {
+        return metadata.length() > MAX_METADATA_CHARS ? new PartitionProgress(next, withoutNotes()) : this;
     }
 
     private String withoutNotes() {

@@ -383,6 +383,11 @@ final class PartitionReadState {
                 lastEpoch < 0 ? null : new LastRecord(lastOffset, lastEpoch), assignment.holders(offsets.next()));
     }
 
+    /// Whether runs or dead letters wait for their outcome.
+    boolean isBusy() {
+        return heldBytes > 0 || !pendingDeadLetters.isEmpty();
+    }
+
     /// Notes that no further run is submitted. Unless one is still in flight, the last commit then lists no node.
     void finish() {
         if (!runs.hasInFlight()) {

@@ -97,7 +97,7 @@ class KafkaCommitTest extends KafkaSourceFixture {
         KafkaSource source = run().source;
         await().atMost(LIMIT)
                 .until(() -> server.telemetry.metrics().kafkaRecords.labelValues(topic, "accepted").get() == 1);
-        KafkaStatus before = source.status();
+        KafkaSource.Status before = source.status();
         await().atMost(LIMIT).until(() -> source.status() != before);
         assertThat(source.status().partitions()).allMatch(partition -> partition.committed() < 1);
         isBack.countDown();

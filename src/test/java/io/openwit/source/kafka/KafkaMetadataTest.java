@@ -32,13 +32,15 @@ class KafkaMetadataTest extends KafkaSourceFixture {
             other.create(topic, 1);
             String sameAgain = broker.address().replace("127.0.0.1", "localhost");
             try (KafkaClient ofOne = open(broker.address() + "," + sameAgain)) {
-                await().atMost(LIMIT).untilAsserted(() -> assertThat(Set.copyOf(ofOne.clusterIds().join().values()))
-                        .singleElement().isNotEqualTo(Optional.empty()));
+                Map<String, String> ids = await().atMost(LIMIT)
+                        .until(() -> ofOne.clusterIds().join(), answers -> answers.size() == 2);
+                assertThat(Set.copyOf(ids.values())).hasSize(1);
             }
 
+            await().atMost(LIMIT).ignoreExceptions().until(() -> other.isReadBy("none"));
             run(broker.address() + "," + other.address());
 
-            await().atMost(LIMIT.multipliedBy(2)).untilAsserted(() -> assertThat(
+            await().atMost(LIMIT).untilAsserted(() -> assertThat(
                     server.telemetry.alarms().standing().get("kafka-clusters-differ"))
                     .contains(broker.address(), other.address()));
         }

@@ -416,7 +416,7 @@ abstract class KafkaSourceFixture {
 
     /// Advances the clock, and returns when the source has done everything that is due.
     void letPass(KafkaSource source, Duration duration) {
-        KafkaStatus before = source.status();
+        KafkaSource.Status before = source.status();
         time.pass(duration);
         await().atMost(LIMIT).until(() -> source.status() != before);
     }

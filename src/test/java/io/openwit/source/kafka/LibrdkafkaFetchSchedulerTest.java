@@ -7,6 +7,8 @@ import java.util.BitSet;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Plays a broker that fills each fetch with the first partition that has records and is not paused.
 class LibrdkafkaFetchSchedulerTest {
@@ -55,18 +57,19 @@ class LibrdkafkaFetchSchedulerTest {
 
         fetch(1_000);
 
-        assertThat(emptyFetches).isLessThan(25);
+        assertThat(emptyFetches).isLessThan(40);
         assertThat(positions[19]).isGreaterThan(5 * FETCH_BYTES);
     }
 
-    @Test
-    void aTrickleDoesNotProlongARest() {
+    @ParameterizedTest
+    @ValueSource(ints = {1, FETCH_BYTES / 2})
+    void aPartitionThatKeepsUpDoesNotProlongARest(int bytes) {
         ends[0] = BACKLOG;
         ends[1] = BACKLOG;
         heldBack.set(1);
 
         for (int i = 0; i < 10; i++) {
-            ends[2]++;
+            ends[2] += bytes;
             fetch(1);
         }
 

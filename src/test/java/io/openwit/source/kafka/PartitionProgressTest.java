@@ -59,7 +59,8 @@ class PartitionProgressTest {
                 KafkaRecordHolders.of(IntStream.range(0, 30).mapToObj(i -> new NodeId("ingest-" + i)).toList());
         PartitionProgress plain = PartitionProgress.of(100, farthest).withTopicId(TOPIC);
 
-        assertThat(plain.withNotes(LAST, many)).isEqualTo(plain);
+        assertThat(plain.withNotes(LAST, many).withinLimit()).isEqualTo(plain);
+        assertThat(plain.withNotes(LAST, many).lastRecord()).isEqualTo(LAST);
     }
 
     @Test

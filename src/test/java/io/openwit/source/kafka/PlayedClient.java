@@ -8,7 +8,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -122,7 +121,7 @@ class PlayedClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Map<String, Optional<String>>> clusterIds() {
+    public CompletableFuture<Map<String, String>> clusterIds() {
         return CompletableFuture.completedFuture(Map.of());
     }
 

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -142,7 +141,7 @@ class TroubledClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Map<String, Optional<String>>> clusterIds() {
+    public CompletableFuture<Map<String, String>> clusterIds() {
         return inner.clusterIds();
     }
 
