@@ -232,10 +232,11 @@ class KafkaTest {
             makeReaders(readers, broker);
             try (NodeProcess victim = NodeProcess.start(directory, "gateway", readers.get(0));
                     NodeInJvm other = NodeInJvm.start(directory, "gateway", readers.get(1))) {
-                int sent = readAndKill(broker, victim, other);
+                Killed killed = readAndKill(broker, victim, other);
+                int sent = killed.sent;
 
                 awaitCommitted(broker, sent);
-                assertThat(other.metric("openwit_kafka_records_total")).isEqualTo(sent);
+                assertThat(other.metric("openwit_kafka_records_total")).isEqualTo(sent - killed.committedByVictim);
                 n1.awaitDone("handoff", LIMIT);
                 n2.awaitDone("handoff", LIMIT);
                 assertStoredOnce(Sql.of(storage), sent, "after the kill of a gateway");
@@ -243,7 +244,7 @@ class KafkaTest {
         }
     }
 
-    /// Only the victim's WAL knows some of the records, so the victim has to be back before the group moves them.
+    /// Only the victim's WAL knows some of the records, so their next reader has to wait for the victim.
     @Test
     @Tag(Effort.WIDE)
     void twoStandaloneMembersStoreEachRecordOnceIfTheKilledOneIsBackInTime(@TempDir Path directory) throws Exception {
@@ -259,16 +260,19 @@ class KafkaTest {
             for (Map<String, String> settings : readers) {
                 settings.put("gateway.token_file", tokenFile.toString());
                 settings.put("ingest_node.tokens_file", tokensFile.toString());
-                settings.put("ingestion.kafka.properties.session.timeout.ms", "120000");
-                settings.put("ingestion.kafka.properties.group.instance.id", settings.get("node.id"));
             }
             try (NodeProcess victim = NodeProcess.start(directory, "standalone", readers.get(0));
                     NodeInJvm other = NodeInJvm.start(directory, "standalone", readers.get(1))) {
-                int sent = readAndKill(broker, victim, other);
-                double ofOther = other.metric("openwit_kafka_records_total");
+                Killed killed = readAndKill(broker, victim, other);
+                int sent = killed.sent;
+                await().atMost(LIMIT).until(() -> other.metric("openwit_kafka_partitions") == PARTITIONS);
 
                 try (NodeInJvm back = victim.startAgainInJvm()) {
-                    await().atMost(LIMIT).until(() -> back.metric("openwit_kafka_records_total") + ofOther == sent);
+                    awaitCommitted(broker, sent);
+                    assertThat(back.metric("openwit_kafka_records_total") + other.metric("openwit_kafka_records_total"))
+                            .as("the victim's records are read again")
+                            .isGreaterThanOrEqualTo(sent - killed.committedByVictim);
+                    assertThat(other.admin("/health/ready")).doesNotContain("kafka-duplicates-possible");
                     back.awaitDone("handoff", LIMIT);
                     other.awaitDone("handoff", LIMIT);
                     assertStoredOnce(Sql.of(storage), sent, "after the restart of a standalone member");
@@ -277,17 +281,17 @@ class KafkaTest {
         }
     }
 
-    /// Lets two nodes read with different clients. The first commits nothing while it runs.
+    /// Lets two nodes read with different clients. The first commits only when a batch waits for that.
     private void makeReaders(List<Map<String, String>> nodes, KafkaBroker broker) {
         nodes.get(0).putAll(kafka(broker, 1));
         nodes.get(0).put("ingestion.kafka.properties.auto.commit.interval.ms", "3600000");
         nodes.get(1).putAll(kafka(broker, 2));
     }
 
-    /// Kills the victim when both nodes have taken their share of the records.
-    ///
-    /// @return number of records
-    private static int readAndKill(KafkaBroker broker, NodeProcess victim, NodeInJvm other) throws Exception {
+    private record Killed(int sent, long committedByVictim) {}
+
+    /// Kills the victim when both nodes have taken their share of the records, and the other has committed its share.
+    private Killed readAndKill(KafkaBroker broker, NodeProcess victim, NodeInJvm other) throws Exception {
         for (RunningNode node : List.of(victim, other)) {
             await().atMost(LIMIT).until(
                     () -> node.metric("openwit_routed_nodes") == 2 && node.metric("openwit_kafka_partitions") > 0);
@@ -299,8 +303,13 @@ class KafkaTest {
         await().atMost(LIMIT).until(
                 () -> victim.metric("openwit_kafka_records_total") + other.metric("openwit_kafka_records_total")
                         == sent);
+        long ofOther = (long) other.metric("openwit_kafka_records_total");
+        await().atMost(LIMIT).until(() -> committed(broker).values().stream()
+                .filter(offset -> offset == sent / PARTITIONS).mapToLong(offset -> offset).sum() >= ofOther);
+        long ofVictim = committed(broker).values().stream().mapToLong(offset -> offset).sum() - ofOther;
+        assertThat(ofOther + ofVictim).as("committed records").isLessThan(sent);
         victim.kill();
-        return sent;
+        return new Killed(sent, ofVictim);
     }
 
     /// The cluster divides rows among its members by their resource, so each record has its own.
