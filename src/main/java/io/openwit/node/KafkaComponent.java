@@ -58,7 +58,9 @@ public final class KafkaComponent {
         this.deadLetters = deadLetters;
         this.drains = drains;
         wantsShortSession = gateway.isInCluster();
-        reader = drains ? null : join();
+        synchronized (this) {
+            reader = drains ? null : join();
+        }
         wiring.loops().start("kafka-rejoin", Job.every(REJOIN_INTERVAL, wiring.clocks(), this::update));
     }
 
@@ -75,11 +77,6 @@ public final class KafkaComponent {
     private synchronized void update() {
         boolean reads = !drains && !isCutOff && !isStopped;
         Reader open = reader;
-        if (open != null && wantsShortSession && open.source.isSessionRefused()) {
-            wantsShortSession = false;
-            LOG.warning("the brokers refuse the session; the node joins again with session.timeout.ms as it is set, or"
-                    + " with its client's default, and the partitions of a dead node wait that long");
-        }
         if (open != null && (!reads || open.source.needsReplacement())) {
             reader = null;
             leave(open);
@@ -90,6 +87,16 @@ public final class KafkaComponent {
             } catch (CommandException e) {
                 LOG.severe("Kafka is not read, and the node tries again: " + e.getMessage());
             }
+        }
+    }
+
+    private synchronized void useLongSession() {
+        if (wantsShortSession && reader instanceof Reader open) {
+            wantsShortSession = false;
+            LOG.warning("the brokers refuse a short session, so the partitions of a dead node wait longer");
+            reader = null;
+            leave(open);
+            update();
         }
     }
 
@@ -108,8 +115,8 @@ public final class KafkaComponent {
         try {
             Map<String, String> properties = KafkaClientOpener.withInstanceId(
                     KafkaConfigCheck.properties(wiring.config()), wiring.directory().path(), topics);
-            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT)
-                    .open(wantsShortSession ? KafkaClientOpener.withShortSession(properties) : properties, topics);
+            Map<String, String> used = wantsShortSession ? KafkaClientOpener.withShortSession(properties) : properties;
+            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(used, topics);
             KafkaSource source = new KafkaSource(
                     wiring.config(),
                     topics,
@@ -120,6 +127,9 @@ public final class KafkaComponent {
                     wiring.clocks(),
                     wiring.telemetry(),
                     wiring.virtualThreads());
+            if (!used.equals(properties)) {
+                source.onSessionRefused(() -> wiring.virtualThreads().execute(this::useLongSession));
+            }
             StepperThreads.Group thread = wiring.threads();
             thread.start(LOOP, source);
             return new Reader(source, thread);

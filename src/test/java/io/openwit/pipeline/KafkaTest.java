@@ -8,6 +8,7 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.openwit.base.postgres.SharedPostgres;
+import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.guards.Effort;
 import io.openwit.source.kafka.KafkaBroker;
 import java.io.IOException;
@@ -198,6 +199,30 @@ class KafkaTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    @Tag(Effort.WIDE)
+    void aGatewayWhoseShortSessionIsRefusedReadsWithALongOneAndRaisesNoAlarm(int client, @TempDir Path directory)
+            throws Exception {
+        Path files = Files.createDirectory(directory.resolve("kafka"));
+        try (KafkaBrokerProcess broker = new KafkaBrokerProcess(files, "group.min.session.timeout.ms=20000\n");
+                NodeInJvm storage = NodeInJvm.start(directory, "storage", member(directory, "s1"));
+                NodeInJvm _ = NodeInJvm.start(directory, "ingest", withWal(directory, "n1", storage))) {
+            broker.create(TOPIC, 1);
+            Map<String, String> settings = member(directory, "g1");
+            settings.put("networking.gossip.seeds", storage.server("gossip"));
+            settings.putAll(kafka(broker, client));
+            settings.remove("ingestion.kafka.properties.session.timeout.ms");
+
+            try (NodeProcess gateway = NodeProcess.start(directory, "gateway", settings)) {
+                await().atMost(LIMIT).until(() -> gateway.metric("openwit_kafka_partitions") == 1);
+
+                assertThat(gateway.errors()).contains("the brokers refuse a short session")
+                        .doesNotContainPattern("(?i)kafka-unreachable.*session");
+            }
+        }
+    }
+
     private void fenceTheOnlyMember(KafkaBroker broker) throws Exception {
         String id = broker.admin().describeConsumerGroups(List.of(group)).all().get().get(group).members().iterator()
                 .next().groupInstanceId().orElseThrow();
@@ -269,7 +294,8 @@ class KafkaTest {
 
                 try (NodeInJvm back = victim.startAgainInJvm()) {
                     awaitCommitted(broker, sent);
-                    assertThat(back.metric("openwit_kafka_records_total") + other.metric("openwit_kafka_records_total"))
+                    double ofVictim = Math.max(0, back.metric("openwit_kafka_records_total")); // -1 without a record
+                    assertThat(ofVictim + other.metric("openwit_kafka_records_total"))
                             .as("the victim's records are read again")
                             .isGreaterThanOrEqualTo(sent - killed.committedByVictim);
                     assertThat(other.admin("/health/ready")).doesNotContain("kafka-duplicates-possible");
@@ -346,7 +372,7 @@ class KafkaTest {
     }
 
     /// @param life number of the start; odd and even starts use different clients
-    private Map<String, String> kafka(KafkaBroker broker, int life) {
+    private Map<String, String> kafka(KafkaBrokerProcess broker, int life) {
         return Map.of(
                 "ingestion.kafka.client", CLIENTS.get(life % CLIENTS.size()),
                 "ingestion.sources.kafka.enabled", "true",

@@ -176,7 +176,7 @@ public enum Alarm {
                     + " share of the requests is throttled.",
             "Start that node, or find out why it does not answer."),
     KAFKA_CLUSTERS_DIFFER("kafka-clusters-differ", WARNING,
-            "`ingestion.kafka.brokers` has addresses of more than one Kafka cluster, and the node reads only one.",
+            "`ingestion.kafka.brokers` has addresses of more than one Kafka cluster, and the node reads at most one.",
             "Keep the addresses of one cluster, and restart the node. Read each further cluster with another gateway."),
     KAFKA_COMMITS_FAIL("kafka-commits-fail", WARNING,
             "Kafka has confirmed no offset for a minute. A restart reads the records again. In a cluster, a partition"
@@ -208,8 +208,8 @@ public enum Alarm {
             "Repair the cause that the alarm names: no leader, no permission, or a batch that is damaged or cannot be"
                     + " decompressed."),
     KAFKA_RECORDS_LOST("kafka-records-lost", CRITICAL,
-            "Kafka has deleted or damaged records before this node read them. The alarm names their offsets if they"
-                    + " are known, and is active until the node restarts.",
+            "Kafka has deleted or damaged records before this node read them, or has lost the end of a partition. The"
+                    + " alarm names the offsets if they are known, and is active until the node restarts.",
             "Have the producers send the records again. Raise the retention of the topic if"
                     + " `openwit_kafka_lag_records` was high. If the topic was recreated on purpose, restart the node."),
     KAFKA_TOPIC_MISSING("kafka-topic-missing", WARNING,

@@ -143,7 +143,7 @@ final class BrokerHealthChecker {
     private void compareClusters(Map<String, String> ids) {
         if (Set.copyOf(ids.values()).size() > 1) {
             telemetry.alarms().raise(Alarm.KAFKA_CLUSTERS_DIFFER, "ingestion.kafka.brokers has addresses of different"
-                    + " Kafka clusters, and only one of them is read; their ids are " + ids);
+                    + " Kafka clusters, and at most one of them is read; their ids are " + ids);
         }
     }
 

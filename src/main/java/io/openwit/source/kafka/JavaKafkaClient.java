@@ -88,6 +88,9 @@ final class JavaKafkaClient implements KafkaClient {
     /// @param next the offset after the records
     private record Polled(Iterator<ConsumerRecord<ByteBuffer, ByteBuffer>> records, long next) {}
 
+    /// What [#end] has caught for the next poll. The consumer would report it again only after 30 seconds.
+    private @Nullable OffsetOutOfRangeException outOfRange;
+
     /// Set when the client can never read again; each further poll throws it.
     private @Nullable KafkaFailure end;
 
@@ -201,6 +204,10 @@ final class JavaKafkaClient implements KafkaClient {
             replaceConsumer();
         }
         try {
+            if (outOfRange instanceof OffsetOutOfRangeException earlier) {
+                outOfRange = null;
+                throw earlier;
+            }
             if (polled.isEmpty()) {
                 ConsumerRecords<ByteBuffer, ByteBuffer> records = consumer.poll(limit);
                 records.nextOffsets().forEach((partition, next) -> polled.put(
@@ -282,6 +289,7 @@ final class JavaKafkaClient implements KafkaClient {
         } finally {
             consumer = next;
             polled.clear();
+            outOfRange = null;
             topicIds.clear();
             hasRecreatedTopic = false;
             isOutdated = false;
@@ -478,6 +486,9 @@ final class JavaKafkaClient implements KafkaClient {
         try {
             OptionalLong lag = consumer.currentLag(its);
             return lag.isEmpty() ? lag : OptionalLong.of(consumer.position(its, Duration.ZERO) + lag.getAsLong());
+        } catch (OffsetOutOfRangeException e) {
+            outOfRange = e;
+            return OptionalLong.empty();
         } catch (KafkaException e) {
             return OptionalLong.empty(); // the client has not heard from a new leader yet
         }

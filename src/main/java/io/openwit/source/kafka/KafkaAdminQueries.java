@@ -77,8 +77,8 @@ final class KafkaAdminQueries implements AutoCloseable {
 
     private boolean hasComplained;
 
-    /// Set when a query for ids had no answer. The next query opens a new admin client, in case the brokers have
-    /// moved.
+    /// Set when a query for ids or high watermarks had no answer. The next query opens a new admin client, because the
+    /// brokers may have moved, or be back long before its next attempt to connect.
     private volatile boolean isStale;
 
     /// @param properties in librdkafka's names
@@ -148,7 +148,13 @@ final class KafkaAdminQueries implements AutoCloseable {
     /// @return completes without the partitions whose leader gave no answer
     CompletableFuture<Map<KafkaPartition, Long>> highWatermarks(Collection<KafkaPartition> partitions) {
         Admin admin = admin();
-        return admin == null ? CompletableFuture.completedFuture(Map.of()) : highWatermarks(admin, partitions);
+        if (admin == null) {
+            return CompletableFuture.completedFuture(Map.of());
+        }
+        return highWatermarks(admin, partitions).thenApply(ends -> {
+            isStale = isStale || ends.size() < partitions.size();
+            return ends;
+        });
     }
 
     private static CompletableFuture<Map<KafkaPartition, Long>> highWatermarks(

@@ -48,7 +48,7 @@ public final class KafkaFailure extends Exception {
     }
 
     boolean needsNewClient() {
-        return kind == Kind.FENCED_BY_ITSELF || kind == Kind.SESSION_REFUSED;
+        return kind == Kind.FENCED_BY_ITSELF;
     }
 
     /// Another member has taken this one's place in the group. If this node joined again, the two would take it from

@@ -96,7 +96,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     private long nextStatusNanos;
     private volatile Status status;
-    private volatile @Nullable KafkaFailure endOfClient;
+    private volatile boolean needsReplacement;
+    private @Nullable Runnable onSessionRefused;
 
     /// @param client its name and version
     /// @param failure why nothing is read; null if Kafka can be read
@@ -144,12 +145,13 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     /// Whether the client has failed for good, so that this source must be recreated. Any thread may call this.
     public boolean needsReplacement() {
-        return endOfClient != null;
+        return needsReplacement;
     }
 
-    /// Whether the client has failed because the brokers do not allow its session. Any thread may call this.
-    public boolean isSessionRefused() {
-        return endOfClient instanceof KafkaFailure failure && failure.isSessionRefused();
+    /// Runs the action instead of raising an alarm, each time that the brokers refuse the client's session. Call this
+    /// before the first step.
+    public void onSessionRefused(Runnable action) {
+        onSessionRefused = action;
     }
 
     @Override
@@ -171,8 +173,12 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             recreatedTopics.check(now);
             brokers.check(now);
         } catch (KafkaFailure e) {
-            brokers.failed(e, now);
-            endOfClient = e.needsNewClient() ? e : endOfClient;
+            if (e.isSessionRefused() && onSessionRefused != null) {
+                onSessionRefused.run();
+            } else {
+                brokers.failed(e, now);
+            }
+            needsReplacement = e.needsNewClient();
             return false;
         } finally {
             publishStatus(now);

@@ -106,16 +106,6 @@ class KafkaGroupTest extends KafkaSourceFixture {
         await().atMost(LIMIT).until(() -> String.valueOf(source.status().failure()).contains("a mistake of ours"));
     }
 
-    @Test
-    void aSessionThatTheBrokersRefuseAsksForANewClient() throws Exception {
-        broker.create(topic, 1);
-        properties = Map.of("session.timeout.ms", "2000");
-
-        KafkaSource source = run().source;
-
-        await().atMost(LIMIT).until(() -> source.isSessionRefused() && source.needsReplacement());
-    }
-
     /// The clock stands still, so the wait for the answers has no other end.
     @Test
     void aCutOffGatewayDoesNotHoldUpARebalance() throws Exception {
