@@ -26,6 +26,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.awaitility.core.ConditionFactory;
 
 /// Sends a trickle of numbered logs and spans to every partition, and measures how long each record waits until the
 /// group has committed it. A wait therefore includes up to a second between two commits. Thread-safe.
@@ -46,6 +47,7 @@ final class KafkaProbes implements AutoCloseable {
     private final String group;
     private final KafkaProducer<byte[], byte[]> producer;
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2);
+    private final Future<?> polls;
     private final Queue<Probe> uncommitted = new ConcurrentLinkedQueue<>();
     private final AtomicLong longestNanos = new AtomicLong();
     private volatile long sinceNanos = System.nanoTime();
@@ -64,7 +66,7 @@ final class KafkaProbes implements AutoCloseable {
         }
         producer = broker.producer("none");
         var _ = timer.scheduleWithFixedDelay(this::trickle, 0, SEND_MILLIS, MILLISECONDS);
-        var _ = timer.scheduleWithFixedDelay(this::pollCommits, 0, POLL_MILLIS, MILLISECONDS);
+        polls = timer.scheduleWithFixedDelay(this::pollCommits, 0, POLL_MILLIS, MILLISECONDS);
     }
 
     synchronized void resume() {
@@ -116,7 +118,9 @@ final class KafkaProbes implements AutoCloseable {
     /// Waits until the group has committed the records that were sent before this call.
     void awaitCommits() {
         long calledNanos = System.nanoTime();
-        await().atMost(KafkaWeek.HANG_LIMIT).untilAsserted(() -> assertThat(uncommitted.stream()
+        ConditionFactory whilePolling = await().atMost(KafkaWeek.HANG_LIMIT)
+                .failFast(() -> polls.isDone() && polls.get() != null); // throws what has ended the polls
+        whilePolling.untilAsserted(() -> assertThat(uncommitted.stream()
                 .filter(probe -> probe.sentNanos - calledNanos <= 0).map(Probe::partition).distinct())
                 .as("partitions that do not deliver").isEmpty());
     }

@@ -115,6 +115,9 @@ public final class KafkaBroker extends KafkaBrokerProcess {
         properties.put("linger.ms", "5");
         // A new partition can refuse the first request and take the second. The first is then out of order for good.
         properties.put("max.in.flight.requests.per.connection", "1");
+        // By default, a send fails after a minute without a broker.
+        properties.put("max.block.ms", 300_000);
+        properties.put("delivery.timeout.ms", 300_000);
         properties.put("max.request.size", 32 << 20); // applies before compression
         return new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
     }
